@@ -177,6 +177,8 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | finished operations | {api/operations/operation-runner#keptMs} |
 | audit records | \`cluster.auditKeptDays\`, and {cluster/metadata/audit-log#keptMax} of them |
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
+| log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
+| the same, of one shard | {cluster/backup/archiver#groupBytesMax} |
 `
 
 /** API limits that users hardly meet, or that the text takes from where they are enforced. */

@@ -7,6 +7,7 @@
 //
 //   <dir>/node.json    format, cluster id, node id, created; with a CRC
 //   <dir>/schedd.pid   pid and start of the process that has the directory open
+//   <dir>/restoring    present while a backup is restored into it, or after that was interrupted
 //   <dir>/wal/         the Raft log of all groups
 //   <dir>/state/       LevelDB with the state of all groups
 //   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts); a released name
@@ -26,6 +27,7 @@ export const dataFormat = 1
 const names = {
   node: 'node.json',
   pid: 'schedd.pid',
+  restoring: 'restoring',
   wal: 'wal',
   state: 'state',
   metadataCopy: 'facts.json', // released name
@@ -84,6 +86,11 @@ export interface DataDirectoryRequest extends DataIdentity {
   readonly path: string
   /** Wall time of the creation, for humans. */
   readonly nowMs: number
+  /**
+   * A new directory is marked, and opens for nothing else until `finishRestore`. One that is still
+   * marked is emptied first.
+   */
+  readonly isForRestore?: boolean
 }
 
 /** Opens or creates the directory. Throws DataDirectoryError, or DiskFailure for a full disk. */
@@ -123,6 +130,7 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
   // An explicit mode, because a restore may run under another umask than the node.
   const created = fs.mkdirSync(path, { recursive: true, mode: 0o700 })
   if (created !== undefined) syncFolder(dirname(path))
+  if (isMarked(path)) discardRestore(path, request)
   const found = readDataIdentity(path)
   if (found === undefined) assertNothingInside(path)
   else assertSameNode(path, found, request)
@@ -134,6 +142,7 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
     const state = join(path, names.state)
     fs.mkdirSync(wal, { recursive: true })
     fs.mkdirSync(state, { recursive: true })
+    if (found === undefined && request.isForRestore) writeDurably(path, names.restoring, '')
     const identity = found ?? createNodeFile(path, request)
     const paths = { path, wal, state }
     const isNew = found === undefined
@@ -147,6 +156,42 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
   } catch (error) {
     release()
     throw error
+  }
+}
+
+// ----------------------------------------------------------------------------------------- restore
+
+const isMarked = (path: string): boolean => fs.existsSync(join(path, names.restoring))
+
+/** It belongs to a node, and is not what an interrupted restore has left. */
+export function holdsData(path: string): boolean {
+  return fs.existsSync(join(path, names.node)) && !isMarked(path)
+}
+
+/** Call when everything that was restored is durable. */
+export function finishRestore({ path }: Pick<DataDirectory, 'path'>): void {
+  fs.rmSync(join(path, names.restoring))
+  syncFolder(path)
+}
+
+/** No node has run on a marked directory, so nothing in it was ever acknowledged. */
+function discardRestore(path: string, { isForRestore }: DataDirectoryRequest): void {
+  if (!isForRestore) {
+    throw new DataDirectoryError(
+      'DATA_DIR_UNKNOWN',
+      `the restore into ${path} did not come to its end: repeat "schedctl backup restore"`,
+    )
+  }
+  const release = lock(path)
+  try {
+    for (const name of [names.wal, names.state, names.metadataCopy, names.node]) {
+      fs.rmSync(join(path, name), { recursive: true, force: true })
+    }
+    fs.rmSync(join(path, `${names.metadataCopy}.new`), { force: true })
+    syncFolder(path)
+    finishRestore({ path })
+  } finally {
+    release()
   }
 }
 

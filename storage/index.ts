@@ -4,6 +4,8 @@ export {
   type DataDirectory,
   DataDirectoryError,
   type DataDirectoryRequest,
+  finishRestore,
+  holdsData,
   openDataDirectory,
   readDataIdentity,
 } from './data-directory.ts'

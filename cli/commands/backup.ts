@@ -1,6 +1,5 @@
-// `schedctl backup …`. What needs no running cluster is in backup-offline.ts.
+// `schedctl backup …`. What needs no running cluster is in backup-offline.ts and backup-restore.ts.
 
-import type { Command } from 'commander'
 import { bytes } from '../cluster-kinds.ts'
 import { command } from '../command.ts'
 import { flags } from '../flags.ts'
@@ -8,7 +7,8 @@ import { text } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
 import type { MessageKind } from '../output.ts'
 import { numberOf } from '../values.ts'
-import { listOffline, restoreOffline, verifyOffline } from './backup-offline.ts'
+import { listOffline, verifyOffline } from './backup-offline.ts'
+import { registerRestore } from './backup-restore.ts'
 
 const locationHelp = 'directory or s3://BUCKET/PREFIX (default: backup.location)'
 const identityHelp = 'private age key that opens an encrypted backup'
@@ -102,20 +102,3 @@ export const backupCommands = [
   }),
   registerRestore,
 ]
-
-/** Runs without a session: the new cluster does not exist yet. */
-function registerRestore(backup: Command): void {
-  backup
-    .command('restore <id>')
-    .description("restore into the empty data directory of a new cluster's node (offline)")
-    .option('-d, --location <location>', locationHelp)
-    .requiredOption('-c, --config <file>', 'configuration of the node that will be started')
-    .option('-i, --identity <file>', identityHelp)
-    .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
-    .addHelpText(
-      'after',
-      '\nGive the new cluster a new name, and run this on every node before starting any:\n' +
-        '  schedctl backup restore 20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd -c schedd.yaml',
-    )
-    .action(restoreOffline)
-}

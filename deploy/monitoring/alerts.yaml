@@ -87,6 +87,15 @@ groups:
           summary: A scheduled backup of {{ $labels.job }} failed within the last hour.
           runbook: docs/operate/runbooks.md#scheddbackupfailing
 
+      - alert: ScheddArchiveBehind
+        # A node that has just started, or is cut off, knows less than the others.
+        expr: min by (job) (schedd_backup_archive_age_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A restore of {{ $labels.job }} would lose {{ $value | humanizeDuration }}.
+          runbook: docs/operate/runbooks.md#scheddarchivebehind
+
   - name: schedd-nodes
     rules:
       - alert: ScheddNodeDown

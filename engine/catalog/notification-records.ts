@@ -50,6 +50,8 @@ export interface Alert {
   /** The sum of the weights of all subjects. */
   readonly weight: number
   readonly deliveries: readonly Delivery[]
+  /** The cluster that opened the incident, if this one was restored from it meanwhile. */
+  readonly raisedBy?: string
 }
 
 /** A queue or a schedule. */

@@ -9,6 +9,7 @@ import type { ShardCoverage, ShardSteps } from '#engine/scheduler/history/node-h
 import type { Call } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
 import type { RevokedLease } from '#machine'
+import type { ArchiveReach } from './backup/archive-progress.ts'
 import type { PartOrder, PartState } from './backup/backup-writer.ts'
 import type { NodeReport } from './metadata/node-status.ts'
 import type { RecoveryOrder } from './recovery/recovery-order.ts'
@@ -35,6 +36,12 @@ export interface NodeCallTable {
   history: Call<{ query: HistoryQuery; shards: readonly ShardSteps[] }, HistoryPart>
   /** Starts writing a backup part from the node's replica, or polls its progress. */
   backup: Call<{ order: PartOrder }, PartState>
+  /** Whether the node sees the backup's probe, and can write beside it (BACKUP-19). */
+  probeBackup: Call<{ location: string; backupId: string }, { problem?: string | undefined }>
+  /** Tells how far the archive reaches, and returns what the node knows of it. */
+  archived: Call<ArchiveReach, ArchiveReach>
+  /** What the node was restored from; '': nothing (BACKUP-18). */
+  restoredPoint: Call<object, { point: string }>
   /** Starts verifying all of the node's files, or polls the result. */
   scrub: Call<{ job: string }, ScrubState>
   /** Cuts a snapshot and releases the log up to the returned index. */

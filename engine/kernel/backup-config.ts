@@ -10,7 +10,7 @@ const locationCharsMax = 1_024
 const everyMsMin = 1_000
 const everyMsMax = 366 * 86_400_000
 
-const bucketLocation = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w=-][\w.=-]*)*)\/?$/
+const bucketLocation = /^s3:\/\/([a-z0-9][a-z0-9._-]{1,61}[a-z0-9])((?:\/[\w=-][\w.=-]*)*)\/?$/
 
 /** Undefined: no location in a bucket. The prefix is empty or ends with a slash. */
 export function bucketOf(location: string): { bucket: string; prefix: string } | undefined {
@@ -87,11 +87,24 @@ const s3Schema = z
       .min(1)
       .optional()
       .describe('The CA (PEM) of an S3 server with a private certificate.'),
+    serverSideEncryption: z
+      .enum(['AES256', 'aws:kms'])
+      .optional()
+      .describe('Sent as x-amz-server-side-encryption, for a bucket whose policy demands it.'),
+    kmsKeyId: z
+      .string()
+      .regex(/^[!-~]+$/, 'must be the id, alias or ARN of a key')
+      .optional()
+      .describe("The key for aws:kms; without it, the bucket's."),
     proxy: proxySchema.describe('The URL of an HTTP proxy through which the server is reached.'),
   })
   .refine(
     (s3) => (s3.accessKeyId === undefined) === (s3.secretAccessKeyFile === undefined),
     'accessKeyId and secretAccessKeyFile go together; give both, or neither to use the environment',
+  )
+  .refine(
+    (s3) => s3.kmsKeyId === undefined || s3.serverSideEncryption === 'aws:kms',
+    'kmsKeyId needs serverSideEncryption: aws:kms',
   )
 
 export const backupSchema = z
@@ -102,6 +115,10 @@ export const backupSchema = z
     every: checked((text) => durationProblem(text, everyMsMin))
       .optional()
       .describe('The time between scheduled backups, such as 6h; without it there are none.'),
+    continuous: z
+      .boolean()
+      .default(false)
+      .describe('Whether every change is archived within seconds, between the scheduled backups.'),
     offset: checked((text) => durationProblem(text, 0))
       .default('0s')
       .describe('Shifts the schedule: every 1d with offset 3h is at 03:00 UTC.'),
@@ -132,6 +149,10 @@ export const backupSchema = z
   .refine(({ every, location }) => every === undefined || location !== undefined, {
     path: ['location'],
     error: 'is missing; a schedule needs a directory or s3://BUCKET/PREFIX',
+  })
+  .refine(({ every, continuous }) => every !== undefined || !continuous, {
+    path: ['every'],
+    error: 'is missing; the archive of backup.continuous continues scheduled backups',
   })
   .prefault({})
   .describe('Backups; the same on all nodes.')

@@ -48,3 +48,22 @@ test('a callback tells of one task, not of what that one told', () => {
     key = after
   }
 })
+
+test('the ids of callbacks do not depend on what else happened (CALLBACK-2)', () => {
+  const idsAfter = (otherCount: number): string[] => {
+    const records = new MemoryRecords()
+    const machine = createMachine({ records, meta: { ...records.meta, level: 10 } })
+    const { extra, ...rest } = tellingDefinition(1)
+    const callbacks = [...(extra?.callbacks ?? []), ...(extra?.callbacks ?? [])]
+    const definition = { ...rest, extra: { ...defined(extra, 'it has callbacks'), callbacks } }
+    const others = Array.from({ length: otherCount }, (_, at) => `n/other-${at}`)
+    const commands: Command[] = ['n/a', ...others].map((key) => {
+      return { type: 'CreateTask', key, definition, requestHash: 0 }
+    })
+    commands.push({ type: 'CancelTask', key: 'n/a', ...asked })
+    machine.apply({ index: 1, term: 1 }, { atMs: 1_000, commands })
+    return [...machine.dirtyTasks().keys()].filter((key) => key.includes('@callback-'))
+  }
+  assert.equal(idsAfter(0).length, 2)
+  assert.deepEqual(idsAfter(3), idsAfter(0))
+})

@@ -2,8 +2,18 @@
 // The executor builds the message from the snapshot.
 //   CALLBACK-1. A callback is inserted by the entry in which its event happens, or not at all: none
 //       is lost or duplicated.
+//   CALLBACK-2. Its id follows from its task and event, so a restored cluster that comes to the
+//       same event gives it the same idempotency key.
 
-import type { AttemptRecord, Callback, CallbackEvent, TaskRecord } from './records.ts'
+import { mix } from './digest.ts'
+import { follows } from './level.ts'
+import {
+  type AttemptRecord,
+  type Callback,
+  type CallbackEvent,
+  callbackEvents,
+  type TaskRecord,
+} from './records.ts'
 import { insertTask, nowMs, type State } from './state.ts'
 import type { TaskState } from './states.ts'
 import { plainTask } from './tasks.ts'
@@ -42,7 +52,7 @@ export function insertCallback(
   const atMs = nowMs(state)
   const cause = { event, includesPayload, atMs, task: snapshotOf(task, includesPayload) }
   insertTask(state, {
-    key: callbackKey(task.key, state.nextNumber),
+    key: freeCallbackKey(state, task, event),
     // The retry window starts now. The shard clock may lag by days when nothing was due, while the
     // proposer's clock stays close to the majority's (CLOCK-3).
     definition: { ...callback.definition, fireAtMs: atMs },
@@ -52,7 +62,22 @@ export function insertCallback(
   })
 }
 
-/** Hashes to the shard of its task. Numbers are never reused, so the key is unique. */
+/** CALLBACK-2. Several callbacks of one event get consecutive numbers. */
+function freeCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
+  if (!follows(state, 'callbacksAreNamedByEvent')) return callbackKey(task.key, state.nextNumber)
+  const digest = { high: 0, low: 0 }
+  // A run that is made again has another number, but the same key and schedule.
+  mix(digest, task.origin?.run?.scheduleNumber ?? task.number)
+  mix(digest, callbackEvents.indexOf(event))
+  mix(digest, task.extra?.redriveCount ?? 0)
+  mix(digest, event === 'ATTEMPT_FAILURE' ? task.attemptCount : 0)
+  for (let number = digest.high * 256 + (digest.low % 256); ; number += 1) {
+    const key = callbackKey(task.key, number)
+    if (state.tasks.read(key) === undefined) return key
+  }
+}
+
+/** Hashes to the shard of its task. */
 function callbackKey(key: string, number: number): string {
   return `${key}${key.includes('@') ? '~' : '@'}callback-${number}`
 }

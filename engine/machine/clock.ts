@@ -11,6 +11,7 @@ import { loseLease } from './attempts.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import { removeReservation } from './idempotency.ts'
+import { closeLostPeriod } from './lost-period.ts'
 import type { DueRow } from './machine.ts'
 import { expireSessions, spareSessions } from './sessions.ts'
 import { ok, removeTask, type State } from './state.ts'
@@ -20,6 +21,7 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   const jumpMs = Math.max(0, command.clockMs - state.clockMs)
   if (command.sparesSessions) spareSessions(state, jumpMs)
   state.clockMs += jumpMs
+  if (jumpMs > 0) closeLostPeriod(state)
   mix(state.digest, state.clockMs)
   expireSessions(state)
   runMaintenance(state)

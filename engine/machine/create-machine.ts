@@ -64,6 +64,10 @@ class ShardMachine implements Machine {
     return this.#state.taskCount
   }
 
+  get isLostPeriodOpen(): boolean {
+    return this.#state.lostPeriod?.untilMs === 0
+  }
+
   get digest(): { readonly high: number; readonly low: number } {
     return this.#state.digest
   }

@@ -7,6 +7,7 @@ import { cutText } from './attempts.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
+import { failIfInDoubt } from './lost-period.ts'
 import { isOutOfTurn } from './order-view.ts'
 import { requeue } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
@@ -34,6 +35,7 @@ function tryGrant(
 ): boolean {
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false
+  if (failIfInDoubt(state, task)) return false
   if (missedStart(task, state.clockMs)) {
     expireTask(state, task)
     return false
@@ -98,6 +100,7 @@ export function endWaits(state: State, command: EndWaits): Outcome {
 function endWait(state: State, task: TaskRecord, endNote: string): boolean {
   const isMissed = missedStart(task, state.clockMs)
   if (!isMissed && !isTooOld(task, state.clockMs)) return false
+  if (failIfInDoubt(state, task)) return true
   changeTask(state, task, isMissed ? 'EXPIRED' : 'FAILED', (t) => {
     markEnded(state, t, isMissed ? 'START_DEADLINE' : 'MAX_AGE')
     addExtra(t, { endNote: cutText(endNote, limits.errorCharsMax) })
@@ -106,6 +109,7 @@ function endWait(state: State, task: TaskRecord, endNote: string): boolean {
 }
 
 function expireTask(state: State, task: TaskRecord): void {
+  if (failIfInDoubt(state, task)) return
   changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
 }
 

@@ -20,6 +20,8 @@ const rulesSince = {
   unusedKeysAreFreed: 10,
   /** The maximum age counts from the first attempt, if that was held back for long. */
   ageBeginsAtStart: 10,
+  /** CALLBACK-2. */
+  callbacksAreNamedByEvent: 10,
 } as const
 
 export const latestLevel: number = Math.max(...Object.values(rulesSince))

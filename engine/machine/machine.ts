@@ -130,6 +130,8 @@ export interface Machine {
   /** The feature level whose rules it follows (APPLY-2). */
   readonly level: number
   readonly taskCount: number
+  /** The shard was restored, and the next move of its clock ends the lost period. */
+  readonly isLostPeriodOpen: boolean
   /** A live view of the rolling digest: equal on all replicas at equal `appliedIndex`. */
   readonly digest: { readonly high: number; readonly low: number }
   readonly sessions: ReadonlyMap<number, SessionRecord>

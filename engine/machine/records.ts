@@ -349,6 +349,16 @@ export interface ShardMeta {
   readonly creationsUntilMs?: number | undefined
   /** The feature level whose rules the machine follows (APPLY-2). Absent: 0. */
   readonly level?: number | undefined
+  /** Absent: the shard was never restored. */
+  readonly lostPeriod?: LostPeriod | undefined
+}
+
+/** The time between a restored point and the end of the cluster that it came from. */
+export interface LostPeriod {
+  /** Tasks and schedules with lower numbers were restored. */
+  readonly belowNumber: number
+  /** 0: not known yet. */
+  readonly untilMs: number
 }
 
 /** Tasks of one queue by stored state, in the order of `countedStates`. */

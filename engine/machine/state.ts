@@ -57,6 +57,7 @@ export interface State extends QueueState {
   /** Until then, create requests of removed records may be remembered; 0: none ever was. */
   creationsUntilMs: number
   level: number
+  lostPeriod: ShardMeta['lostPeriod']
   readonly digest: Digest
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
@@ -99,6 +100,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     taskCount: meta.taskCount,
     creationsUntilMs: meta.creationsUntilMs ?? 0,
     level: meta.level ?? 0,
+    lostPeriod: meta.lostPeriod,
     digest: { high: meta.digestHigh, low: meta.digestLow },
     tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(
       {

@@ -22,6 +22,7 @@ export function metaOf(state: State): ShardMeta {
     counts: state.counts.snapshot(),
     ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
     ...(state.level === 0 ? {} : { level: state.level }),
+    ...(state.lostPeriod && { lostPeriod: state.lostPeriod }),
   }
 }
 

@@ -1,14 +1,15 @@
-// The metrics of scheduled backups. They come from the replicated record, so every node reports the
-// same values, also after a restart or a failover.
+// The metrics of scheduled backups. All but the archive's age come from the replicated record, so
+// every node reports the same values, also after a restart or a failover.
 
 import { backupScheduleOf } from '#engine/catalog/backup-schedule'
 import { configuredMs } from '#engine/kernel/backup-config'
 import type { MetricsPage } from './metrics-page.ts'
 import type { SchedNode } from './node.ts'
 
-export function addBackupMetrics(page: MetricsPage, { config, resources }: SchedNode): void {
+export function addBackupMetrics(page: MetricsPage, node: SchedNode): void {
+  const { config, resources, archiver, clock } = node
   const schedule = backupScheduleOf(resources.table)
-  const { every } = config.backup
+  const { every, continuous } = config.backup
   page.gauge(
     'schedd_backup_last_success_timestamp_seconds',
     'When the last scheduled backup was completed; 0 before the first',
@@ -18,6 +19,13 @@ export function addBackupMetrics(page: MetricsPage, { config, resources }: Sched
     'schedd_backup_interval_seconds',
     'The time between scheduled backups',
     every === undefined ? [] : configuredMs(every) / 1_000,
+  )
+  page.gauge(
+    'schedd_backup_archive_age_seconds',
+    'How far back a restore would have to go, as far as this node knows',
+    continuous
+      ? Math.max(0, clock.wallMs() - (archiver.completeMs || node.topology.createdMs)) / 1_000
+      : [],
   )
   page.counter(
     'schedd_backup_failures_total',

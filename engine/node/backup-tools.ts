@@ -5,5 +5,6 @@ export { listBackups, noteVerified, readManifest } from '#engine/cluster/backup/
 export { describeBackup } from '#engine/cluster/backup/backup-listing'
 export { openBackupStore } from '#engine/cluster/backup/open-store'
 export { locationProblem } from '#engine/kernel/backup-config'
-export { wholeBackup } from './restore-backup.ts'
-export { verifyByRestoring } from './verify-backup.ts'
+export { holdsData } from '#storage'
+export { wholeBackup } from './restore/restore-point.ts'
+export { scratchConfig, verifyByRestoring } from './verify-backup.ts'

@@ -20,6 +20,7 @@ import {
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
 import { tracingSettings } from '#engine/kernel/tracing-config'
+import { backupFileWarnings, recipientWarnings } from './backup-warnings.ts'
 import { realEnvironment } from './environment.ts'
 import { checkSecurity } from './port-security.ts'
 
@@ -56,6 +57,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
   if (authorities && !existsSync(authorities)) {
     warn('NODE_EXTRA_CA_CERTS names no file', { file: authorities })
   }
+  warnings.push(...recipientWarnings(config.backup), ...backupFileWarnings(config.backup))
   let inForce = annotated(config, readConfigFile(path), env)
   const tracing = tracingSettings(config.tracing, env)
   if (typeof tracing === 'string') warn(`tracing is off: ${tracing}`, {})

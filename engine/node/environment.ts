@@ -8,6 +8,7 @@ import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { diskReport, type DiskReport } from '#engine/cluster/metadata/node-status'
 import {
   type PeerNetwork,
@@ -50,6 +51,8 @@ export interface NodeEnvironment {
   readonly route?: Route
   /** Absent: no spans are recorded. */
   readonly tracer?: TaskTracer | undefined
+  /** A backup location of the simulation's own, with a bound that its small load reaches. */
+  readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>

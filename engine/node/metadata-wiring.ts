@@ -21,6 +21,7 @@ import { type LeaderJob, MetadataGroup } from '#engine/cluster/metadata/metadata
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { callPeer } from '#engine/cluster/transport/peer-call'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import { storeOpenerOf } from './backup-wiring.ts'
 import type { RunningMember } from './replica-manager.ts'
 import type { NodeParts } from './shard-set.ts'
 
@@ -55,6 +56,8 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     random: node.environment.random,
     allowNetworks: () => node.config.webhook.allowNetworks,
     route: node.environment.route,
+    openStore: storeOpenerOf(node),
+    isChainEnded: () => node.archiver.isChainEnded,
     shardCount: () => group.state.shards,
     workers: () =>
       allWorkers({ cluster, nodeIds: () => group.state.nodes.map(({ id }) => id as NodeId) }),
@@ -63,7 +66,6 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
-    s3: () => node.config.backup.s3,
     onCompleted: (backupId, location) => node.tell({ type: 'backupCompleted', backupId, location }),
     topology: () => group.state,
     isAlive: (other) => node.peers.isAlive(other),

@@ -2,6 +2,7 @@
 
 import { type GroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
+import { missingKeyIds } from '#engine/catalog/secrets/secret-records'
 import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
 import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/metadata/node-status'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
@@ -19,7 +20,9 @@ import { exposuresOf } from '#engine/kernel/exposures'
 import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
 import type { GroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
+import { storeOpenerOf } from './backup-wiring.ts'
 import { pauseBarrier } from './pause-barrier.ts'
+import { restoredPointOf } from './restored-start.ts'
 import { scrubBytesPerSecondMax } from './scrub.ts'
 import type { NodeParts } from './shard-set.ts'
 
@@ -38,7 +41,7 @@ interface DiskUsage {
 
 export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   const { self, clock, shards } = node
-  const backups = new BackupWriter(self, clock, () => node.config.backup.s3)
+  const backups = new BackupWriter(self, clock, storeOpenerOf(node))
   const scrubs = new ScrubJobs(
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
     () => node.scrubber.hasten(),
@@ -64,6 +67,9 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     historyCoverage: ({ tier }) => ({ shards: shards.history.coverageOf(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),
     backup: ({ order }) => backups.order(order, sourceOf(node, order.group)),
+    probeBackup: ({ location, backupId }) => backups.probe(location, backupId),
+    archived: (reach) => node.archiver.hear(reach),
+    restoredPoint: () => ({ point: restoredPointOf(node) }),
     scrub: ({ job }) => scrubs.order(job),
     compact: ({ group }) => compact(node, group),
     workers: () => ({ workers: node.cluster.workersHere() }),
@@ -79,6 +85,9 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
   const groups = [groupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values()) groups.push(groupReport(self, shard.handle, shard))
   const warnings = leaderships.warnings()
+  for (const id of missingKeyIds(node.keyring, node.resources.table)) {
+    warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
+  }
   const drain = drainOf(node.topology, self)
   if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
   return {

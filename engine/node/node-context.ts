@@ -5,6 +5,7 @@ import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Keyring } from '#engine/catalog/secrets/keyring'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
+import type { Archiver } from '#engine/cluster/backup/archiver'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { Topology } from '#engine/cluster/metadata/topology'
@@ -42,6 +43,7 @@ export interface NodeContext {
   readonly peers: PeerRegistry
   readonly wakeups: WakeupScheduler
   readonly scrubber: Scrubber
+  readonly archiver: Archiver
   readonly executor: Executor
   readonly transport: PeerNetwork
   readonly leaderships: Leaderships

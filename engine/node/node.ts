@@ -6,6 +6,7 @@ import type { Clock, Timer } from '#base/clock'
 import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
+import type { Archiver } from '#engine/cluster/backup/archiver'
 import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/admission'
 import { checkInSender, type SendCheckIn } from '#engine/cluster/membership/admission-handler'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
@@ -39,6 +40,7 @@ import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 import { createHost, type Host } from '#raft/host'
 import type { LogStore, RecoveredGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
+import { createArchiver } from './backup-wiring.ts'
 import { ClockHealth } from './clock-health.ts'
 import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
@@ -48,6 +50,7 @@ import { addressesInUse, peersOf } from './node-addresses.ts'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 import type { NodeEvent } from './node-events.ts'
 import { ReplicaManager } from './replica-manager.ts'
+import { introduceIfAlike, restoreReporter } from './restored-start.ts'
 import { Scrubber } from './scrub.ts'
 import { type NodeParts, ShardSet } from './shard-set.ts'
 import { connectPeers } from './transport-wiring.ts'
@@ -82,6 +85,8 @@ export class SchedNode implements NodeParts {
   readonly transport: PeerNetwork
   readonly wakeups: WakeupScheduler
   readonly scrubber: Scrubber
+  readonly archiver: Archiver
+  private readonly reportRestore: () => void
   private readonly reportRecovery: () => void
   private readonly members: MembershipDriver
   readonly leaderships: Leaderships
@@ -132,6 +137,8 @@ export class SchedNode implements NodeParts {
     this.wakeups = new WakeupScheduler(clock, onFatal)
     this.scrubber = new Scrubber({ store, clock, onDamage: onFatal })
     this.reportRecovery = recoveryReporter(this)
+    this.reportRestore = restoreReporter(this)
+    this.archiver = createArchiver(this)
     this.keyring = new Keyring(
       config.secrets,
       (path) => environment.readKeyFile(path),
@@ -158,7 +165,7 @@ export class SchedNode implements NodeParts {
     })
     this.leaderships = this.createLeaderships()
     const log = this.leaderships.disk.watch(this.log)
-    const tuning = { ...config.timing, ...config.raft }
+    const tuning = { ...config.timing, ...config.raft, keptAfter: this.archiver.keptAfter }
     this.host = createHost({ self, log, transport, clock, ...tuning, onFatal })
     for (const group of this.log.recovered()) this.recovered.set(group.group, group)
     this.shards = new ShardSet(this)
@@ -313,7 +320,7 @@ export class SchedNode implements NodeParts {
         records: this.records,
         self: this.self,
         peers: this.peerIds(),
-        introduce: (peer) => this.transport.introduce(peer),
+        introduce: (peer) => introduceIfAlike(this, peer),
         readmit: this.isReplicated
           ? (replaces) => this.checkIn({ isNew: true, replaces, ...invited, lost: [] })
           : undefined,
@@ -397,6 +404,8 @@ export class SchedNode implements NodeParts {
       this.metadata.maintain()
       this.replicas.maintain()
       this.reportRecovery()
+      this.reportRestore()
+      this.archiver.maintain()
       this.members.maintain([this.metadata.handle, ...this.shards.handles()])
       this.shards.maintain()
       this.scrubber.maintain()
@@ -429,6 +438,7 @@ export class SchedNode implements NodeParts {
     if (this.stopping) return
     this.stopping = true
     if (!this.failed) await shutDownGracefully(this, () => !this.failed)
+    if (!this.failed) await this.archiver.stop()
     this.maintenance?.cancel()
     this.wakeups.stop()
     await this.startedMetadata?.stopJobs()

@@ -1,34 +1,34 @@
-// Restores a backup into the data directory of one node of a new cluster, before its first start.
+// Restores a backup, and the archive after it, into the data directory of one node of a new
+// cluster, before its first start.
 //   BACKUP-5. The new cluster has another name, so its nodes and the old ones refuse each other.
 //   BACKUP-6. Indexes and terms start 2^32 above the backup's, beyond anything the old cluster
 //       acknowledged later: no fencing token is reused, and old messages have stale terms
 //       (PITFALL-30).
 //   BACKUP-7. Each node restores its own replicas, all identically: rows, index, term, digest and
-//       members follow from the backup and the configuration alone.
+//       members follow from the location, the request and the configuration alone.
 //   BACKUP-8. No node starts from a data directory whose restore did not finish.
 
+import { hash } from 'node:crypto'
+import { defined } from '#base/assert'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
-import {
-  type Manifest,
-  readBegun,
-  readManifest,
-  verifyPart,
-} from '#engine/cluster/backup/backup-folder'
+import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
+import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
-import { createOverdueEnder, withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
-import type { PartSummary } from '#engine/cluster/backup/part-file'
+import { withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
 import { writeValues } from '#engine/cluster/membership/node-identity'
+import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { restoredMetadata } from '#engine/cluster/metadata/metadata-machine'
-import { initialTopology, placeShards } from '#engine/cluster/metadata/placement'
-import { metadataGroupId, metadataMembers } from '#engine/cluster/metadata/topology'
+import { initialTopology } from '#engine/cluster/metadata/placement'
+import { metadataGroupId, metadataMembers, type Topology } from '#engine/cluster/metadata/topology'
 import type { NodeConfig } from '#engine/kernel/config'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
-import type { Membership, SnapshotMeta } from '#raft/core'
+import type { SnapshotMeta } from '#raft/core'
 import type { LogStore } from '#raft/host/ports'
 import {
+  finishRestore,
   keys,
   openDataDirectory,
   openStateStore,
@@ -36,27 +36,42 @@ import {
   type Row,
   type StateStore,
 } from '#storage'
+import { openMetadataMachine } from './restore/offline-group.ts'
+import { replayArchive } from './restore/replay-archive.ts'
+import {
+  choosePoint,
+  type PointRequest,
+  RestoreError,
+  type RestorePoint,
+  timeText,
+} from './restore/restore-point.ts'
+import { keysLackedBy, lackedKeysError, restoredResources } from './restore/restored-resources.ts'
+import { passOverTasks, type TaskOutlook } from './restore/restored-tasks.ts'
 
 /** Leaves room for two million successive restores (BACKUP-6). */
 export const indexRaise: number = 2 ** 32
 const rowsPerBatch = 4_000
+/** A restore under way outlasts a disturbance of its bucket that is this long. */
+const retryForMs = 5 * 60_000
 
-export class RestoreError extends Error {
-  override readonly name = 'RestoreError'
-  readonly code = 'RESTORE_REFUSED'
-}
-
-export interface RestoreRequest {
+/** All but `config` and the callbacks must be the same on all nodes (BACKUP-7). */
+export interface RestoreRequest extends PointRequest {
   readonly config: NodeConfig
   readonly location: string
-  readonly backupId: string
-  /**
-   * Tasks that became due since the backup, until then, are EXPIRED instead of run. The same on all
-   * nodes (BACKUP-7). Absent: they run.
-   */
+  /** Tasks that became due since the restored point, until then, are EXPIRED. Absent: they run. */
   readonly expireUntilMs?: number | undefined
+  /** The old cluster delivered nothing after this time. Absent: until the new one starts. */
+  readonly stoppedMs?: number | undefined
+  /** The new cluster starts no attempt until it is resumed. */
+  readonly isPaused?: boolean | undefined
+  /** Restores although the configuration lacks keys of secrets. */
+  readonly allowsLackedKeys?: boolean | undefined
   /** Private age keys, one of which opens an encrypted backup. */
   readonly identities?: readonly string[] | undefined
+  /** Who restores, for the audit log. */
+  readonly actor?: string
+  /** Called before anything is written. */
+  readonly onPoint?: (point: RestorePoint) => void
   /** Sees each batch of rows as the backup has them. */
   readonly onRows?: (group: GroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
@@ -66,26 +81,36 @@ export interface RestoreRequest {
 
 export interface Restored {
   readonly clusterName: string
+  readonly point: RestorePoint
   /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
   readonly rows: number
+  /** Applied from the archive. */
+  readonly entries: number
+  /** Of this node's shards. */
+  readonly tasks: TaskOutlook
+  /** Ids of the keys of secrets that the configuration lacks. */
+  readonly lackedKeys: readonly string[]
+}
+
+interface Restore extends RestoreRequest {
+  readonly source: BackupStore
+  readonly point: RestorePoint
+  readonly reader: ArchiveReader | undefined
+  readonly topology: Topology
+  readonly nowMs: number
 }
 
 /** Throws {@link RestoreError}, BackupDamageError or an error of the data directory. */
 export async function restoreBackup(request: RestoreRequest): Promise<Restored> {
-  const { config, location, backupId, expireUntilMs } = request
-  const { say = () => {}, clock = systemClock } = request
-  const source = openBackupStore(location, config.backup.s3)
-  const manifest = await wholeBackup(source, backupId)
-  refuseUnfit(config, manifest)
-  refuseTime(expireUntilMs, manifest, clock.wallMs())
-  await refuseWrongKey(source, manifest, request.identities)
-  const { cluster, node } = config
+  const restore = await prepare(request)
+  const { config, point, nowMs } = restore
   const directory = openDataDirectory({
-    path: node.dataDirectory,
-    clusterId: cluster.name,
-    nodeId: node.id,
-    nowMs: clock.wallMs(),
+    path: config.node.dataDirectory,
+    clusterId: config.cluster.name,
+    nodeId: config.node.id,
+    nowMs,
+    isForRestore: true,
   })
   let store: StateStore | undefined
   let log: LogStore | undefined
@@ -96,19 +121,13 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
       )
     }
     store = await openStateStore(directory.state, { metadataCopyFile: directory.metadataCopyFile })
-    await writeValues(store, { restoring: backupId })
+    // Older builds know only this mark.
+    await writeValues(store, { restoring: point.manifest.backupId })
     log = await openWal({ directory: directory.wal })
-    const groups = groupsOf(config)
-    let rows = 0
-    for (const group of groups) {
-      const part = manifest.parts[group.id]
-      if (part === undefined) throw new RestoreError(`the backup has no part of group ${group.id}`)
-      say(`group ${group.id}: ${part.rows} rows, ${part.bytes} bytes`)
-      await restoreGroup(request, { source, manifest, part, group, store, log })
-      rows += part.rows
-    }
-    await writeValues(store, { restoring: undefined })
-    return { clusterName: cluster.name, groups: groups.map(({ id }) => id), rows }
+    const restored = await restoreInto(restore, store, log)
+    await writeValues(store, { restoring: undefined, restoreAudit: auditOf(restore) })
+    finishRestore(directory)
+    return restored
   } finally {
     await log?.close()
     await store?.close()
@@ -116,17 +135,86 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
   }
 }
 
-/** Throws {@link RestoreError} unless the backup is there and complete. */
-export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
-  const { location } = source
-  const manifest = await readManifest(source, backupId)
-  if (manifest !== undefined) return manifest
-  const isBegun = (await readBegun(source, backupId)) !== undefined
-  throw new RestoreError(
-    isBegun
-      ? `backup ${backupId} at ${location} is not whole: it was never completed; take another one`
-      : `there is no backup ${backupId} at ${location}; "schedctl backup list" shows them`,
+/** Refuses what it can before the data directory is touched. */
+async function prepare(request: RestoreRequest): Promise<Restore> {
+  const { config, location, identities, clock = systemClock } = request
+  // A wrong address is told at once; only what follows is retried for long.
+  if (location.startsWith('s3:')) await openBackupStore(location, config.backup.s3).files('none')
+  const source = openBackupStore(location, config.backup.s3, retryForMs)
+  const point = await choosePoint(source, request)
+  const { manifest, archive } = point
+  const nowMs = clock.wallMs()
+  refuseUnfit(config, manifest)
+  refuseTimes(request, point, nowMs)
+  await refuseWrongKey(source, manifest, identities)
+  const reader = archive && new ArchiveReader(source, archive, identities)
+  await reader?.assertReadable()
+  request.onPoint?.(point)
+  // The old cluster's admissions, drains and losses do not carry over.
+  const founded = initialTopology(config.cluster, manifest.completedMs)
+  const topology = { ...founded, restoredPoint: nameOf(request, point, founded) }
+  return { ...request, source, point, reader, topology, nowMs }
+}
+
+/** Differs whenever two nodes would restore something different (BACKUP-18). */
+function nameOf(request: RestoreRequest, point: RestorePoint, topology: Topology): string {
+  const { expireUntilMs, stoppedMs, isPaused = false } = request
+  const { manifest, archive, toMs, completeMs } = point
+  const reach = archive?.groups.map(({ last, highest }) => [last, highest])
+  const members = [topology.placement, metadataMembers(topology.nodes)]
+  const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, members]
+  const digest = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
+  return `backup ${manifest.backupId} to ${timeText(completeMs)} (fingerprint ${digest})`
+}
+
+async function restoreInto(restore: Restore, store: StateStore, log: LogStore): Promise<Restored> {
+  const { config, point, reader, topology, nowMs, expireUntilMs, say = () => {} } = restore
+  const shards = topology.placement.flatMap((nodes, at) =>
+    nodes.includes(config.node.id) ? [(at + 1) as GroupId] : [],
   )
+  const groups = [metadataGroupId, ...shards]
+  const checkKeys = async (): Promise<string[]> => {
+    const lacked = await keysLackedBy(config.secrets, store)
+    if (lacked.length > 0 && !restore.allowsLackedKeys) throw lackedKeysError(lacked)
+    return lacked
+  }
+  let rows = await copyPart(restore, metadataGroupId, store)
+  // Before the shards, which may take an hour; the archive may bring further keys.
+  await checkKeys()
+  for (const shard of shards) rows += await copyPart(restore, shard, store)
+  if (reader !== undefined) say(`replaying ${point.archive?.segments.length} segments`)
+  const entries = reader ? await replayArchive({ ...point, store, reader, groups }) : 0
+  const lackedKeys = await checkKeys()
+  const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
+  const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
+  for (const shard of shards) await passOverTasks(shard, pass)
+  for (const group of groups) await foundGroup(restore, group, { store, log })
+  const clusterName = config.cluster.name
+  return { clusterName, point, groups, rows, entries, tasks: outlook, lackedKeys }
+}
+
+function auditOf({ config, point, nowMs, actor = '', location, isPaused }: Restore): string {
+  const { backupId, clusterName: fromCluster } = point.manifest
+  const lostAfter = timeText(point.completeMs)
+  const record: AuditRecord = {
+    id: `${nowMs.toString(36)}-restore-${config.node.id}`,
+    atMs: nowMs,
+    actor,
+    source: `node ${config.node.id}`,
+    method: 'sched.v1.ClusterService/RestoreBackup',
+    namespace: '',
+    resource: `backups/${backupId}`,
+    status: 0,
+    requestId: '',
+    change: JSON.stringify({
+      backupId,
+      location,
+      fromCluster,
+      lostAfter,
+      paused: isPaused === true,
+    }),
+  }
+  return JSON.stringify(record)
 }
 
 /** Runs before the data directory is made, so that the next try finds it empty. */
@@ -159,75 +247,81 @@ function refuseUnfit({ cluster }: NodeConfig, manifest: Manifest): void {
   }
 }
 
-function refuseTime(untilMs: number | undefined, { createdMs }: Manifest, nowMs: number): void {
-  if (untilMs === undefined || (untilMs >= createdMs && untilMs <= nowMs)) return
-  const [is, from, now] = [untilMs, createdMs, nowMs].map((ms) => new Date(ms).toISOString())
-  throw new RestoreError(
-    `tasks can not expire until ${is}: give a time between the backup (${from}) and now (${now})`,
-  )
-}
-
-interface RestoredGroup {
-  readonly id: GroupId
-  readonly membership: Membership
-}
-
-/** As the first leader of a new cluster would place them. */
-function groupsOf({ cluster, node }: NodeConfig): RestoredGroup[] {
-  const { nodes, shards, replicationFactor } = cluster
-  const { voters, learners } = metadataMembers(nodes)
-  const groups = [{ id: metadataGroupId, membership: membershipOf(voters, learners) }]
-  for (const [i, placed] of placeShards(nodes, shards, replicationFactor).entries()) {
-    if (!placed.includes(node.id)) continue
-    groups.push({ id: (i + 1) as GroupId, membership: membershipOf(placed as NodeId[]) })
+function refuseTimes(request: RestoreRequest, point: RestorePoint, nowMs: number): void {
+  const { expireUntilMs, stoppedMs } = request
+  const { manifest, archive } = point
+  const now = `now (${timeText(nowMs)})`
+  if (
+    expireUntilMs !== undefined &&
+    (expireUntilMs < manifest.createdMs || expireUntilMs > nowMs)
+  ) {
+    throw new RestoreError(
+      `tasks can not expire until ${timeText(expireUntilMs)}: give a time between the backup ` +
+        `(${timeText(manifest.createdMs)}) and ${now}`,
+    )
   }
-  return groups
+  const aliveMs = Math.max(manifest.completedMs, archive?.endMs ?? 0)
+  if (stoppedMs !== undefined && (stoppedMs < aliveMs || stoppedMs > nowMs)) {
+    throw new RestoreError(
+      `the old cluster can not have stopped at ${timeText(stoppedMs)}: give a time between its ` +
+        `last write to the location (${timeText(aliveMs)}) and ${now}`,
+    )
+  }
 }
 
-interface GroupRestore {
-  readonly source: BackupStore
-  readonly manifest: Manifest
-  readonly part: PartSummary
-  readonly group: RestoredGroup
-  readonly store: StateStore
-  readonly log: LogStore
-}
-
-async function restoreGroup(
-  { config, expireUntilMs, identities, onRows }: RestoreRequest,
-  { source, manifest, part, group, store, log }: GroupRestore,
-): Promise<void> {
-  const { id, membership } = group
-  const isEnding = expireUntilMs !== undefined && id !== metadataGroupId
-  const restored = isEnding ? createOverdueEnder(id, expireUntilMs) : (row: Row) => row
+/** Returns the number of rows. */
+async function copyPart(restore: Restore, group: GroupId, store: StateStore): Promise<number> {
+  const { source, point, identities, onRows, say } = restore
+  const part = point.manifest.parts[group]
+  if (part === undefined) throw new RestoreError(`the backup has no part of group ${group}`)
+  say?.(`group ${group}: ${part.rows} rows, ${part.bytes} bytes`)
   let batch = store.batch()
   const take = async (rows: readonly Row[]): Promise<void> => {
-    onRows?.(id, rows)
-    for (const { key, value } of rows.map(restored)) batch.put(keys.liveKey(id, key), value)
+    onRows?.(group, rows)
+    for (const { key, value } of rows) batch.put(keys.liveKey(group, key), value)
     if (batch.size < rowsPerBatch) return
     await store.write(batch)
     batch = store.batch()
   }
-  await verifyPart(source, manifest, part, { identities, take })
+  await verifyPart(source, point.manifest, part, { identities, take })
   await store.write(batch)
+  if (store.get(keys.metaKey(group)) !== undefined) return part.rows
+  throw new RestoreError(`the part of group ${group} has no head`)
+}
+
+/** Makes the restored state the first snapshot of the new cluster's group. */
+async function foundGroup(
+  restore: Restore,
+  id: GroupId,
+  { store, log }: { readonly store: StateStore; readonly log: LogStore },
+): Promise<void> {
+  const { point, topology: state, isPaused = false } = restore
+  const key = keys.metaKey(id)
+  const stored = defined(store.get(key), 'a copied part has a head')
+  const part = defined(point.manifest.parts[id], 'a copied group has a part')
+  const isMetadata = id === metadataGroupId
+  const replayedTerm = isMetadata
+    ? (await openMetadataMachine(store)).durable.term
+    : decodeMeta(stored).shard.appliedTerm
+  // Entries beyond the restored point or a gap gave out tokens too.
+  const index = point.archive?.groups[id]?.highest ?? part.index
+  const term = Math.max(part.term, replayedTerm)
+  const { voters, learners } = metadataMembers(state.nodes)
+  const placed = state.placement[id - 1] as NodeId[]
+  const membership = isMetadata ? membershipOf(voters, learners) : membershipOf(placed)
   const meta: SnapshotMeta = {
-    index: (part.index + indexRaise) as LogIndex,
-    term: (part.term + indexRaise) as Term,
+    index: (index + indexRaise) as LogIndex,
+    term: (term + indexRaise) as Term,
     membership,
   }
-  const key = keys.metaKey(id)
-  const stored = store.get(key)
-  if (stored === undefined) throw new RestoreError(`the part of group ${id} has no head`)
-  // The old cluster's admissions, drains and losses do not carry over.
-  const state = initialTopology(config.cluster, manifest.completedMs)
-  const last = store.batch()
-  last.put(
-    key,
-    id === metadataGroupId
-      ? restoredMetadata(stored, { meta, state })
-      : restoredShard(stored, meta, expireUntilMs),
-  )
-  await store.write(last)
+  const head = isMetadata
+    ? restoredMetadata(stored, { meta, state }, (old) =>
+        restoredResources(old, point, { isPaused }),
+      )
+    : restoredShard(stored, meta, restore)
+  const batch = store.batch()
+  batch.put(key, head)
+  await store.write(batch)
   const hardState = { term: meta.term, vote: 0, commit: meta.index } as const
   await log.write([{ group: id, snapshot: meta, entries: [], hardState }])
   await new MemberRecords(store).begin(id, 0, membership)
@@ -236,11 +330,12 @@ async function restoreGroup(
 function restoredShard(
   stored: Uint8Array,
   { index, term, membership }: SnapshotMeta,
-  expireUntilMs: number | undefined,
+  { expireUntilMs, stoppedMs = 0 }: RestoreRequest,
 ): Uint8Array {
   // The payload sums are counted anew at the start.
   const { shard: old, payloadBytes: _, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : withOverdueEnded(old, expireUntilMs)
-  const applied = { appliedIndex: index, appliedTerm: term }
-  return encodeMeta({ ...kept, shard: { ...shard, ...applied }, membership })
+  const lostPeriod = { belowNumber: old.nextNumber, untilMs: stoppedMs }
+  const restored = { ...shard, appliedIndex: index, appliedTerm: term, lostPeriod }
+  return encodeMeta({ ...kept, shard: restored, membership })
 }

@@ -14,7 +14,7 @@ import { snapshotOf } from '#engine/shard/shard-snapshot'
 import { anyDefinition, temporaryDirectory } from '#engine/testing/solo-shard'
 import { emptyShardMeta, initialTask, type ShardMeta, TaskCounts } from '#machine'
 import { keys, openStateStore } from '#storage'
-import { wholeBackup } from './restore-backup.ts'
+import { wholeBackup } from './restore/restore-point.ts'
 import { verifyByRestoring } from './verify-backup.ts'
 
 const shard = 1 as GroupId

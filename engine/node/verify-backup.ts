@@ -3,17 +3,18 @@
 //   BACKUP-17. The scratch node has storage and state machines only. With no Raft host, transport,
 //       executor or port, it can neither deliver a task nor contact a peer.
 
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { crc32 } from 'node:zlib'
 import type { GroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
+import { surveyArchive } from '#engine/cluster/backup/archive-reader'
 import type { Manifest } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import { flaw, type PartSummary } from '#engine/cluster/backup/part-file'
+import { BackupDamageError, flaw, type PartSummary } from '#engine/cluster/backup/part-file'
 import { membershipOf } from '#engine/cluster/membership/member-record'
 import { assertRestored } from '#engine/cluster/membership/node-identity'
-import { MetadataMachine } from '#engine/cluster/metadata/metadata-machine'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { S3Config } from '#engine/kernel/backup-config'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
@@ -23,12 +24,16 @@ import { TaskCounts } from '#machine'
 import type { LogStore } from '#raft/host/ports'
 import { keys, type Row, type StateStore } from '#storage'
 import { realEnvironment } from './environment.ts'
-import { indexRaise, restoreBackup } from './restore-backup.ts'
+import { openMetadataMachine } from './restore/offline-group.ts'
+import { timeText } from './restore/restore-point.ts'
+import { indexRaise, restoreBackup, type RestoreRequest } from './restore-backup.ts'
 
 export interface VerifyRequest {
   readonly source: BackupStore
   readonly s3: S3Config
   readonly manifest: Manifest
+  /** Absent: the keys of secrets are not checked. */
+  readonly secrets?: NodeConfig['secrets'] | undefined
   readonly identities?: readonly string[] | undefined
   /** An empty directory, which the caller removes. */
   readonly scratch: string
@@ -45,16 +50,45 @@ export interface BackupContents {
   queues: number
 }
 
+export interface Verified extends BackupContents {
+  /** Ids of the keys that its secrets need, if there was no configuration to check. */
+  readonly uncheckedKeys: readonly string[]
+  /** Absent: no archive continues the backup. */
+  readonly archive?: { readonly entries: number; readonly completeTime: string }
+}
+
 /** Throws RestoreError or BackupDamageError. */
-export async function verifyByRestoring(request: VerifyRequest): Promise<BackupContents> {
-  const { source, manifest, identities, say = () => {} } = request
-  const { backupId, parts } = manifest
-  const config = scratchConfig(request)
+export async function verifyByRestoring(request: VerifyRequest): Promise<Verified> {
+  const { source, manifest, identities, secrets, say = () => {} } = request
+  const { backupId } = manifest
+  const name = manifest.clusterName === 'scratch' ? 'scratch-2' : 'scratch'
+  const config = scratchConfig({ ...request, name, shards: manifest.shards })
+  const { location } = source
+  const restore = { config, location, backupId, identities, say, allowsLackedKeys: !secrets }
+  const contents = await verifyParts(manifest, restore)
+  const survey = await surveyArchive(source, manifest)
+  if (survey === undefined) return contents
+  await rm(config.node.dataDirectory, { recursive: true })
+  // The replay compares each shard with the digests that its replicas had (ARCHIVE-7).
+  const { entries, point, lackedKeys: uncheckedKeys } = await restoreBackup(restore)
+  const problems = point.archive?.problems ?? []
+  if (problems.length > 0) {
+    throw new BackupDamageError(`backup ${backupId} is whole, but ${problems.join('; ')}`)
+  }
+  const archive = { entries, completeTime: timeText(point.completeMs) }
+  return { ...contents, uncheckedKeys, archive }
+}
+
+async function verifyParts(
+  { backupId, parts }: Manifest,
+  restore: RestoreRequest,
+): Promise<Verified> {
+  const { config } = restore
   const read = parts.map(() => new RowChecksum())
   const onRows = (group: GroupId, rows: readonly Row[]): void => {
     for (const row of rows) read[group]?.add(group, row)
   }
-  await restoreBackup({ config, location: source.location, backupId, identities, onRows, say })
+  const { lackedKeys } = await restoreBackup({ ...restore, ignoresArchive: true, onRows })
   const directory = realEnvironment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
@@ -76,7 +110,7 @@ export async function verifyByRestoring(request: VerifyRequest): Promise<BackupC
         throw flaw(`group ${group} of backup ${backupId}`, error.message)
       })
     }
-    return contents
+    return { ...contents, uncheckedKeys: lackedKeys }
   } finally {
     await log?.close()
     await store?.close()
@@ -85,12 +119,17 @@ export async function verifyByRestoring(request: VerifyRequest): Promise<BackupC
 }
 
 /** A cluster of one node. Nothing ever listens on its addresses (BACKUP-17). */
-function scratchConfig({ manifest, scratch, s3 }: VerifyRequest): NodeConfig {
+export function scratchConfig(
+  of: Pick<VerifyRequest, 'scratch' | 's3' | 'secrets'> & {
+    readonly shards: number
+    readonly name: string
+  },
+): NodeConfig {
+  const { scratch, s3, secrets, shards, name } = of
   const nodes = [{ id: 1, client: '127.0.0.1:1', peer: '127.0.0.1:2', admin: '127.0.0.1:3' }]
-  const name = manifest.clusterName === 'scratch' ? 'scratch-2' : 'scratch'
-  const cluster = { name, nodes, shards: manifest.shards, replicationFactor: 1 }
+  const cluster = { name, nodes, shards, replicationFactor: 1 }
   const node = { id: 1, dataDirectory: join(scratch, 'data') }
-  return parseConfig({ node, cluster, backup: { s3 } }, 'the scratch node')
+  return parseConfig({ node, cluster, secrets, backup: { s3 } }, 'the scratch node')
 }
 
 interface Expected {
@@ -107,7 +146,7 @@ async function compareGroup(store: StateStore, expected: Expected, contents: Bac
   compare('the checksum of the rows', found.checksum, checksum)
   compare('the index of the log', loggedIndex, part.index + indexRaise)
   if (group === metadataGroupId) {
-    const { resources, appliedIndex } = await openMetadata(store)
+    const { resources, appliedIndex } = await openMetadataMachine(store)
     compare('the applied index', appliedIndex, loggedIndex)
     contents.namespaces = resources.countOf('namespace')
     contents.queues = resources.countOf('queue')
@@ -143,14 +182,6 @@ async function scanGroup(store: StateStore, group: GroupId, contents: BackupCont
   }
   const [rows, tasks] = [contents.rows - before.rows, contents.tasks - before.tasks]
   return { rows, tasks, counts, checksum: sum.value }
-}
-
-function openMetadata(store: StateStore): Promise<MetadataMachine> {
-  const nothing = (): void => {}
-  return MetadataMachine.open({
-    ...{ store, bootstrap: membershipOf([]), auditKeptDays: 1, wallMs: () => 0 },
-    ...{ onChange: nothing, onResources: nothing, onFatal: nothing },
-  })
 }
 
 async function openShard(store: StateStore, group: GroupId): Promise<ShardReplica> {

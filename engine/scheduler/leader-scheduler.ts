@@ -252,7 +252,7 @@ export class LeaderScheduler {
     if (moves) {
       const due = dueMs !== undefined && dueMs <= nowMs && plan.startedMs >= earliestMs
       const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
-      if (due || stale || plan.commands.length > 0) {
+      if (due || stale || machine.isLostPeriodOpen || plan.commands.length > 0) {
         this.advancedAtMs = plan.startedMs
         const { spares, jumps } = afterAdvance(this.jumps, {
           from: machine.clockMs,

@@ -3,7 +3,7 @@
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import type { MembershipChange, Message } from './messages.ts'
 import type { RaftOutput } from './output.ts'
-import type { EntryId, Membership, Role } from './types.ts'
+import type { Entry, EntryId, Membership, Role } from './types.ts'
 
 export type ProposeResult =
   | { readonly ok: true; readonly index: LogIndex; readonly term: Term }
@@ -85,6 +85,8 @@ export interface RaftNode {
   readonly lastIndex: LogIndex
   readonly membership: Membership
   termAt(index: LogIndex): Term | undefined
+  /** The applied entries after `index` that the log still has: one, then as many as fit. */
+  appliedAfter(index: number, bytesMax: number): readonly Entry[]
   /** The membership after `index`; undefined if that is not applied yet, or compacted. */
   membershipAt(index: LogIndex): Membership | undefined
   status(): RaftStatus

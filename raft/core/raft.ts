@@ -42,7 +42,7 @@ import { PendingReads } from './read-index.ts'
 import { releaseReads, requestRead } from './reading.ts'
 import { hasAppendsToSend, sendAppends, sendHeartbeats } from './replication.ts'
 import { admit } from './terms.ts'
-import type { EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
+import type { Entry, EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
 import { countVote, termAfter } from './voting.ts'
 
 export function createRaftNode(config: RaftConfig, restored: RestoredState): RaftNode {
@@ -328,6 +328,11 @@ export class Raft implements RaftNode, RaftState {
 
   termAt(index: LogIndex): Term | undefined {
     return this.log.termAt(index)
+  }
+
+  appliedAfter(index: number, bytesMax: number): readonly Entry[] {
+    const { log } = this
+    return log.slice(Math.max(index + 1, log.firstIndex), log.applied + 1, bytesMax)
   }
 
   membershipAt(index: LogIndex): Membership | undefined {

@@ -1,8 +1,8 @@
 // What the owner of a group may ask of its replica.
 
 import { assert } from '#base/assert'
-import type { GroupId, NodeId } from '#base/brand'
-import type { MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
+import type { GroupId, LogIndex, NodeId } from '#base/brand'
+import type { Entry, MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
 import type { Group } from './group.ts'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import type { LogStore } from './ports.ts'
@@ -28,7 +28,11 @@ export interface GroupHandle {
   status(): RaftStatus
   /** The applied position for a flush to record. Undefined during a snapshot install: skip it. */
   appliedMeta(): SnapshotMeta | undefined
-  /** The state is durable up to `meta.index`: the log before it may go. */
+  /** The oldest entry that the log still has. */
+  readonly firstIndex: LogIndex
+  /** The applied entries after `index` that the log still has: one, then as many as fit. */
+  appliedEntries(index: number, bytesMax: number): readonly Entry[]
+  /** The state is durable up to `meta.index`: the log before it may go, unless it is kept. */
   flushed(meta: SnapshotMeta): void
 }
 
@@ -36,12 +40,14 @@ interface HostParts {
   readonly runner: RoundRunner
   readonly log: LogStore
   readonly sleep: Quiescence
+  readonly keptAfter: (group: GroupId) => number
 }
 
 export class HostedGroup implements GroupHandle {
   readonly id: GroupId
   readonly #group: Group
   readonly #host: HostParts
+  #releasedIndex = 0
 
   constructor(group: Group, host: HostParts) {
     this.id = group.id
@@ -101,7 +107,19 @@ export class HostedGroup implements GroupHandle {
   appliedMeta(): SnapshotMeta | undefined {
     const { installing, core } = this.#group
     if (installing) return undefined
-    const index = core.applied
+    return this.#metaAt(core.applied)
+  }
+
+  get firstIndex(): LogIndex {
+    return this.#group.core.firstIndex
+  }
+
+  appliedEntries(index: number, bytesMax: number): readonly Entry[] {
+    return this.#group.core.appliedAfter(index, bytesMax)
+  }
+
+  #metaAt(index: LogIndex): SnapshotMeta {
+    const { core } = this.#group
     const term = core.termAt(index)
     const membership = core.membershipAt(index)
     assert(term !== undefined, 'the term of the applied index is known')
@@ -109,8 +127,12 @@ export class HostedGroup implements GroupHandle {
     return { index, term, membership }
   }
 
-  flushed(meta: SnapshotMeta): void {
+  flushed(durable: SnapshotMeta): void {
     const group = this.#group
+    const kept = this.#host.keptAfter(group.id)
+    if (kept < Math.max(this.firstIndex, this.#releasedIndex)) return
+    const meta = kept < durable.index ? this.#metaAt(kept as LogIndex) : durable
+    this.#releasedIndex = meta.index
     group.compact(group.compactable(meta.index))
     this.#host.log.release(group.id, meta)
   }

@@ -38,6 +38,8 @@ export interface HostOptions {
   readonly heartbeatTicks: number
   /** Log bytes retained per group; defaults to `retainedBytesMin`. */
   readonly retainedBytes?: number
+  /** A group's log after this index is kept, in memory and on disk, though its state is durable. */
+  readonly keptAfter?: (group: GroupId) => number
   /** Disk or assertion failure: the process has to end. Called once. */
   readonly onFatal: (error: unknown) => void
 }
@@ -65,6 +67,7 @@ export class Host {
   private readonly transport: Transport
   private readonly clock: Clock
   private readonly retainedBytes: number
+  private readonly keptAfter: (group: GroupId) => number
   private readonly groups = new Map<GroupId, Group>()
   private readonly runner: RoundRunner
   private readonly snapshots: SnapshotMover
@@ -79,6 +82,7 @@ export class Host {
     this.transport = options.transport
     this.clock = options.clock
     this.retainedBytes = options.retainedBytes ?? retainedBytesMin
+    this.keptAfter = options.keptAfter ?? (() => Infinity)
     const onFatal = (error: unknown): void => {
       if (this.failed) return
       this.failed = true
@@ -115,7 +119,8 @@ export class Host {
       this.runner.wake(group)
     })
     this.runner.wake(group)
-    return new HostedGroup(group, { runner: this.runner, log: this.log, sleep: this.sleep })
+    const { runner, log, sleep, keptAfter } = this
+    return new HostedGroup(group, { runner, log, sleep, keptAfter })
   }
 
   /** Once this resolves the replica sends, writes and applies nothing; its data may be erased. */

@@ -1,5 +1,5 @@
 // A cluster is backed up while it works, and lost; another one is made of the backup.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore- cli/commands/backup
+// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -13,6 +13,7 @@ import { clientFor, clusterFor, eventually, startFixture, within } from '../rig/
 import type { ProcessCluster } from '#cli/local-cluster'
 import { Load } from '../rig/load.ts'
 import { openTasks } from '../checkers/records-check.ts'
+import { backUp, finished } from './operator.ts'
 
 const shards = 4
 const main = join(import.meta.dirname, '../../cli/main.ts')
@@ -22,21 +23,6 @@ function locationFor(t: TestContext): string {
   const location = mkdtempSync(join(tmpdir(), 'schedd-backup-'))
   t.after(() => rmSync(location, { recursive: true, force: true }))
   return location
-}
-
-async function backUp(client: SchedulerClient, location: string): Promise<string> {
-  const { operation, backup } = await client.call('CreateBackup', { location })
-  assert.equal(await finished(client, operation?.operationId ?? ''), '')
-  return backup?.backupId ?? ''
-}
-
-/** '' when it succeeded; else why not. */
-async function finished(client: SchedulerClient, operationId: string): Promise<string> {
-  for (;;) {
-    const { operation } = await client.call('WaitOperation', { operationId })
-    if (operation?.state === 'OPERATION_STATE_SUCCEEDED') return ''
-    if (operation?.state === 'OPERATION_STATE_FAILED') return operation.error?.message ?? 'failed'
-  }
 }
 
 /** As an operator does it, node after node. */

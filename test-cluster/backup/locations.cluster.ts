@@ -1,5 +1,5 @@
 // If this breaks: whoever may view a cluster can browse other buckets with the nodes' S3 key.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore- cli/commands/backup
+// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

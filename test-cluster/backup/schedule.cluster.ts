@@ -1,69 +1,29 @@
 // Scheduled backups of real clusters, through the deaths of nodes and of the store, and what
 // schedctl makes of them.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore- cli/commands/backup
+// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
-import { execFile, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import test, { type TestContext } from 'node:test'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { beginBackup, readBegun } from '#engine/cluster/backup/backup-folder'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
-import type { ClusterOptions, ProcessCluster } from '#cli/local-cluster'
+import type { ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { firstRelease, unpackReleased } from '../released/released-program.ts'
 import { minioBucket, minioKey, s3ConfigOf, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { configure, keyFor, metric, patiently, schedctl, startWith } from './operator.ts'
 
-const main = join(import.meta.dirname, '../../cli/main.ts')
-const patiently = { timeoutMs: 90_000, everyMs: 200 }
 const single = { nodes: 1, shards: 2 }
-
-function schedctl(t: TestContext, ...args: string[]): Promise<{ code: unknown; text: string }> {
-  const home = temporaryDirectory(t)
-  const env = { ...compileCache, XDG_CONFIG_HOME: home }
-  return new Promise((resolve) => {
-    execFile(process.execPath, [main, ...args], { env }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, text: stderr + stdout }),
-    )
-  })
-}
-
-/** For the next start of its nodes. */
-function configure(cluster: ProcessCluster, backup: object): void {
-  for (const { configPath } of cluster.processes) {
-    const config = JSON.parse(readFileSync(configPath, 'utf8')) as object
-    writeFileSync(configPath, JSON.stringify({ ...config, backup }))
-  }
-}
-
-async function startWith(t: TestContext, options: ClusterOptions, backup: object) {
-  const cluster = await clusterFor(t, options)
-  configure(cluster, backup)
-  await cluster.start()
-  return { cluster, client: clientFor(t, cluster) }
-}
-
-async function metric(cluster: ProcessCluster, name: string, node = 1): Promise<number> {
-  const page = await (await fetch(`http://${cluster.nodes[node - 1]?.admin}/metrics`)).text()
-  return Number(new RegExp(`^schedd_backup_${name} (.*)$`, 'm').exec(page)?.[1])
-}
 
 async function payloadOf(t: TestContext, cluster: ProcessCluster, id: string): Promise<string> {
   return new TextDecoder().decode((await clientFor(t, cluster).getTask(id)).payload)
-}
-
-async function keyFor(t: TestContext): Promise<{ recipient: string; flag: string[] }> {
-  const file = join(temporaryDirectory(t), 'key')
-  const identity = await generateX25519Identity()
-  writeFileSync(file, `# a comment\n${identity}\n`)
-  return { recipient: await identityToRecipient(identity), flag: ['--identity', file] }
 }
 
 const lastSuccess = 'last_success_timestamp_seconds'

@@ -4,14 +4,11 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { test, type TestContext } from 'node:test'
+import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { nextTurn, systemClock } from '#base/clock'
 import { throughAge } from '#engine/cluster/backup/age-stream'
@@ -27,6 +24,7 @@ import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { minioBucket, minioKey, s3ConfigOf, startMinio } from '../servers/minio.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { scripted } from './scripted-s3.ts'
 
 const id = '20261127T132600Z-1a2b3c4d'
 
@@ -121,23 +119,6 @@ test('a bucket does too, and its refusals say what to do', { timeout: 240_000 },
     /set backup.s3.endpoint/,
   )
 })
-
-/** A server with scripted answers, for what a real one does too rarely. */
-async function scripted(t: TestContext, answers: readonly (readonly [number, string])[]) {
-  const paths: string[] = []
-  const server = createServer((request, response) => {
-    const [status, body] = answers[paths.length] ?? [500, '']
-    paths.push(request.url ?? '')
-    response.writeHead(status, { location: '/elsewhere' }).end(body)
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  t.after(() => server.close())
-  const secretAccessKeyFile = join(temporaryDirectory(t), 'secret')
-  writeFileSync(secretAccessKeyFile, 'secret')
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const s3 = { endpoint, addressing: 'path', accessKeyId: 'id', secretAccessKeyFile } as const
-  return { paths, client: new S3Client('bkt', s3, {}), store: openBackupStore('s3://bkt', s3) }
-}
 
 test('redirects are not followed (BACKUP-11), and passing failures are retried', async (t) => {
   const failedLate = '<Error><Code>InternalError</Code></Error>'

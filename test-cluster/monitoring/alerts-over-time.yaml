@@ -59,6 +59,15 @@ tests:
       - { expr: 'count(ALERTS{job="schedd"})', eval_time: 120m, exp_samples: [] }
       - { expr: 'count(ALERTS{job="schedd", alertstate="firing"})', eval_time: 185m, exp_samples: [{ value: 1 }] }
 
+  - name: the archive is behind only if no node knows better
+    interval: 1m
+    input_series:
+      - { series: 'schedd_backup_archive_age_seconds{job="schedd", instance="a"}', values: 4x20 64+60x10 }
+      - { series: 'schedd_backup_archive_age_seconds{job="schedd", instance="b"}', values: 100+60x31 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{job="schedd"})', eval_time: 20m, exp_samples: [] }
+      - { expr: 'count(ALERTS{job="schedd", alertstate="firing"})', eval_time: 28m, exp_samples: [{ value: 1 }] }
+
   - name: a new node that learns of old backup failures raises no alert
     interval: 1m
     input_series:

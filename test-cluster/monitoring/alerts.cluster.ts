@@ -77,6 +77,10 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     assert.ok(events.some(({ queueId }) => queueId === 'overbooked'))
   })
   await t.test('a cluster that limps', () => alertsOfCluster(monitor, fixture))
+  // It takes a minute without the location.
+  await t.test('an archive that stalls', async () => {
+    await monitor.fires('ScheddArchiveBehind', { job: neglectedJob })
+  })
   await t.test('nodes that die', () => alertsOfOutage(monitor, fixture))
 
   const unproven = rules.map(({ alert }) => alert).filter((name) => !monitor.fired.has(name))
@@ -115,7 +119,7 @@ async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
     access: { rootKeyFile: writeRootKey(directory) },
   })
   const { configPath } = cluster.process(1)
-  const backup = { location: join(directory, 'backups'), every: '1s' }
+  const backup = { location: join(directory, 'backups'), every: '1s', continuous: true }
   mkdirSync(backup.location)
   const config = JSON.parse(readFileSync(configPath, 'utf8')) as object
   writeFileSync(configPath, JSON.stringify({ ...config, backup }))

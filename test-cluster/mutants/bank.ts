@@ -3,6 +3,7 @@
 
 import { hash } from 'node:crypto'
 import { apiMutants } from './api-mutants.ts'
+import { archiveMutants } from './archive-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
@@ -25,6 +26,7 @@ import { taskApiMutants } from './task-api-mutants.ts'
 
 export const mutants: readonly Mutant[] = [
   ...apiMutants,
+  ...archiveMutants,
   ...catalogMutants,
   ...clusterMutants,
   ...codecMutants,

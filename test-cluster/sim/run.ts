@@ -12,6 +12,7 @@ import { isRebuilt } from './rebuilt.ts'
 import { nameOfRun } from './schedule-story.ts'
 import { callSlackMs, Simulation } from './simulation.ts'
 import { setTrap } from './trap.ts'
+import type { VirtualLocation } from './virtual-location.ts'
 
 /** After the heal everything has to be settled within this much virtual time. */
 const settleMsMax = 120_000
@@ -39,6 +40,8 @@ export interface RunOptions {
   readonly tailLines?: number
   /** Replaces parts of the seed's plan. */
   readonly plan?: Partial<SimulationPlan>
+  /** Absent: the cluster makes no backups. */
+  readonly location?: VirtualLocation
   /** Gets the simulation before anything has started. */
   readonly onBegin?: (sim: Simulation) => void
   /** Gets the simulation as it is in the end. */
@@ -49,7 +52,7 @@ const realSoon = setImmediate
 const realNow = performance.now.bind(performance)
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
-  const sim = new Simulation({ ...drawPlan(seed), ...options.plan })
+  const sim = new Simulation({ ...drawPlan(seed), ...options.plan }, options.location)
   options.onBegin?.(sim)
   sim.trace.onLine = options.onLine
   const beganMs = realNow()

@@ -33,6 +33,7 @@ import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
 import { Trace } from './trace.ts'
 import { VirtualDisk } from './virtual-disk.ts'
+import type { VirtualLocation } from './virtual-location.ts'
 import { type MachineContext, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 import { extraOf, type RunningWorkload } from './workload/extra-workloads.ts'
@@ -52,6 +53,8 @@ const violationsMax = 20
 
 export class Simulation {
   readonly plan: SimulationPlan
+  /** Absent: the cluster makes no backups. */
+  private readonly location: VirtualLocation | undefined
   readonly queue = new EventQueue()
   readonly trace = new Trace(() => this.queue.nowMs)
   readonly history = new History()
@@ -85,8 +88,9 @@ export class Simulation {
   /** Who voted when something was applied there last. */
   private readonly voters = new WeakMap<LocalShard, readonly NodeId[]>()
 
-  constructor(plan: SimulationPlan) {
+  constructor(plan: SimulationPlan, location?: VirtualLocation) {
     this.plan = plan
+    this.location = location
     const violated = (what: string): void => this.violated(what)
     const stream = (number: number): Prng => createPrng(Math.imul(plan.seed, 0x9e3779b1) + number)
     this.prng = stream(1)
@@ -205,6 +209,7 @@ export class Simulation {
           else this.deliveries.arrived(arrival)
         },
       },
+      location: this.location,
       configOf: (node) => this.configOf(node),
       touched: (machine) => {
         this.touched.add(machine)
@@ -245,6 +250,7 @@ export class Simulation {
           replaceAfterMs: plan.replaceAfterMs,
         },
         timing: plan.timing,
+        backup: this.location?.config,
         raft: { retainedBytes: plan.retainedBytes },
         webhook: { concurrency: plan.concurrency },
         ...(plan.extra === 'takeovers' ? { secrets: { keyFile: 'key' } } : {}),

@@ -24,6 +24,7 @@ import type { SimulationPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
 import type { VirtualDisk } from './virtual-disk.ts'
 import { type ExecutorContext, VirtualExecutor } from './virtual-executor.ts'
+import type { VirtualLocation } from './virtual-location.ts'
 import { type PeerContext, VirtualPeers } from './virtual-peers.ts'
 
 /** What its machine needs of the simulation. */
@@ -33,6 +34,7 @@ export interface MachineContext {
   readonly trace: Trace
   readonly peers: PeerContext
   readonly executor: ExecutorContext
+  readonly location?: VirtualLocation | undefined
   readonly configOf: (node: NodeId) => NodeConfig
   /** Code of the process ran: checkers look at it when the turn is over. */
   readonly touched: (machine: VirtualMachine) => void
@@ -298,6 +300,7 @@ export class VirtualProcess {
     return {
       clock,
       random,
+      ...(sim.location && { backups: sim.location.seenBy(this) }),
       openDirectory: (request) => this.openDirectory(request),
       openState: async () => disk.openState(this),
       openLog: async (directory) => {

@@ -91,11 +91,16 @@ test('neither payloads nor secrets are written down, whatever carries them', asy
 
 test('a key in a location is not written down, even with a slash in it', async () => {
   const keys = ['id:hush/hush', 'id:/hush', 'id:12/hush', 'id:hush@hush']
-  for (const key of keys) {
-    const request = { location: `s3://${key}@backups/prod` }
-    const [record] = await recordsOf('ClusterService/CreateBackup', request, done)
-    assert.deepEqual(JSON.parse(record?.change ?? ''), { location: 's3://backups/prod' })
+  const recorded = async (location: string): Promise<unknown> => {
+    const [record] = await recordsOf('ClusterService/CreateBackup', { location }, done)
+    return JSON.parse(record?.change ?? '').location
   }
+  for (const key of keys) {
+    for (const scheme of ['s3://', 's3:/', '']) {
+      assert.equal(await recorded(`${scheme}${key}@backups/prod`), 'not recorded')
+    }
+  }
+  assert.equal(await recorded('s3://backups/prod'), 's3://backups/prod')
   const addresses = ['amqp://me:hush/hush@mq:5672', 'https://mq:8443/@me', 'https://[::1]/a@b']
   const connection = { connectionId: 'mq', addresses }
   const [record] = await recordsOf('ConnectionService/CreateConnection', { connection }, done)

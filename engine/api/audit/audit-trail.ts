@@ -8,6 +8,7 @@ import type { ResourceReader } from '#engine/catalog/resource-store'
 import { withoutChannelSecrets } from '#engine/catalog/secrets/channel-record'
 import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
 import type { AuditedField, AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { locationProblem } from '#engine/kernel/backup-config'
 import { camelCase, type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
 import { wrapEach } from '../access/guard.ts'
 import { withoutQueryValues } from '../access/request-scope.ts'
@@ -168,6 +169,11 @@ function isName(value: unknown): value is string | number {
 
 /** Each kind of credential and channel has its own secret fields. */
 function withoutSecrets(request: object): object {
+  const { location } = request as { readonly location?: string }
+  // A mistyped location may hold a key in any form.
+  if (location && locationProblem(location) !== undefined) {
+    return { ...request, location: 'not recorded' }
+  }
   const { channel } = request as { readonly channel?: MessageOutputs['NotificationChannel'] | null }
   if (channel) return { ...request, channel: withoutChannelSecrets(channel) }
   const { credential } = request as { readonly credential?: MessageOutputs['Credential'] | null }

@@ -7,6 +7,7 @@ import { createPrng } from '#base/prng'
 import { backupScheduleOf } from '#engine/catalog/backup-schedule'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { backupSchema } from '#engine/kernel/backup-config'
 import { BackupScheduler, dueTimeOf } from './backup-scheduler.ts'
 
@@ -42,12 +43,16 @@ test('a backup under a clock that was years ahead does not suspend the schedule'
 test('two nodes that both think they lead start one backup (BACKUP-15)', async () => {
   const store = new SoloTable()
   const config = backupSchema.parse({ location: '/unused', every: '1d' })
+  const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => false }
   const warnings: string[] = []
   for (const seed of [1, 2]) {
     const random = createPrng(seed).range
     const context = { store, view: new ResourceView(store), clock: systemClock, random }
     const warn = (message: string): void => void warnings.push(message)
-    new BackupScheduler({ ...context, leads: () => true, warn }, () => config).maintain()
+    new BackupScheduler(
+      { ...context, leads: () => true, warn, ...backups },
+      () => config,
+    ).maintain()
   }
   while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
   assert.equal(store.table.countOf('operation'), 1)

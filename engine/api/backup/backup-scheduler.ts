@@ -13,7 +13,7 @@ import {
 import { decodeOperation, hasEnded } from '#engine/catalog/operation-record'
 import { removalsOf } from '#engine/catalog/resource-table'
 import { backupIdOf } from '#engine/cluster/backup/backup-folder'
-import { openBackupStore } from '#engine/cluster/backup/open-store'
+import type { OpenStore } from '#engine/cluster/backup/open-store'
 import { pruneBackups } from '#engine/cluster/backup/retention'
 import { type BackupConfig, configuredMs } from '#engine/kernel/backup-config'
 import { startOperation } from '../operations/operation-service.ts'
@@ -34,7 +34,11 @@ const warningIntervalMs = 60_000
 
 const kind = 'OPERATION_KIND_BACKUP'
 
-type Context = ResourceContext & LeaderJobContext
+interface Context extends ResourceContext, LeaderJobContext {
+  readonly openStore: OpenStore
+  /** The archive no longer continues the last successful backup (ARCHIVE-5). */
+  readonly isChainEnded: () => boolean
+}
 
 export interface BackupTimes {
   readonly everyMs: number
@@ -97,8 +101,14 @@ export class BackupScheduler {
     const schedule = backupScheduleOf(store.table) ?? newSchedule(drawHex(random, 4))
     if (schedule.running !== undefined) return await this.recordEnd(schedule, schedule.running)
     if (schedule.endedId !== this.prunedAfterId) return await this.prune(schedule, location)
-    const dueMs = dueTimeOf(schedule, this.times, clock.wallMs())
+    const nowMs = clock.wallMs()
+    const needsBase = this.context.isChainEnded() && nowMs >= schedule.endedMs + retryDelayMsMin
+    const dueMs = dueTimeOf(needsBase ? { ...schedule, doneDueMs: 0 } : schedule, this.times, nowMs)
     if (dueMs === undefined) return
+    if (needsBase) {
+      const fields = { backupId: schedule.succeededId }
+      this.context.warn('the archive does not continue the last backup: a new one begins', fields)
+    }
     await this.begin(schedule, location, dueMs).catch((error: unknown) => {
       if (clock.monotonicMs() < this.nextWarningMs) return
       this.nextWarningMs = clock.monotonicMs() + warningIntervalMs
@@ -159,8 +169,8 @@ export class BackupScheduler {
   private async prune(schedule: BackupScheduleRecord, location: string): Promise<void> {
     this.prunedAfterId = schedule.endedId
     try {
-      const { keepLast, keepDays, s3 } = this.config
-      await pruneBackups(openBackupStore(location, s3), { ...schedule, keepLast, keepDays })
+      const { keepLast, keepDays } = this.config
+      await pruneBackups(this.context.openStore(location), { ...schedule, keepLast, keepDays })
     } catch (error) {
       this.context.warn('old backups were not deleted', { error: messageOf(error) })
       // After a failed backup the cause is usually the same, and has been counted.

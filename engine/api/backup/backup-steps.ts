@@ -14,11 +14,11 @@ import {
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import type { PartState } from '#engine/cluster/backup/backup-writer'
-import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { backupRetryMs, type PartState } from '#engine/cluster/backup/backup-writer'
+import { withProbe } from '#engine/cluster/backup/location-probe'
+import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
 import { partName, type PartSummary } from '#engine/cluster/backup/part-file'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
-import type { S3Config } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version } from '#engine/kernel/version'
 import { chunkBytesMax } from '#storage'
@@ -32,6 +32,7 @@ const roundsMax = 4
 const stalledMs = 15 * 60_000
 /** For one poll. A busy node that misses it loses its part to another. */
 const pollTimeoutMs = 5_000
+const probeTimeoutMs = 10_000
 
 /** A backup's progress: the only state that survives between two steps. */
 interface Cursor {
@@ -56,21 +57,25 @@ export interface BackupDetails {
 
 export interface BackupStepContext extends ClusterStepContext {
   /** Absent: only the environment names an S3 server. */
-  readonly s3?: () => S3Config
+  readonly openStore?: OpenStore
   readonly onCompleted?: (backupId: string, location: string) => void
 }
 
 interface Order extends BackupDetails {
   readonly store: BackupStore
+  /** For a step whose failure would waste all the parts. */
+  readonly retryingStore: BackupStore
 }
 
 export function backupStep(context: BackupStepContext): OperationStep {
+  const open: OpenStore =
+    context.openStore ?? ((location) => openBackupStore(location, { addressing: 'path' }))
   return async (request, cursor) => {
     const details = request.details as unknown as BackupDetails
     try {
-      const store = openBackupStore(details.location, context.s3?.() ?? { addressing: 'path' })
-      if (details.verifies) return await verifyNext(context, { ...details, store }, cursor)
-      return await backUpNext(context, { ...details, store }, cursor)
+      const { location, verifies } = details
+      const stores = { store: open(location), retryingStore: open(location, backupRetryMs) }
+      return await (verifies ? verifyNext : backUpNext)(context, { ...details, ...stores }, cursor)
     } catch (error) {
       if (error instanceof SchedulerError) throw error
       // Errors of the store need an operator, so they fail the operation.
@@ -85,13 +90,15 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
   const state = topology()
   const next = (cursor: Cursor, done = 0) => progress(JSON.stringify(cursor), done)
   if (text === '') {
+    await assertShared(context, order)
     await beginBackup(store, begunOf(order, state))
     return next({ tries: 0, parts: [] })
   }
   const cursor = JSON.parse(text) as Cursor
   const { parts } = cursor
   if (parts.length > state.shards) {
-    await completeBackup(store, { ...begunOf(order, state), completedMs: clock.wallMs(), parts })
+    const manifest = { ...begunOf(order, state), completedMs: clock.wallMs(), parts }
+    await completeBackup(order.retryingStore, manifest)
     context.onCompleted?.(backupId, order.location)
     // What a dead writer left behind only takes space: the backup is whole either way.
     await store.discardUnfinished(backupId).catch(() => {})
@@ -109,6 +116,27 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
   const tries = cursor.tries + 1
   if (tries < roundsMax * nodes.length) return next({ tries, parts })
   throw new SchedulerError('BACKUP_FAILED', problem ?? `shard ${parts.length} makes no progress`)
+}
+
+/** BACKUP-19. A node that has just died does not hold up the backup, but a majority must answer. */
+async function assertShared(context: ClusterStepContext, { store, location, backupId }: Order) {
+  const { cluster, topology, isAlive } = context
+  const nodes = topology().nodes.filter(({ id }) => isAlive(id as NodeId))
+  const ask = (node: number): Promise<{ readonly problem?: string | undefined } | undefined> =>
+    cluster
+      .call(node, 'probeBackup', { location, backupId }, probeTimeoutMs)
+      .catch((error: SchedulerError) => (error.code === 'UNIMPLEMENTED' ? {} : undefined))
+  const answers = await withProbe(store, backupId, () =>
+    Promise.all(nodes.map(({ id }) => ask(id))),
+  )
+  const problems = answers.flatMap((answer) => answer?.problem ?? [])
+  const silent = nodes.filter((_, at) => answers[at] === undefined).map(({ id }) => id)
+  if (silent.length > 0 && 2 * silent.length >= nodes.length) {
+    problems.push(`node ${silent.join(', ')} did not say in time whether it reaches ${location}`)
+  }
+  if (problems.length === 0) return
+  await store.discardUnfinished(backupId)
+  throw new SchedulerError('BACKUP_FAILED', problems.join('; '))
 }
 
 async function askForPart(
@@ -150,7 +178,7 @@ function replicasOf(state: Topology, group: number): readonly number[] {
 }
 
 async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: string) {
-  const { store, location, backupId } = order
+  const { store, retryingStore, location, backupId } = order
   const manifest = await readManifest(store, backupId)
   if (manifest === undefined) {
     const isBegun = (await readBegun(store, backupId)) !== undefined
@@ -163,6 +191,6 @@ async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: s
     await noteVerified(store, backupId, clock.wallMs())
     return progress(undefined, 0)
   }
-  await verifyPart(store, manifest, part)
+  await verifyPart(retryingStore, manifest, part)
   return progress(String(at + 1), 1)
 }

@@ -177,8 +177,9 @@ export class Dispatcher {
   private messageOf({ key, alert, delivery }: Owed): Notification {
     const { cluster } = this.o.sender
     const { queue, severity, subjectCount, subjects, startedMs, revision } = alert
+    const { raisedBy = cluster } = alert
     const record = this.o.store.table.get('rule', key)
-    const alertKey = `schedd-${hash53(`${cluster}/${key}/${alert.condition}`).toString(36)}`
+    const alertKey = `schedd-${hash53(`${raisedBy}/${key}/${alert.condition}`).toString(36)}`
     const resolution = delivery.isRemoved ? 'closed' : alert.status
     const endedMs = alert.status === 'firing' ? (record?.updatedMs ?? 0) : alert.revisedMs
     const endTime = new Date(Math.max(endedMs, startedMs)).toISOString()

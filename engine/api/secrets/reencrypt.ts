@@ -2,7 +2,11 @@
 
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import { Keyring } from '#engine/catalog/secrets/keyring'
-import { encryptionKeyIdOf, reencrypted } from '#engine/catalog/secrets/secret-records'
+import {
+  encryptedRecords,
+  encryptionKeyIdOf,
+  reencrypted,
+} from '#engine/catalog/secrets/secret-records'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { change } from '../request/resource-calls.ts'
@@ -20,8 +24,7 @@ export async function reencryptAll(context: SecretContext, call: CallContext): P
   if (keyId === undefined) throw keyring.lacksKey()
   const endMs = clock.monotonicMs() + call.timeoutMs
   const old = (): ResourceRecord[] =>
-    (['secret', 'credential', 'channel'] as const)
-      .flatMap((kind) => store.table.list(kind))
+    encryptedRecords(store.table)
       .filter((record) => encryptionKeyIdOf(record) !== keyId)
       .slice(0, batchMax)
   let count = 0

@@ -43,6 +43,10 @@ export class Keyring {
     return this.#current
   }
 
+  has(keyId: string): boolean {
+    return this.#keys.has(keyId)
+  }
+
   encrypt(name: string, plain: Uint8Array): Encrypted {
     const keyId = this.#current
     const key = this.#keys.get(keyId ?? '')

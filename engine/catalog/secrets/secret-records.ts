@@ -1,5 +1,6 @@
 // The catalog records of secrets and credentials: a public part, and the encrypted material.
 
+import { memoized } from '#engine/kernel/caches'
 import { apiCodec, internalCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
@@ -92,6 +93,18 @@ export function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array 
 export function encryptionKeyIdOf(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
+
+export function encryptedRecords(table: ResourceReader): ResourceRecord[] {
+  return (['secret', 'credential', 'channel'] as const).flatMap((kind) => table.list(kind))
+}
+
+/** The keys that records are encrypted under and that the keyring lacks, sorted. */
+export function missingKeyIds(keyring: Keyring, table: ResourceReader): string[] {
+  const ids = new Set(encryptedRecords(table).map(keyIdOf))
+  return [...ids].filter((id) => !keyring.has(id)).sort()
+}
+
+const keyIdOf = memoized(encryptionKeyIdOf)
 
 /** Re-encrypts the record under the current key. Throws a DecryptionError. */
 export function reencrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {

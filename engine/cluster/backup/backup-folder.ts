@@ -4,7 +4,8 @@
 //   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
 
 import { crc32 } from 'node:zlib'
-import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
+import { type BackupStore, isRefusedFile, MissingFileError, pathOf } from './backup-store.ts'
+import { isProbeName } from './location-probe.ts'
 import {
   BackupDamageError,
   digestOf,
@@ -45,6 +46,11 @@ export interface Manifest extends Begun {
 export function backupIdOf(createdMs: number, suffix: string): string {
   const time = new Date(createdMs).toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')
   return `${time}-${suffix}`
+}
+
+/** When the backup with a generated id began, in whole seconds. */
+export function timeOfId(id: string): number {
+  return Date.parse(id.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5'))
 }
 
 /** Only generated ids match, which rules out path traversal. */
@@ -89,9 +95,9 @@ export async function listBackups(store: BackupStore): Promise<string[]> {
   return (await store.folders()).filter(isBackupId).sort().toReversed()
 }
 
-/** For `catch`: a damaged file counts as absent, an unreachable store stays an error. */
+/** For `catch`: a damaged or refused file counts as absent, an unreachable store stays an error. */
 export function ignoreDamage(error: unknown): undefined {
-  if (!(error instanceof BackupDamageError)) throw error
+  if (!(error instanceof BackupDamageError || isRefusedFile(error))) throw error
 }
 
 export const fileOf = (part: PartSummary): string => part.file ?? partName(part.group)
@@ -139,7 +145,7 @@ export async function verifyPart(
  */
 export async function removeBackup(store: BackupStore, backupId: string): Promise<void> {
   const present = (await store.files(backupId)).map(({ name }) => name)
-  for (const name of [manifestName, verifiedName, ...present.filter(isPartName)]) {
+  for (const name of [manifestName, verifiedName, ...present.filter(isPartOrProbe)]) {
     if (present.includes(name)) await store.remove(backupId, name)
   }
   await store.discardUnfinished(backupId)
@@ -149,11 +155,13 @@ export async function removeBackup(store: BackupStore, backupId: string): Promis
   await store.discardUnfinished(backupId)
 }
 
+const isPartOrProbe = (name: string): boolean => isPartName(name) || isProbeName(name)
+
 /** Removes what abandoned writers left beside a complete backup's parts. */
 export async function removeStrayParts(store: BackupStore, manifest: Manifest): Promise<void> {
   const wanted = new Set(manifest.parts.map(fileOf))
   for (const { name } of await store.files(manifest.backupId)) {
-    if (isPartName(name) && !wanted.has(name)) await store.remove(manifest.backupId, name)
+    if (isPartOrProbe(name) && !wanted.has(name)) await store.remove(manifest.backupId, name)
   }
   await store.discardUnfinished(manifest.backupId)
 }

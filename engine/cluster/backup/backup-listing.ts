@@ -10,16 +10,16 @@ import {
 } from './backup-folder.ts'
 import type { BackupStore } from './backup-store.ts'
 
-/** Undefined: the folder holds no backup. */
+/** Undefined: the folder holds no backup that can be read, which must not hide the others. */
 export async function describeBackup(
   store: BackupStore,
   backupId: string,
 ): Promise<object | undefined> {
   const [manifest, verifiedMs] = await Promise.all([
-    readManifest(store, backupId).catch(ignoreUnreadable),
+    readManifest(store, backupId).catch(ignoreDamage),
     readVerified(store, backupId),
   ])
-  const begun = manifest ?? (await readBegun(store, backupId).catch(ignoreUnreadable))
+  const begun = manifest ?? (await readBegun(store, backupId).catch(ignoreDamage))
   if (begun === undefined) return undefined
   const parts = manifest?.parts ?? []
   return {
@@ -35,9 +35,4 @@ export async function describeBackup(
     scheduled: begun.scheduleId !== undefined,
     encrypted: begun.recipients !== undefined,
   }
-}
-
-/** A damaged backup, or another user's, must not hide the others. */
-function ignoreUnreadable(error: unknown): undefined {
-  return (error as NodeJS.ErrnoException).code === 'EACCES' ? undefined : ignoreDamage(error)
 }

@@ -35,3 +35,9 @@ export class MissingFileError extends Error {
 export function pathOf({ location }: Pick<BackupStore, 'location'>, ...names: string[]): string {
   return [location.replace(/\/+$/, ''), ...names].join('/')
 }
+
+/** The store withholds this one file: another user's, in cold storage, or under a lost key. */
+export function isRefusedFile(error: unknown): boolean {
+  const { code = '' } = error as { readonly code?: string }
+  return ['EACCES', 'AccessDenied', 'InvalidObjectState'].includes(code) || code.startsWith('KMS.')
+}

@@ -3,17 +3,19 @@
 //       read index before the snapshot, so a follower may write it too.
 
 import { type Clock, pause } from '#base/clock'
-import type { S3Config } from '#engine/kernel/backup-config'
 import { overloaded } from '#engine/kernel/errors'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { readBegun, readManifest } from './backup-folder.ts'
 import { pathOf } from './backup-store.ts'
-import { openBackupStore } from './open-store.ts'
+import { answerProbe } from './location-probe.ts'
+import type { OpenStore } from './open-store.ts'
 import { partName, type PartSummary, writePart } from './part-file.ts'
 
 /** Parts that one node writes at a time. */
 export const backupJobsMax = 4
+/** A backup under way outlasts a disturbance of its bucket that is this long. */
+export const backupRetryMs = 60_000
 /** A job's result is retained this long. */
 const rememberedMs = 10 * 60_000
 const readIndexTimeoutMs = 5_000
@@ -56,13 +58,13 @@ interface Job {
 export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
-  private readonly s3: () => S3Config
+  private readonly openStore: OpenStore
   private readonly jobs = new Map<string, Job>()
 
-  constructor(self: number, clock: Clock, s3: () => S3Config) {
+  constructor(self: number, clock: Clock, openStore: OpenStore) {
     this.self = self
     this.clock = clock
-    this.s3 = s3
+    this.openStore = openStore
   }
 
   /** Starts writing a part, or returns its progress. A failure is reported once. */
@@ -85,18 +87,32 @@ export class BackupWriter {
     return { bytes, part, problem }
   }
 
+  /** BACKUP-19. */
+  async probe(location: string, backupId: string): Promise<{ readonly problem?: string }> {
+    try {
+      await answerProbe(this.openStore(location), backupId, this.self)
+      return {}
+    } catch (error) {
+      return { problem: this.problemOf(error) }
+    }
+  }
+
+  private problemOf(error: unknown): string {
+    return `node ${this.self}: ${error instanceof Error ? error.message : String(error)}`
+  }
+
   private async run(job: Job, order: PartOrder, source: BackupSource): Promise<void> {
     try {
       job.part = await this.write(job, order, source)
     } catch (error) {
-      job.problem = `node ${this.self}: ${error instanceof Error ? error.message : String(error)}`
+      job.problem = this.problemOf(error)
     }
     job.endedMs = this.clock.monotonicMs()
   }
 
   private async write(job: Job, order: PartOrder, source: BackupSource): Promise<PartSummary> {
     const { location, backupId, bytesPerSecond, group, file = partName(group) } = order
-    const store = openBackupStore(location, this.s3())
+    const store = this.openStore(location, backupRetryMs)
     const begun = await readBegun(store, backupId)
     if (begun === undefined) {
       throw new Error(

@@ -26,7 +26,8 @@ const readBytes = 1 << 20
 /** A directory that takes longer for one call counts as hung. */
 const callTimeoutMs = 120_000
 
-const temporaryName = /^(shard-\d{5}\.[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
+const temporaryName =
+  /^((shard-\d{5}\.|probe|\d{8}T\d{6}\.)[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
 
 /** The end of the last call, by directory (BACKUP-10). */
 const lastCalls = new Map<string, Promise<unknown>>()

@@ -6,9 +6,13 @@ import { DirectoryStore } from './directory-store.ts'
 import { S3Client } from './s3-client.ts'
 import { S3Store } from './s3-store.ts'
 
+/** `retryForMs`: a bucket's passing failures are retried this long; absent: for a few seconds. */
+export type OpenStore = (location: string, retryForMs?: number) => BackupStore
+
 /** Throws if a bucket's server is not configured. Nothing is contacted yet. */
-export function openBackupStore(location: string, s3: S3Config): BackupStore {
+export function openBackupStore(location: string, s3: S3Config, retryForMs = 0): BackupStore {
   const found = bucketOf(location)
   if (found === undefined) return new DirectoryStore(location)
-  return new S3Store(location, found.prefix, new S3Client(found.bucket, s3, process.env))
+  const client = new S3Client(found.bucket, s3, process.env, retryForMs)
+  return new S3Store(location, found.prefix, client)
 }

@@ -3,7 +3,9 @@
 //       stands in their markers. Another cluster of the same name has another id.
 //   BACKUP-14. A complete backup is deleted only while the schedule's last successful one is there
 //       with all its parts, and that one is never deleted.
+//   ARCHIVE-10. The archive is kept from the oldest kept backup on.
 
+import { isArchiveFolder, isSegmentName, namingSlackMs, segmentPlace } from './archive-segment.ts'
 import {
   assertPartsPresent,
   ignoreDamage,
@@ -17,6 +19,8 @@ import {
 import type { BackupStore } from './backup-store.ts'
 
 const dayMs = 86_400_000
+/** Segments that are removed at a time. */
+const removalsMax = 8
 
 export interface Retention {
   readonly keepLast: number
@@ -41,11 +45,26 @@ export async function pruneBackups(store: BackupStore, order: PruneOrder): Promi
   if (newest !== undefined) {
     await assertPartsPresent(store, newest)
     await removeStrayParts(store, newest).catch(note)
-    for (const { backupId } of expiredOf(complete, newest, order).toReversed()) {
-      await removeBackup(store, backupId).catch(note)
-    }
+    const expired = expiredOf(complete, newest, order)
+    for (const { backupId } of expired.toReversed()) await removeBackup(store, backupId).catch(note)
+    const kept = complete.filter((backup) => !expired.includes(backup))
+    const oldestMs = Math.min(...kept.map(({ createdMs }) => createdMs))
+    await pruneArchive(store, order.scheduleId, oldestMs).catch(note)
   }
   if (failures.length > 0) throw failures[0]
+}
+
+/** Removes the hours of the archive before those that a backup of `oldestMs` needs (ARCHIVE-10). */
+async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: number) {
+  const needed = segmentPlace(scheduleId, oldestMs - namingSlackMs).folder
+  for (const folder of (await store.folders()).sort()) {
+    if (!isArchiveFolder(folder, scheduleId) || folder >= needed) continue
+    const names = (await store.files(folder)).map(({ name }) => name).filter(isSegmentName)
+    while (names.length > 0) {
+      await Promise.all(names.splice(0, removalsMax).map((name) => store.remove(folder, name)))
+    }
+    await store.discardUnfinished(folder)
+  }
 }
 
 /**
@@ -66,7 +85,7 @@ export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
   })
 }
 
-/** Newest first. A backup with a damaged marker or manifest is left for a person to judge. */
+/** Newest first. A backup whose marker or manifest is unreadable is left for a person to judge. */
 async function ownBackups(store: BackupStore, { scheduleId, endedId, succeededId }: PruneOrder) {
   const complete: Manifest[] = []
   const incomplete: string[] = []

@@ -9,9 +9,12 @@ import { nextTurn, pause, systemClock } from '#base/clock'
 import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
 import { textOf } from './s3-xml.ts'
 
-const triesMax = 4
+const triesMin = 4
 /** Before the second try; each further one waits three times as long. */
 const retryDelayMs = 200
+const retryDelayMsMax = 10_000
+/** Completing an upload may take minutes, in which the server sends blanks. */
+const completion = { timeoutMs: 30 * 60_000, silenceMs: 150_000 } as const
 /** For a request without data; data adds time at `bytesPerSecondMin`. */
 const requestTimeoutMs = 20_000
 const bytesPerSecondMin = 128 << 10
@@ -30,6 +33,9 @@ export interface S3Request {
   readonly body?: Uint8Array
   /** The server moves so many bytes to answer, which extends the timeout. */
   readonly workBytes?: number
+  /** It makes an object, or begins the upload of one. */
+  readonly isCreation?: boolean
+  readonly isCompletion?: boolean
 }
 
 export interface S3Answer {
@@ -53,7 +59,10 @@ const remedies: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket or correct the location',
   InvalidAccessKeyId: 'check the access key',
   SignatureDoesNotMatch: 'check the secret of the access key',
-  AccessDenied: 'the key needs to list, get, put and delete objects and to list and abort uploads',
+  AccessDenied:
+    'the key needs to list, get, put and delete objects and to list and abort uploads; a policy ' +
+    'may also demand backup.s3.serverSideEncryption',
+  InvalidObjectState: 'bring the object back from its archive storage class first',
   PermanentRedirect: "set backup.s3.endpoint and backup.s3.region to the bucket's",
   AuthorizationHeaderMalformed: 'check backup.s3.region',
 }
@@ -65,8 +74,10 @@ export class S3Client {
   private readonly config: S3Config
   private readonly env: Environment
   private readonly endpoint: URL
+  private readonly retryForMs: number
 
-  constructor(bucket: string, config: S3Config, env: Environment) {
+  /** Passing failures are retried `triesMin` times, and for `retryForMs` at least. */
+  constructor(bucket: string, config: S3Config, env: Environment, retryForMs = 0) {
     const endpoint = config.endpoint ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'])
     if (!endpoint)
       throw new Error('no S3 server is named: set backup.s3.endpoint or AWS_ENDPOINT_URL')
@@ -75,21 +86,30 @@ export class S3Client {
     this.bucket = bucket
     this.config = config
     this.env = env
+    this.retryForMs = retryForMs
     this.endpoint = new URL(endpoint)
   }
 
   /** Rejects with {@link S3Error} if the server refuses. */
   async send(request: S3Request): Promise<S3Answer> {
-    const headers = await headersOf(request)
+    const headers = { ...(await headersOf(request)), ...encryptionHeaders(request, this.config) }
     const way = this.config.proxy === undefined ? '' : ' through backup.s3.proxy'
     const place = `${this.endpoint.origin}${way}`
     const what = `${request.method} s3://${this.bucket}/${request.key} at ${place}`
+    const untilMs = systemClock.monotonicMs() + this.retryForMs
     for (let tries = 1; ; tries += 1) {
       const signed = await this.sign(request, headers)
       const answer = await this.exchange(request, signed).catch((error: Error) => error)
       if (!(answer instanceof Error) && !isRefusal(request, answer)) return answer
-      if (tries === triesMax || !isTransient(answer)) throw errorOf(what, answer)
-      await pause(systemClock, retryDelayMs * 3 ** (tries - 1))
+      const leftMs = untilMs - systemClock.monotonicMs()
+      if ((tries >= triesMin && leftMs <= 0) || !isTransient(answer)) {
+        throw errorOf(what, answer, tries)
+      }
+      const delayMs = Math.min(retryDelayMs * 3 ** (tries - 1), retryDelayMsMax)
+      const askedMs = Math.min(retryAfterMs(answer), leftMs)
+      // The fraction of the current millisecond keeps nodes from retrying in step.
+      const jitter = 1 - (systemClock.monotonicMs() % 1) / 2
+      await pause(systemClock, Math.max(delayMs * jitter, askedMs))
     }
   }
 
@@ -132,7 +152,7 @@ export class S3Client {
   }
 
   private async exchange(
-    { method, body, workBytes = body?.length ?? 0 }: S3Request,
+    { method, body, isCompletion, workBytes = body?.length ?? 0 }: S3Request,
     { url, headers, ca }: Awaited<ReturnType<S3Client['sign']>>,
   ): Promise<S3Answer> {
     const { Agent, ProxyAgent, request } = await import('undici')
@@ -144,8 +164,16 @@ export class S3Client {
         ? new Agent({ connect: tls, maxResponseSize })
         : new ProxyAgent({ uri, proxyTunnel: true, requestTls: tls, maxResponseSize })
     try {
-      const signal = AbortSignal.timeout(timeoutMs)
-      const answer = await request(url, { method, headers, body: body ?? null, signal, dispatcher })
+      const signal = AbortSignal.timeout(isCompletion ? completion.timeoutMs : timeoutMs)
+      const silenceMs = isCompletion ? completion.silenceMs : timeoutMs
+      const limits = { signal, headersTimeout: silenceMs, bodyTimeout: silenceMs }
+      const answer = await request(url, {
+        method,
+        headers,
+        body: body ?? null,
+        dispatcher,
+        ...limits,
+      })
       const bytes = Buffer.from(await answer.body.arrayBuffer())
       return { status: answer.statusCode, headers: answer.headers, body: bytes }
     } finally {
@@ -169,8 +197,20 @@ async function headersOf({ body, range }: S3Request): Promise<Record<string, str
   }
 }
 
-/** Completing an upload can fail after the status 200 was sent. */
-function isRefusal({ method }: S3Request, { status, body }: S3Answer): boolean {
+function encryptionHeaders({ isCreation }: S3Request, config: S3Config): Record<string, string> {
+  const { serverSideEncryption, kmsKeyId } = config
+  if (!isCreation || serverSideEncryption === undefined) return {}
+  const name = 'x-amz-server-side-encryption'
+  return { [name]: serverSideEncryption, ...(kmsKeyId && { [`${name}-aws-kms-key-id`]: kmsKeyId }) }
+}
+
+function retryAfterMs(answer: S3Answer | Error): number {
+  return answer instanceof Error ? 0 : Number(answer.headers['retry-after']) * 1_000 || 0
+}
+
+/** Completing an upload can fail, or break off, after the status 200 was sent. */
+function isRefusal({ method, isCompletion }: S3Request, { status, body }: S3Answer): boolean {
+  if (isCompletion && !body.includes('<CompleteMultipartUploadResult')) return true
   return status >= 300 || (method === 'POST' && body.includes('<Error>'))
 }
 
@@ -179,10 +219,10 @@ function isTransient(answer: S3Answer | Error): boolean {
   return answer.status >= 500 || [200, 408, 429].includes(answer.status)
 }
 
-function errorOf(what: string, answer: S3Answer | Error): Error {
+function errorOf(what: string, answer: S3Answer | Error, tries: number): Error {
   if (answer instanceof Error) {
     const reason = answer.message || (answer as NodeJS.ErrnoException).code
-    return new Error(`${what} failed ${triesMax} times: ${reason}`, { cause: answer })
+    return new Error(`${what} failed ${tries} times: ${reason}`, { cause: answer })
   }
   // The rest of the body may repeat the request's headers, with the session token.
   const xml = answer.body.toString()

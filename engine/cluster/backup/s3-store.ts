@@ -36,10 +36,11 @@ export class S3Store implements BackupStore {
     const key = this.keyOf(backupId, name)
     let uploadId: string | undefined
     const tags: string[] = []
+    let bytes = 0
     try {
       for await (const { body, isLast } of piecesOf(chunks)) {
         if (isLast && uploadId === undefined) {
-          await this.client.send({ method: 'PUT', key, body })
+          await this.client.send({ method: 'PUT', key, body, isCreation: true })
           return
         }
         if (tags.length === uploadPiecesMax) throw new Error(`${key} is too large for one upload`)
@@ -47,8 +48,14 @@ export class S3Store implements BackupStore {
         const query = { partNumber: String(tags.length + 1), uploadId }
         const { headers } = await this.client.send({ method: 'PUT', key, query, body })
         tags.push(String(headers['etag']))
+        bytes += body.length
       }
-      await this.completeUpload(key, uploadId ?? '', tags)
+      await this.completeUpload(key, uploadId ?? '', tags).catch(async (error: unknown) => {
+        // The answer to an earlier try was lost, if the object is there.
+        ignoring('NoSuchUpload')(error)
+        const stored = (await this.files(backupId)).find((file) => file.name === name)
+        if (stored?.bytes !== bytes) throw error
+      })
     } catch (error) {
       // If this fails too, `discardUnfinished` finds the upload later.
       if (uploadId !== undefined) await this.abortUpload(key, uploadId).catch(() => {})
@@ -131,7 +138,8 @@ export class S3Store implements BackupStore {
   }
 
   private async beginUpload(key: string): Promise<string> {
-    const { body } = await this.client.send({ method: 'POST', key, query: { uploads: '' } })
+    const query = { uploads: '' }
+    const { body } = await this.client.send({ method: 'POST', key, query, isCreation: true })
     return textOf(body.toString(), 'UploadId')
   }
 
@@ -141,7 +149,7 @@ export class S3Store implements BackupStore {
     )
     const body = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`)
     const query = { uploadId }
-    await this.client.send({ method: 'POST', key, query, body, workBytes: uploadPieceBytes })
+    await this.client.send({ method: 'POST', key, query, body, isCompletion: true })
   }
 
   private async abortUpload(key: string, uploadId: string): Promise<void> {

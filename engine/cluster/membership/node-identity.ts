@@ -19,6 +19,10 @@ type Name =
   | 'gone'
   /** The id of a backup whose restore has not finished (BACKUP-8). */
   | 'restoring'
+  /** The audit record of a finished restore, until it is committed. */
+  | 'restoreAudit'
+  /** How far the archive is known to reach. */
+  | 'archived'
   /** A forced recovery to perform, and the groups recovered but not yet reported. */
   | 'recovery'
   | 'recovered'

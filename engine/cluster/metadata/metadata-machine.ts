@@ -3,7 +3,6 @@
 
 import { pack, unpack } from 'msgpackr'
 import type { LogIndex, Term } from '#base/brand'
-import { withoutBackups } from '#engine/catalog/operation-record'
 import {
   type ChangeResources,
   noResources,
@@ -39,14 +38,15 @@ interface Stored extends SnapshotMeta {
   readonly audits?: AuditTotals
 }
 
-/** The stored state for a restored cluster: only the resources survive, minus running backups. */
+/** The stored state for a restored cluster: only the resources and the audit log survive. */
 export function restoredMetadata(
   bytes: Uint8Array,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
+  change: (resources: StoredResources) => StoredResources,
 ): Uint8Array {
-  const { resources } = unpack(bytes) as Stored
-  const retained = resources && { resources: withoutBackups(resources) }
-  return pack({ ...meta, state, ...retained } satisfies Stored)
+  const { resources = noResources, audits } = unpack(bytes) as Stored
+  const kept = { resources: change(resources), ...(audits && { audits }) }
+  return pack({ ...meta, state, ...kept } satisfies Stored)
 }
 
 /** The stored state at another log position. */

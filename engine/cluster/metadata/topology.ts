@@ -84,6 +84,8 @@ export interface Topology {
   readonly createdMs: number
   /** The build that created or restored the cluster; absent if that was 0.1.0. */
   readonly foundedBy?: ClusterVersion
+  /** Names what the cluster was restored from; equal on all its nodes (BACKUP-18). */
+  readonly restoredPoint?: string
   // The lists below are absent until first used. All but `leaving` and `dismissed` are sorted.
   readonly admissions?: readonly NodeAdmission[]
   readonly members?: readonly MemberNumber[]

@@ -101,7 +101,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(14, {
+const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(15, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -124,6 +124,7 @@ const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(14, 
   creationsUntilMs: optional(number, 0),
   backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text }), 0),
   level: optional(number, 0),
+  lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number })),
 })
 
 /** The format goes in front: there a build without formats fails rather than skip it. */

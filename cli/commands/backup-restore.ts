@@ -1,0 +1,134 @@
+// `schedctl backup restore`. It runs without a session: the new cluster does not exist yet.
+
+import { tmpdir, userInfo } from 'node:os'
+import type { Command } from 'commander'
+import type { restoreBackup } from '#engine'
+import { readTime } from '#proto/read'
+import { UsageError } from '../failure.ts'
+import { failingAs, openSource, type SourceOptions, withScratch } from './backup-offline.ts'
+
+type Restored = Awaited<ReturnType<typeof restoreBackup>>
+
+interface RestoreOptions extends SourceOptions {
+  readonly config: string
+  readonly to?: string
+  readonly stoppedAt?: string
+  readonly expireOverdue?: string
+  readonly archive: boolean
+  readonly paused?: boolean
+  readonly dryRun?: boolean
+  readonly scratch?: string
+  readonly ifEmpty?: boolean
+  readonly withoutSecrets?: boolean
+}
+
+export function registerRestore(backup: Command): void {
+  backup
+    .command('restore [id]')
+    .description("restore into the empty data directory of a new cluster's node (offline)")
+    .option(
+      '-d, --location <location>',
+      'directory or s3://BUCKET/PREFIX (default: backup.location)',
+    )
+    .requiredOption('-c, --config <file>', 'configuration of the node that will be started')
+    .option('-i, --identity <file>', 'private age key that opens an encrypted backup')
+    .option('--to <time>', 'restore to this time (default: the end of the archive)')
+    .option('--no-archive', 'restore the backup alone')
+    .option('--paused', 'deliver nothing until "schedctl cluster resume"')
+    .option('--stopped-at <time>', 'the old cluster delivered nothing after this time')
+    .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
+    .option('--without-secrets', 'restore although the key of the secrets is lost')
+    .option('--if-empty', 'succeed without restoring if the data directory has data')
+    .option('--dry-run', 'restore into a scratch node, and only report')
+    .option('--scratch <directory>', 'where that node goes (default: the temporary directory)')
+    .addHelpText(
+      'after',
+      '\nWithout an id, it takes the newest backup. Give the cluster a new name, and run this\n' +
+        'with the same arguments on every node before starting any:\n' +
+        '  schedctl backup restore 20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd -c schedd.yaml',
+    )
+    .action(restore)
+}
+
+function restore(backupId: string | undefined, options: RestoreOptions): Promise<void> {
+  const times = {
+    toMs: sameTime('--to', options.to),
+    stoppedMs: sameTime('--stopped-at', options.stoppedAt),
+    expireUntilMs: sameTime('--expire-overdue', options.expireOverdue),
+  }
+  return failingAs('the backup was not restored', async () => {
+    const { backupTools: tools, loadConfig, restoreBackup } = await import('#engine')
+    const config = loadConfig(options.config, process.env)
+    const { dataDirectory } = config.node
+    if (options.ifEmpty && tools.holdsData(dataDirectory)) {
+      return print(`${dataDirectory} has data: nothing is restored`)
+    }
+    const { source, s3, identities } = await openSource(options)
+    const request = {
+      ...times,
+      backupId,
+      identities,
+      location: source.location,
+      ignoresArchive: !options.archive,
+      isPaused: options.paused,
+      allowsLackedKeys: options.withoutSecrets,
+      actor: localUser(),
+      onPoint: printPoint,
+      say: (message: string) => void process.stderr.write(`${message}\n`),
+    }
+    if (!options.dryRun) return printResult(await restoreBackup({ ...request, config }), options)
+    await withScratch(options.scratch ?? tmpdir(), async (scratch) => {
+      const { name, shards } = config.cluster
+      const alone = tools.scratchConfig({ scratch, s3, secrets: config.secrets, name, shards })
+      printResult(await restoreBackup({ ...request, config: alone }), options)
+    })
+  })
+}
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
+const timeText = (ms: number): string => new Date(ms).toISOString()
+
+function printPoint({ manifest, archive, completeMs, endMs }: Restored['point']): void {
+  const what = archive === undefined ? 'without an archive' : 'and its archive'
+  print(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
+  print(`  kept:       all that was acknowledged before ${timeText(completeMs)}`)
+  const partly = endMs > completeMs ? ', and perhaps some before' : ''
+  print(`  lost:       all after ${timeText(endMs)}${partly}`)
+  for (const problem of archive?.problems ?? []) print(`  warning:    ${problem}`)
+}
+
+function printResult(restored: Restored, { dryRun, paused, expireOverdue }: RestoreOptions): void {
+  const { clusterName, point, groups, rows, entries, tasks, lackedKeys } = restored
+  const { backupId, shards } = point.manifest
+  const own = groups.length - 1
+  const where = own === shards ? '' : ` in this node's ${own} of ${shards} shards`
+  const fate = expireOverdue === undefined ? '' : ', before --expire-overdue'
+  print(`  overdue:    ${tasks.overdue} tasks${where}${fate}`)
+  print(`  may repeat: ${tasks.mayRepeat} tasks${where}`)
+  print(`  in doubt:   ${tasks.inDoubt} at-most-once tasks${where}; they fail as OUTCOME_UNKNOWN`)
+  for (const id of lackedKeys) print(`  warning:    secrets under the key ${id} can not be opened`)
+  if (dryRun) return print('dry run: nothing was restored')
+  const start = paused ? 'paused' : 'delivering at once'
+  print(
+    `backup/${backupId} restored for cluster ${clusterName}: ${groups.length} groups, ` +
+      `${rows} rows, ${entries} entries; restore the other nodes, then start all (${start})`,
+  )
+}
+
+/** A container's user may have no name. */
+function localUser(): string {
+  try {
+    return `local:${process.env['SUDO_USER'] ?? userInfo().username}`
+  } catch {
+    return `local:${process.getuid?.()}`
+  }
+}
+
+/** Accepts absolute times only: "now" would differ from node to node. */
+function sameTime(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  const reading = readTime(text)
+  if (reading.ok) return reading.value
+  const why = 'every node of the new cluster needs the same time'
+  throw new UsageError(`${flag}: ${reading.wrong}`, why, reading.mend)
+}

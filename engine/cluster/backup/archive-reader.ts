@@ -1,0 +1,202 @@
+// Reads the archive that continues a backup: first surveys how far it reaches, then yields runs.
+//   ARCHIVE-6. A group is continued only by entries that follow its part without a gap. A damaged
+//       segment counts as missing, and both are reported.
+
+import { buffer } from 'node:stream/consumers'
+import { compareText } from '#base/order'
+import { commandLevel } from '../metadata/feature-levels.ts'
+import {
+  decodeSegment,
+  isArchiveFolder,
+  isSegmentName,
+  namingSlackMs,
+  type Run,
+  type RunWithEntries,
+  type Segment,
+  type SegmentHeader,
+  type SegmentPlace,
+  segmentPlace,
+  unwrapKey,
+} from './archive-segment.ts'
+import type { Manifest } from './backup-folder.ts'
+import { type BackupStore, pathOf } from './backup-store.ts'
+import { BackupDamageError, type PartSummary } from './part-file.ts'
+
+/** Segments that are read at a time: most are small, and each costs a round trip. */
+const readAheadMax = 8
+
+interface SurveyedSegment extends SegmentPlace {
+  readonly header: SegmentHeader
+}
+
+export interface GroupReach {
+  /** The last entry that follows the backup without a gap. */
+  readonly last: number
+  /** The last entry that is there at all. */
+  readonly highest: number
+  /** Up to `last` it has every write that was acknowledged before this time. */
+  readonly completeMs: number
+}
+
+export interface ArchiveSurvey {
+  /** In the order of their names. */
+  readonly segments: readonly SurveyedSegment[]
+  /** By group. */
+  readonly groups: readonly GroupReach[]
+  /** When the newest segment was cut. */
+  readonly endMs: number
+  /** Gaps and damaged segments, in words. */
+  readonly problems: readonly string[]
+}
+
+/** Undefined: no archive continues this backup. Needs no key. */
+export async function surveyArchive(
+  store: BackupStore,
+  manifest: Manifest,
+): Promise<ArchiveSurvey | undefined> {
+  const segments: SurveyedSegment[] = []
+  const problems: string[] = []
+  const look = (place: SegmentPlace): Promise<SurveyedSegment | BackupDamageError> =>
+    readSegment(store, place).then(
+      ({ header }) => ({ ...place, header }),
+      (error: unknown) => (error instanceof BackupDamageError ? error : Promise.reject(error)),
+    )
+  for await (const found of readAhead(await placesAfter(store, manifest), look)) {
+    if (found instanceof BackupDamageError) problems.push(found.message)
+    else segments.push(found)
+  }
+  if (segments.length === 0 && problems.length === 0) return undefined
+  const runs = Map.groupBy(
+    segments.flatMap(({ header }) => header.runs),
+    ({ group }) => group,
+  )
+  const groups = manifest.parts.map((part) => reachOf(manifest, part, runs.get(part.group) ?? []))
+  for (const [group, { last, highest, completeMs }] of groups.entries()) {
+    if (highest === last) continue
+    const name = group === 0 ? 'the metadata group' : `shard ${group}`
+    const time = new Date(completeMs).toISOString()
+    problems.push(`the archive of ${name} has a gap after entry ${last} (${time})`)
+  }
+  const endMs = segments.reduce((most, { header }) => Math.max(most, header.cutMs), 0)
+  return { segments, groups, endMs, problems }
+}
+
+async function placesAfter(store: BackupStore, manifest: Manifest): Promise<SegmentPlace[]> {
+  const { scheduleId, createdMs } = manifest
+  if (scheduleId === undefined) return []
+  const first = segmentPlace(scheduleId, createdMs - namingSlackMs)
+  const places: SegmentPlace[] = []
+  for (const folder of await store.folders()) {
+    if (!isArchiveFolder(folder, scheduleId) || folder < first.folder) continue
+    for (const { name } of await store.files(folder)) {
+      if (isSegmentName(name) && name >= first.name) places.push({ folder, name })
+    }
+  }
+  return places.sort((a, b) => compareText(a.name, b.name))
+}
+
+/** ARCHIVE-6. */
+function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[]): GroupReach {
+  let [last, highest, completeMs] = [part.index, part.index, createdMs]
+  for (const run of runs.toSorted((a, b) => a.after - b.after)) {
+    highest = Math.max(highest, run.last)
+    if (run.after > last) continue
+    last = Math.max(last, run.last)
+    completeMs = Math.max(completeMs, run.completeMs ?? 0)
+  }
+  return { last, highest, completeMs }
+}
+
+export interface ArchivedRun extends RunWithEntries {
+  readonly cutMs: number
+  /** Of its segment, for messages. */
+  readonly path: string
+}
+
+export class ArchiveReader {
+  private readonly store: BackupStore
+  private readonly survey: ArchiveSurvey
+  private readonly identities: readonly string[] | undefined
+  private readonly keys = new Map<string, Promise<Buffer>>()
+
+  constructor(store: BackupStore, survey: ArchiveSurvey, identities?: readonly string[]) {
+    this.store = store
+    this.survey = survey
+    this.identities = identities
+  }
+
+  /**
+   * The runs that continue the groups of `from`, which maps each to its index. Every run begins at
+   * or before the end of those yielded before it, so entries may come twice.
+   */
+  async *continuing(from: ReadonlyMap<number, number>): AsyncGenerator<ArchivedRun> {
+    const reached = new Map(from)
+    const taken = new Set<Run>()
+    const take = (run: Run): boolean => {
+      const { group, after, last } = run
+      const index = reached.get(group)
+      if (index === undefined || taken.has(run) || after > index) return false
+      if (last === after || last <= (from.get(group) ?? 0)) return false
+      reached.set(group, Math.max(index, last))
+      taken.add(run)
+      return true
+    }
+    // A stand-in may have filled a gap later, so it takes as many passes as that happened in a row.
+    for (let count = -1; count < taken.size; ) {
+      count = taken.size
+      yield* this.runsWhere(take)
+    }
+  }
+
+  /** Asks about every run in the order of the segments, and then reads those that are wanted. */
+  async *runsWhere(isWanted: (run: Run) => boolean): AsyncGenerator<ArchivedRun> {
+    const wanted = this.survey.segments
+      .map((segment) => ({ segment, picks: segment.header.runs.map(isWanted) }))
+      .filter(({ picks }) => picks.includes(true))
+    const read = async ({ segment, picks }: (typeof wanted)[number]): Promise<ArchivedRun[]> => {
+      const path = pathOf(this.store, segment.folder, segment.name)
+      const { header, open } = await readSegment(this.store, segment)
+      const runs = open(await this.keyOf(header, path)).filter((_, at) => picks[at])
+      return runs.map((run) => ({ ...run, cutMs: header.cutMs, path }))
+    }
+    for await (const runs of readAhead(wanted, read)) yield* runs
+  }
+
+  /** Throws unless this build, with these keys, can read all segments. */
+  async assertReadable(): Promise<void> {
+    for (const { folder, name, header } of this.survey.segments) {
+      const path = pathOf(this.store, folder, name)
+      if (header.level > commandLevel) {
+        throw new Error(`${path} was written by a newer schedd; restore with that version`)
+      }
+      await this.keyOf(header, path)
+    }
+  }
+
+  private keyOf({ encryption }: SegmentHeader, path: string): Promise<Buffer> | undefined {
+    if (encryption === undefined) return undefined
+    if (this.identities === undefined) throw new Error(`${path} is encrypted: give --identity`)
+    const { wrappedKey } = encryption
+    const key =
+      this.keys.get(wrappedKey) ??
+      unwrapKey(wrappedKey, this.identities).catch((cause: Error) => {
+        throw new Error(`${path} does not open with this key: ${cause.message}`, { cause })
+      })
+    this.keys.set(wrappedKey, key)
+    return key
+  }
+}
+
+async function readSegment(store: BackupStore, { folder, name }: SegmentPlace): Promise<Segment> {
+  return decodeSegment(await buffer(store.read(folder, name)), pathOf(store, folder, name))
+}
+
+/** The results in the order of `items`. */
+async function* readAhead<Item, Result>(
+  items: readonly Item[],
+  read: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result> {
+  for (let at = 0; at < items.length; at += readAheadMax) {
+    yield* await Promise.all(items.slice(at, at + readAheadMax).map(read))
+  }
+}

@@ -1,0 +1,194 @@
+// A segment of the archive: runs of log entries that one node wrote at one time, and its name.
+//   ARCHIVE-1. A segment is checksummed whole. Its header is readable without a key, so gaps and
+//       damage are found before anything is restored.
+//
+//   file  = magic "SCHEDLOG", version u8, header length u32, header JSON, body, CRC-32 u32
+//   body  = the entries of all runs, in order; if encrypted: AES-256-GCM of them, then its tag
+//   entry = term f64, kind u8, length u32, payload
+
+import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
+import { crc32 } from 'node:zlib'
+import { defined } from '#base/assert'
+import type { LogIndex, Term } from '#base/brand'
+import type { RandomInt } from '#base/prng'
+import { drawBytes } from '#engine/catalog/secrets/signing-key'
+import type { Entry } from '#raft/core'
+import { throughAge } from './age-stream.ts'
+import { flaw } from './part-file.ts'
+
+const magic = Buffer.from('SCHEDLOG\x01', 'latin1')
+const headerAt = magic.length + 4
+const entryHeadBytes = 13
+const kinds = ['command', 'empty', 'membership'] as const
+const cipher = 'aes-256-gcm'
+const tagBytes = 16
+
+/** Consecutive entries of one group; there may be none. The property names are a stored format. */
+export interface Run {
+  readonly group: number
+  /** The entries are those in `(after, last]`. */
+  readonly after: number
+  readonly last: number
+  /** Every write that was acknowledged before this time is at or before `last`. */
+  readonly completeMs?: number | undefined
+  /** A shard's digest after `last`. */
+  readonly digest?: readonly [high: number, low: number] | undefined
+}
+
+export interface RunWithEntries extends Run {
+  readonly entries: readonly Entry[]
+}
+
+export interface SegmentHeader {
+  /** The writer's feature level. */
+  readonly level: number
+  /** When the entries were taken from the log. */
+  readonly cutMs: number
+  readonly runs: readonly Run[]
+  /** Both in base64. Absent: the body is not encrypted. */
+  readonly encryption?: { readonly wrappedKey: string; readonly nonce: string }
+}
+
+export interface SegmentKey {
+  readonly key: Uint8Array
+  /** `key` as an age file, in base64. */
+  readonly wrappedKey: string
+  /** For its nonces. */
+  readonly random: RandomInt
+}
+
+export async function newSegmentKey(
+  recipients: readonly string[],
+  random: RandomInt,
+): Promise<SegmentKey> {
+  const key = drawBytes(random, 32)
+  const wrapped = await buffer(throughAge({ recipients }, only(key)))
+  return { key, wrappedKey: wrapped.toString('base64'), random }
+}
+
+export function unwrapKey(wrappedKey: string, identities: readonly string[]): Promise<Buffer> {
+  return buffer(throughAge({ identities }, only(Buffer.from(wrappedKey, 'base64'))))
+}
+
+async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}
+
+export function encodeSegment(
+  content: { readonly level: number; readonly cutMs: number; runs: readonly RunWithEntries[] },
+  key: SegmentKey | undefined,
+): Buffer[] {
+  const encryption = key && {
+    wrappedKey: key.wrappedKey,
+    nonce: Buffer.from(drawBytes(key.random, 12)).toString('base64'),
+  }
+  const runs = content.runs.map((run) => ({ ...run, entries: undefined }))
+  const header = Buffer.from(JSON.stringify({ ...content, runs, encryption }))
+  const head = Buffer.concat([magic, uint32(header.length), header])
+  let body = [encodeEntries(content.runs.flatMap(({ entries }) => entries))]
+  if (key !== undefined && encryption !== undefined) {
+    const encryptor = createCipheriv(cipher, key.key, Buffer.from(encryption.nonce, 'base64'))
+    encryptor.setAAD(header)
+    body = [...body.map((plain) => encryptor.update(plain)), encryptor.final()]
+    body.push(encryptor.getAuthTag())
+  }
+  // Node's crc32 forgets its running value at some empty buffers.
+  const chunks = [head, ...body].filter(({ length }) => length > 0)
+  return [...chunks, uint32(chunks.reduce((sum, chunk) => crc32(chunk, sum), 0))]
+}
+
+function encodeEntries(entries: readonly Entry[]): Buffer {
+  const size = entries.reduce((sum, { payload }) => sum + entryHeadBytes + payload.length, 0)
+  const bytes = Buffer.alloc(size)
+  let at = 0
+  for (const { term, kind, payload } of entries) {
+    at = bytes.writeDoubleBE(term, at)
+    at = bytes.writeUInt8(kinds.indexOf(kind), at)
+    at = bytes.writeUInt32BE(payload.length, at)
+    bytes.set(payload, at)
+    at += payload.length
+  }
+  return bytes
+}
+
+function uint32(value: number): Buffer {
+  const bytes = Buffer.alloc(4)
+  bytes.writeUInt32BE(value)
+  return bytes
+}
+
+export interface Segment {
+  readonly header: SegmentHeader
+  /** `key`: the unwrapped one of an encrypted segment. */
+  readonly open: (key: Buffer | undefined) => RunWithEntries[]
+}
+
+/** Throws BackupDamageError (ARCHIVE-1). */
+export function decodeSegment(file: Buffer, path: string): Segment {
+  const end = file.length - 4
+  if (end < headerAt || crc32(file.subarray(0, end)) !== file.readUInt32BE(end)) {
+    throw flaw(path, 'it fails its checksum')
+  }
+  if (!file.subarray(0, magic.length).equals(magic)) {
+    throw flaw(path, 'it is no segment that this build reads')
+  }
+  const bodyAt = headerAt + file.readUInt32BE(magic.length)
+  const headerBytes = file.subarray(headerAt, bodyAt)
+  const header = JSON.parse(headerBytes.toString()) as SegmentHeader
+  const open = (key: Buffer | undefined): RunWithEntries[] => {
+    if (header.encryption === undefined) return decodeRuns(header, file.subarray(bodyAt, end))
+    const nonce = Buffer.from(header.encryption.nonce, 'base64')
+    const decryptor = createDecipheriv(cipher, defined(key, 'the key was unwrapped'), nonce)
+    decryptor.setAAD(headerBytes).setAuthTag(file.subarray(end - tagBytes, end))
+    const body = decryptor.update(file.subarray(bodyAt, end - tagBytes))
+    try {
+      decryptor.final()
+    } catch {
+      throw flaw(path, 'it was changed after its encryption')
+    }
+    return decodeRuns(header, body)
+  }
+  return { header, open }
+}
+
+function decodeRuns({ runs }: SegmentHeader, body: Buffer): RunWithEntries[] {
+  let at = 0
+  return runs.map((run) => {
+    const entries: Entry[] = []
+    for (let index = run.after + 1; index <= run.last; index += 1) {
+      const term = body.readDoubleBE(at) as Term
+      const kind = defined(kinds[body.readUInt8(at + 8)], 'an archived entry has a known kind')
+      const from = at + entryHeadBytes
+      at = from + body.readUInt32BE(at + 9)
+      // A copy: a record keeps parts of its entry, and must not keep the whole segment.
+      const payload = Buffer.from(body.subarray(from, at))
+      entries.push({ index: index as LogIndex, term, kind, payload })
+    }
+    return { ...run, entries }
+  })
+}
+
+// ----------------------------------------------------------------------------------------- names
+
+export interface SegmentPlace {
+  readonly folder: string
+  readonly name: string
+}
+
+/** A segment that continues a backup is named no earlier than this before the backup began. */
+export const namingSlackMs: number = 5 * 60_000
+
+/** `archive-1a2b3c4d-20261127T13/20261127T132600.123Z-node-2-9f3a11c0.log`: both sort by time. */
+export function segmentPlace(scheduleId: string, atMs: number, writer = ''): SegmentPlace {
+  const time = new Date(atMs).toISOString().replaceAll(/[-:]/g, '')
+  return { folder: `archive-${scheduleId}-${time.slice(0, 11)}`, name: `${time}-${writer}.log` }
+}
+
+export function isArchiveFolder(folder: string, scheduleId: string): boolean {
+  return /^archive-([0-9a-f]{8})-\d{8}T\d\d$/.exec(folder)?.[1] === scheduleId
+}
+
+export function isSegmentName(name: string): boolean {
+  return /^\d{8}T\d{6}\.\d{3}Z-node-\d+-[0-9a-f]{8}\.log$/.test(name)
+}

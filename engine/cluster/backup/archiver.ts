@@ -1,0 +1,260 @@
+// Continuous backup: copies the applied entries of this node's groups to the backup location.
+// Nothing waits for it. A group's leader writes; any other replica stands in if that makes no
+// progress. Committed entries never differ, so two writers only cause an overlap.
+//   ARCHIVE-4. Every replica keeps its log from the end of the archive on, up to a bound.
+//   ARCHIVE-5. A gap after the last successful backup ends the chain, and the schedule is told.
+
+import type { GroupId, NodeId } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
+import type { RandomInt } from '#base/prng'
+import type { BackupSchedule } from '#engine/catalog/backup-schedule'
+import type { BackupConfig } from '#engine/kernel/backup-config'
+import type { DigestRing } from '#engine/shard/digest-ring'
+import type { Entry } from '#raft/core'
+import type { GroupHandle } from '#raft/host'
+import type { StateStore } from '#storage'
+import { SingleFlight } from '../metadata/single-flight.ts'
+import { ArchiveProgress, type ArchiveReach, type ExchangeReach } from './archive-progress.ts'
+import type { RunWithEntries } from './archive-segment.ts'
+import { ArchiveTarget } from './archive-target.ts'
+import type { PartSummary } from './part-file.ts'
+import type { OpenStore } from './open-store.ts'
+
+export const archiveLimits = {
+  roundMs: 4_000,
+  /** Without progress by others for this long, a follower writes. */
+  standInAfterMs: 6_000,
+  /** For this long a leader that lacks the next entry leaves it to the others. */
+  skipAfterMs: 20_000,
+  /** Small enough for a single request to S3. */
+  segmentBytesMax: 12 << 20,
+  /** Unarchived log of one group: half of what would make it refuse writes (raft/host/group.ts). */
+  groupBytesMax: 64 << 20,
+  /** Unarchived log of all groups of a node. */
+  nodeBytesMax: 256 << 20,
+} as const
+
+const readTimeoutMs = 1_000
+const boundEveryMs = 1_000
+const warnEveryMs = 60_000
+/** A stopping node spends this long on its last segment. */
+const stopGraceMs = 2_000
+/** What an entry takes in memory beside its payload. */
+const entryOverheadBytes = 64
+
+export interface ArchivedReplica {
+  readonly handle: GroupHandle
+  readonly digests?: DigestRing
+}
+
+export interface ArchiverOptions {
+  readonly self: NodeId
+  readonly clock: Clock
+  readonly random: RandomInt
+  readonly store: StateStore
+  readonly config: () => BackupConfig
+  readonly schedule: () => BackupSchedule | undefined
+  readonly replicas: () => readonly ArchivedReplica[]
+  readonly peers: () => readonly NodeId[]
+  readonly exchange: ExchangeReach
+  readonly openStore: OpenStore
+  /** For tests: in place of `archiveLimits.nodeBytesMax`. */
+  readonly nodeBytesMax?: number | undefined
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly onFatal: (error: unknown) => void
+}
+
+export class Archiver {
+  private readonly o: ArchiverOptions
+  private readonly progress: ArchiveProgress
+  private target = new ArchiveTarget()
+  /** By group: the log up to here was given up at the bound. */
+  private readonly givenUp = new Map<number, number>()
+  /** By group: when another node last got further with it. */
+  private readonly heardMs = new Map<number, number>()
+  private readonly saving = new SingleFlight()
+  private writing: Promise<void> | undefined
+  private hasAsked = false
+  private failedMs = -Infinity
+  private nextRoundMs = 0
+  private nextBoundMs = 0
+  private nextSaveMs = 0
+  private nextWarningMs = 0
+
+  constructor(options: ArchiverOptions) {
+    this.o = options
+    this.progress = new ArchiveProgress(options.store)
+  }
+
+  /** The index after which a replica must keep its log (ARCHIVE-4). */
+  readonly keptAfter = (group: GroupId): number => {
+    if (!this.o.config().continuous) return Infinity
+    return Math.max(this.progress.savedIndexOf(group), this.givenUp.get(group) ?? 0)
+  }
+
+  /** Takes a peer's knowledge, and returns this node's. */
+  hear(theirs: ArchiveReach): ArchiveReach {
+    const nowMs = this.o.clock.monotonicMs()
+    for (const group of this.progress.learn(theirs)) this.heardMs.set(group, nowMs)
+    return this.progress.reach
+  }
+
+  /** Only a new backup can make the archive of use again (ARCHIVE-5). */
+  get isChainEnded(): boolean {
+    const { base } = this.target
+    if (!this.o.config().continuous || base === undefined) return false
+    if (base.id !== this.o.schedule()?.succeededId) return false
+    return base.manifest?.parts.some((part) => this.hasGapAfter(part)) ?? true
+  }
+
+  /** A restore would have all that was acknowledged before this time; 0: there is no backup. */
+  get completeMs(): number {
+    const manifest = this.target.base?.manifest
+    if (manifest === undefined) return 0
+    const times = manifest.parts.map((part) =>
+      this.hasGapAfter(part) ? 0 : (this.progress.spanOf(part.group)?.completeMs ?? 0),
+    )
+    return Math.max(manifest.createdMs, Math.min(...times))
+  }
+
+  private hasGapAfter({ group, index }: PartSummary): boolean {
+    return (this.progress.spanOf(group)?.after ?? 0) > index
+  }
+
+  /** Called every fraction of a second. */
+  maintain(): void {
+    const { clock, config, onFatal } = this.o
+    if (!config().continuous) return
+    const nowMs = clock.monotonicMs()
+    if (nowMs >= this.nextBoundMs) {
+      this.nextBoundMs = nowMs + boundEveryMs
+      this.enforceBound()
+    }
+    if (nowMs >= this.nextSaveMs) {
+      this.nextSaveMs = nowMs + archiveLimits.roundMs
+      this.saving.run(() => this.progress.save().catch(onFatal))
+    }
+    if (nowMs < this.nextRoundMs || this.writing !== undefined) return
+    this.nextRoundMs = nowMs + archiveLimits.roundMs
+    this.writing = this.round({ isLast: false }).finally(() => (this.writing = undefined))
+  }
+
+  /** Writes what is left, so that a cluster which is stopped in good order loses nothing. */
+  async stop(): Promise<void> {
+    if (!this.o.config().continuous) return
+    const last = Promise.resolve(this.writing).then(() => this.round({ isLast: true }))
+    await Promise.race([last, pause(this.o.clock, stopGraceMs)])
+  }
+
+  private enforceBound(): void {
+    const { replicas, warn, nodeBytesMax = archiveLimits.nodeBytesMax } = this.o
+    const kept = replicas().map(({ handle }) => {
+      const after = Math.max(this.keptAfter(handle.id), this.progress.spanOf(handle.id)?.last ?? 0)
+      const entries = handle.appliedEntries(after, Infinity)
+      return { group: handle.id, last: entries.at(-1)?.index, bytes: bytesOf(entries) }
+    })
+    const bytes = kept.reduce((sum, one) => sum + one.bytes, 0)
+    if (bytes <= nodeBytesMax && kept.every((one) => one.bytes <= archiveLimits.groupBytesMax)) {
+      return
+    }
+    for (const { group, last } of kept) if (last !== undefined) this.givenUp.set(group, last)
+    warn('the archive is too far behind: this node keeps its log for it no longer', { bytes })
+  }
+
+  /** Never rejects. */
+  private async round({ isLast }: { readonly isLast: boolean }): Promise<void> {
+    const { self, clock, random, config, schedule: scheduleNow, openStore, warn } = this.o
+    const { location, encryptTo: recipients } = config()
+    const schedule = scheduleNow()
+    if (schedule === undefined || location === undefined) return
+    const archive = `${location} ${schedule.scheduleId}`
+    if (archive !== this.progress.reach.archive) this.target = new ArchiveTarget()
+    this.progress.follow(archive)
+    try {
+      if (!this.hasAsked) await this.exchange()
+      const store = openStore(location)
+      await this.target.lookAtBase(store, schedule.succeededId)
+      const runs = await this.takeRuns({ isLast })
+      if (runs.length === 0) return
+      const cutMs = clock.wallMs()
+      await this.target.write(store, { schedule, recipients, node: self, random, cutMs, runs })
+      const spans = runs.map(
+        ({ group, after, last, completeMs = 0 }) => [group, { after, last, completeMs }] as const,
+      )
+      this.progress.learn({ archive, spans })
+      await this.exchange()
+    } catch (error) {
+      this.failedMs = clock.monotonicMs()
+      // The first backup has yet to make its folder.
+      if (schedule.endedId === '' || clock.monotonicMs() < this.nextWarningMs) return
+      this.nextWarningMs = clock.monotonicMs() + warnEveryMs
+      warn('the archive can not be written', { error: String(error) })
+    }
+  }
+
+  private async exchange(): Promise<void> {
+    const { peers, exchange } = this.o
+    const answers = await Promise.all(peers().map((peer) => exchange(peer, this.progress.reach)))
+    for (const answer of answers) if (answer !== undefined) this.hear(answer)
+    this.hasAsked = true
+  }
+
+  private async takeRuns({ isLast }: { readonly isLast: boolean }): Promise<RunWithEntries[]> {
+    const { clock, replicas } = this.o
+    const completeOf = ({ handle }: ArchivedReplica): number =>
+      this.progress.spanOf(handle.id)?.completeMs ?? 0
+    // The group that waits longest goes first, in case the segment gets full.
+    const own = replicas()
+      .filter(({ handle }) => this.isOwnTurn(handle, isLast))
+      .sort((a, b) => completeOf(a) - completeOf(b))
+    const askedMs = clock.wallMs()
+    const areCurrent = isLast ? [] : await Promise.all(own.map((one) => this.isCurrent(one.handle)))
+    const runs: RunWithEntries[] = []
+    let bytesLeft: number = archiveLimits.segmentBytesMax
+    for (const [at, { handle, digests }] of own.entries()) {
+      const applied = handle.appliedMeta()?.index
+      if (applied === undefined || bytesLeft <= 0) continue
+      const entries = handle.appliedEntries(this.progress.spanOf(handle.id)?.last ?? 0, bytesLeft)
+      const last = entries.at(-1)?.index ?? applied
+      const completeMs = areCurrent[at] === true && last === applied ? askedMs : undefined
+      if (entries.length === 0 && completeMs === undefined) continue
+      bytesLeft = last === applied ? bytesLeft - bytesOf(entries) : 0
+      const found = digests?.at(last)
+      const digest = found && ([found.high, found.low] as const)
+      runs.push({
+        group: handle.id,
+        after: last - entries.length,
+        last,
+        completeMs,
+        digest,
+        entries,
+      })
+    }
+    if (bytesLeft <= 0) this.nextRoundMs = 0
+    return runs
+  }
+
+  private isOwnTurn(handle: GroupHandle, isLast: boolean): boolean {
+    const nowMs = this.o.clock.monotonicMs()
+    const quietMs = nowMs - (this.heardMs.get(handle.id) ?? nowMs)
+    if (!this.heardMs.has(handle.id)) this.heardMs.set(handle.id, nowMs)
+    const span = this.progress.spanOf(handle.id)
+    const lacksNext = span !== undefined && handle.firstIndex > span.last + 1
+    // Not right after an outage: a replica that still has the entries gets the first turn.
+    const waitedMs = Math.min(quietMs, nowMs - this.failedMs)
+    if (lacksNext) return handle.isLeader && waitedMs >= archiveLimits.skipAfterMs
+    return handle.isLeader || isLast || quietMs >= archiveLimits.standInAfterMs
+  }
+
+  /** True once the replica has applied every write that was acknowledged before the call. */
+  private isCurrent(handle: GroupHandle): Promise<boolean> {
+    const deadlineMs = this.o.clock.monotonicMs() + readTimeoutMs
+    return new Promise((resolve) =>
+      handle.read(deadlineMs, ({ type }) => resolve(type === 'ready')),
+    )
+  }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { payload }) => sum + payload.length + entryOverheadBytes, 0)
+}

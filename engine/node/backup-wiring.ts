@@ -1,0 +1,40 @@
+// Connects a node to its backup location and to the archive.
+
+import { backupScheduleOf } from '#engine/catalog/backup-schedule'
+import { Archiver } from '#engine/cluster/backup/archiver'
+import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
+import { recipientWarnings } from './backup-warnings.ts'
+import type { NodeContext } from './node-context.ts'
+import type { NodeParts } from './shard-set.ts'
+
+export function storeOpenerOf(node: NodeContext): OpenStore {
+  return (location, retryForMs) =>
+    node.environment.backups?.open(location) ??
+    openBackupStore(location, node.config.backup.s3, retryForMs)
+}
+
+export function createArchiver(node: NodeParts): Archiver {
+  const { self, store, environment, warn, onFatal } = node
+  for (const message of recipientWarnings(node.config.backup)) warn(message, {})
+  return new Archiver({
+    self,
+    store,
+    warn,
+    onFatal,
+    clock: node.quorumBoundedClock,
+    random: environment.random,
+    nodeBytesMax: environment.backups?.unarchivedBytesMax,
+    config: () => node.config.backup,
+    schedule: () => node.startedMetadata && backupScheduleOf(node.resources.table),
+    replicas: () => [
+      { handle: node.metadata.handle },
+      ...[...node.shards.locals.values()].map(({ handle, replica: { digests } }) => ({
+        handle,
+        digests,
+      })),
+    ],
+    peers: () => node.nodeIds().filter((id) => id !== self),
+    exchange: (peer, reach) => node.cluster.tryCall(peer, 'archived', reach),
+    openStore: storeOpenerOf(node),
+  })
+}

@@ -1,0 +1,148 @@
+// A group's state machine without Raft, for a restore to apply entries to.
+//   ARCHIVE-9. What the archive shows after the restored point is not undone where that would do
+//       harm: a revoked API key stays revoked, and a started AT_MOST_ONCE task is in doubt.
+
+import { unpack } from 'msgpackr'
+import type { GroupId, LogIndex, Term } from '#base/brand'
+import { systemClock } from '#base/clock'
+import { compareText } from '#base/order'
+import { removalsOf } from '#engine/catalog/resource-table'
+import { noMembership } from '#engine/cluster/membership/member-record'
+import {
+  encodeMetadataCommand,
+  type MetadataCommand,
+  MetadataMachine,
+} from '#engine/cluster/metadata/metadata-machine'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import type { IndexedDigest } from '#engine/shard/digest-ring'
+import { flushBytesMax, flushRecordsMax, ShardReplica } from '#engine/shard/replica'
+import type { Entry, SnapshotMeta } from '#raft/core'
+import type { GroupHandle } from '#raft/host'
+import type { StateStore } from '#storage'
+
+export interface OfflineGroup {
+  appliedIndex(): LogIndex
+  apply(entry: Entry): Promise<void>
+  /** When it was proposed; 0: it does not say. */
+  timeOf(entry: Entry): number
+  digestAt(index: number): IndexedDigest | undefined
+  /** Looks at an entry that is not restored. */
+  noteLater(entry: Entry): void
+  /** Applies what `noteLater` has found (ARCHIVE-9). */
+  keepIrreversible(atMs: number): Promise<void>
+  /** Flushes. */
+  close(): Promise<void>
+}
+
+export function openOfflineGroup(store: StateStore, id: GroupId): Promise<OfflineGroup> {
+  return id === metadataGroupId ? openMetadata(store) : openShard(store, id)
+}
+
+export function openMetadataMachine(store: StateStore): Promise<MetadataMachine> {
+  const nothing = (): void => {}
+  return MetadataMachine.open({
+    store,
+    bootstrap: noMembership,
+    // At time 0 no audit record is old; the running node removes them.
+    wallMs: () => 0,
+    auditKeptDays: 1,
+    onChange: nothing,
+    onResources: nothing,
+    onFatal: nothing,
+  })
+}
+
+async function openMetadata(store: StateStore): Promise<OfflineGroup> {
+  const machine = await openMetadataMachine(store)
+  machine.bind(handleAt(() => machine.durable))
+  const revoked = new Set<string>()
+  const commandOf = ({ kind, payload }: Entry): MetadataCommand | undefined =>
+    kind === 'command' ? (unpack(payload) as MetadataCommand) : undefined
+  return {
+    appliedIndex: () => machine.appliedIndex,
+    apply: async (entry) => void machine.apply([entry], []),
+    timeOf(entry) {
+      const command = commandOf(entry)
+      if (command?.type === 'ChangeResources') return command.set.atMs
+      if (command?.type !== 'Note') return 0
+      return Math.max(0, ...[...command.events, ...command.audits].map(({ atMs }) => atMs))
+    },
+    digestAt: () => undefined,
+    noteLater(entry) {
+      const command = commandOf(entry)
+      if (command?.type !== 'ChangeResources') return
+      for (const { kind, key, value } of command.set.changes) {
+        if (kind === 'apiKey' && value === undefined) revoked.add(key)
+      }
+    },
+    async keepIrreversible(atMs) {
+      for (const key of [...revoked].sort(compareText)) {
+        const records = (['apiKey', 'apiKeyUse'] as const).flatMap(
+          (kind) => machine.resources.get(kind, key) ?? [],
+        )
+        const set = { changes: removalsOf(records), requestHash: 0, atMs }
+        const payload = encodeMetadataCommand({ type: 'ChangeResources', set })
+        machine.apply([entryAfter(machine.durable, payload)], [])
+      }
+    },
+    close: () => machine.flush(),
+  }
+}
+
+async function openShard(store: StateStore, group: GroupId): Promise<OfflineGroup> {
+  const failure = Promise.withResolvers<never>()
+  // It is awaited only while something waits for the store.
+  failure.promise.catch(() => {})
+  const options = { group, store, clock: systemClock, bootstrap: noMembership }
+  const replica = await ShardReplica.open({ ...options, onFatal: failure.reject })
+  const { machine, entries: coder } = replica
+  const position = (): SnapshotMeta => {
+    return { index: replica.appliedIndex, term: replica.appliedTerm, membership: noMembership }
+  }
+  replica.bind(handleAt(position), () => {})
+  const apply = async (entry: Entry): Promise<void> => {
+    while (replica.apply([entry], []) === 0) {
+      await Promise.race([new Promise<void>((resolve) => replica.attach(resolve)), failure.promise])
+    }
+    const isFull = machine.dirtyCount >= flushRecordsMax || machine.dirtyBytes >= flushBytesMax
+    if (isFull) await replica.flush()
+  }
+  const started = new Set<string>()
+  return {
+    appliedIndex: () => replica.appliedIndex,
+    apply,
+    timeOf: (entry) => coder.decode(entry).atMs,
+    digestAt: (index) => replica.digests.at(index),
+    noteLater(entry) {
+      for (const command of coder.decode(entry).commands) {
+        if (command.type !== 'GrantLeases') continue
+        for (const key of command.keys) {
+          if (machine.peekTask(key)?.definition.guarantee === 'AT_MOST_ONCE') started.add(key)
+        }
+      }
+    },
+    // A client may have run it ahead of its time. Due in the lost period, it is not started again.
+    async keepIrreversible(atMs) {
+      for (const key of [...started].sort(compareText)) {
+        if ((machine.peekTask(key)?.nextAttemptAtMs ?? 0) <= atMs) continue
+        const run = { type: 'RunTask', key, atMs, expectedVersion: 0, requestHash: 0 } as const
+        await apply(entryAfter(position(), encodeBatch(atMs, [commandToFields(run)])))
+      }
+    },
+    close: () => Promise.race([failure.promise, replica.stop()]),
+  }
+}
+
+function entryAfter(
+  at: { readonly index: number; readonly term: Term },
+  payload: Uint8Array,
+): Entry {
+  return { index: (at.index + 1) as LogIndex, term: at.term, kind: 'command', payload }
+}
+
+/** A state machine uses no other method of its handle. */
+function handleAt(appliedMeta: () => SnapshotMeta): GroupHandle {
+  const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = { appliedMeta, flushed: () => {} }
+  return handle as GroupHandle
+}

@@ -1,0 +1,115 @@
+// If this breaks: a restore passes over a gap or damage in the archive, applies an entry twice, or
+// stops at another time than it was given; or retention deletes what a kept backup needs.
+
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { type GroupId, logIndex, type Term } from '#base/brand'
+import { ArchiveReader, surveyArchive } from '#engine/cluster/backup/archive-reader'
+import { encodeSegment, type Run, segmentPlace } from '#engine/cluster/backup/archive-segment'
+import { backupIdOf, beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
+import { DirectoryStore } from '#engine/cluster/backup/directory-store'
+import { pruneBackups } from '#engine/cluster/backup/retention'
+import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import { decodeMeta } from '#engine/shard/codec/record-codec'
+import { anyDefinition, temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
+import { keys } from '#storage'
+import { replayArchive } from './replay-archive.ts'
+
+const shard = 1 as GroupId
+const scheduleId = '1a2b3c4d'
+const hourMs = 3_600_000
+const part = { index: 0, term: 0, rows: 0, checksum: 0, bytes: 0 }
+
+function manifestAt(createdMs: number) {
+  const backupId = backupIdOf(createdMs, scheduleId)
+  const parts = [0, shard].map((group) => ({ ...part, group }))
+  const times = { createdMs, completedMs: createdMs }
+  return { backupId, scheduleId, clusterName: 'c', shards: 1, version: 't', parts, ...times }
+}
+
+type Written = Omit<Run, 'group'> & { readonly prefix?: string }
+
+/** One segment for each run. Entry n creates a task at second n. */
+async function archiveOf(t: TestContext, runs: readonly Written[]) {
+  const source = new DirectoryStore(temporaryDirectory(t))
+  const paths: string[] = []
+  for (const [at, { prefix = 'n/', ...run }] of runs.entries()) {
+    const entries = Array.from({ length: run.last - run.after }, (_, i) => {
+      const index = logIndex(run.after + i + 1)
+      const task = { key: `${prefix}${index}`, definition: anyDefinition, requestHash: 0 }
+      const payload = encodeBatch(index * 1_000, [commandToFields({ type: 'CreateTask', ...task })])
+      return { index, term: 1 as Term, kind: 'command', payload } as const
+    })
+    const completeMs = run.last * 1_000
+    const content = {
+      level: 1,
+      cutMs: 99_000,
+      runs: [{ ...run, group: shard, completeMs, entries }],
+    }
+    const { folder, name } = segmentPlace(scheduleId, at, 'node-1-00000000')
+    await source.prepare(folder)
+    await source.write(folder, name, encodeSegment(content, undefined))
+    paths.push(join(source.location, folder, name))
+  }
+  const restore = async (toMs?: number) => {
+    const survey = await surveyArchive(source, manifestAt(0))
+    assert.ok(survey)
+    const store = await temporaryStore(t)
+    const reader = new ArchiveReader(source, survey)
+    await replayArchive({ store, reader, groups: [shard], toMs, completeMs: 0 })
+    const { taskCount } = decodeMeta(store.get(keys.metaKey(shard)) ?? Buffer.of()).shard
+    return { taskCount, ...survey.groups[shard], problems: survey.problems.join() }
+  }
+  return { paths, restore }
+}
+
+const span = (after: number, last: number): Written => ({ after, last })
+
+test('overlaps and a gap that was filled later are replayed once, to the given time', async (t) => {
+  const { restore } = await archiveOf(t, [span(0, 3), span(6, 9), span(2, 4), span(4, 7)])
+  const whole = { taskCount: 9, last: 9, highest: 9, completeMs: 9_000, problems: '' }
+  assert.deepEqual(await restore(), whole)
+  assert.equal((await restore(7_000)).taskCount, 7)
+})
+
+test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)', async (t) => {
+  const { restore, paths } = await archiveOf(t, [span(0, 3), span(3, 5), span(5, 9)])
+  const path = paths[1] ?? ''
+  const bytes = readFileSync(path)
+  bytes.writeUInt8(bytes.readUInt8(bytes.length - 9) ^ 1, bytes.length - 9)
+  writeFileSync(path, bytes)
+  const { problems, ...reach } = await restore()
+  assert.deepEqual(reach, { taskCount: 3, last: 3, highest: 9, completeMs: 3_000 })
+  assert.match(problems, /fails its checksum,the archive of shard 1 has a gap after entry 3/)
+})
+
+test('another history is found by an overlap or by a digest (ARCHIVE-7)', async (t) => {
+  const mixed = await archiveOf(t, [span(0, 3), { ...span(2, 4), prefix: 'm/' }])
+  await assert.rejects(mixed.restore(), /entry 3 of group 1 differs/)
+  const diverged = await archiveOf(t, [{ ...span(0, 3), digest: [1, 2] }])
+  await assert.rejects(diverged.restore(), /does not reach the state/)
+})
+
+test('retention keeps the archive from the oldest kept backup on (ARCHIVE-10)', async (t) => {
+  const store = new DirectoryStore(temporaryDirectory(t))
+  const manifests = [1, 3, 5].map((hour) => ({ ...manifestAt(hour * hourMs), parts: [] }))
+  for (const manifest of manifests) {
+    await beginBackup(store, manifest)
+    await completeBackup(store, manifest)
+  }
+  const own = [1, 2, 4].map((hour) => segmentPlace(scheduleId, hour * hourMs, 'node-1-00000000'))
+  const places = [...own, segmentPlace('ffffffff', 0, 'node-1-00000000')]
+  for (const { folder, name } of places) {
+    await store.prepare(folder)
+    await store.write(folder, name, [])
+  }
+  const id = manifests[2]?.backupId ?? ''
+  await pruneBackups(store, { scheduleId, endedId: id, succeededId: id, keepLast: 2, keepDays: 0 })
+  const left = (await store.folders()).filter((folder) => folder.startsWith('archive-')).sort()
+  assert.deepEqual(
+    left,
+    places.slice(1).map(({ folder }) => folder),
+  )
+})

@@ -1,0 +1,84 @@
+// Applies the archive to the groups of a backup that were copied into a state store.
+//   ARCHIVE-7. Each entry is applied once. One that is archived twice must be the same both times,
+//       and a shard must arrive at the digests that its replicas had.
+//   ARCHIVE-8. A restore to a time applies, of each group, the entries before its first later one.
+
+import { crc32 } from 'node:zlib'
+import { defined } from '#base/assert'
+import type { GroupId, LogIndex } from '#base/brand'
+import type { ArchivedRun, ArchiveReader } from '#engine/cluster/backup/archive-reader'
+import { flaw } from '#engine/cluster/backup/part-file'
+import type { Entry } from '#raft/core'
+import type { StateStore } from '#storage'
+import { type OfflineGroup, openOfflineGroup } from './offline-group.ts'
+
+export interface ReplayOrder {
+  readonly store: StateStore
+  readonly reader: ArchiveReader
+  readonly groups: readonly GroupId[]
+  readonly toMs: number | undefined
+  /** When the lost period begins. */
+  readonly completeMs: number
+}
+
+interface Replay {
+  readonly group: OfflineGroup
+  readonly from: LogIndex
+  /** Of each applied entry, in order. */
+  readonly checksums: number[]
+  isCut: boolean
+}
+
+/** Returns how many entries it applied. */
+export async function replayArchive(order: ReplayOrder): Promise<number> {
+  const { store, reader, groups, toMs, completeMs } = order
+  const replays = new Map<number, Replay>()
+  const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
+  try {
+    for (const id of groups) {
+      const group = await openOfflineGroup(store, id)
+      replays.set(id, { group, from: group.appliedIndex(), checksums: [], isCut: false })
+    }
+    const starts = new Map([...replays].map(([id, { from }]) => [id, from]))
+    for await (const run of reader.continuing(starts)) {
+      await applyRun(replayOf(run.group), run, toMs)
+      if ([...replays.values()].every(({ isCut }) => isCut)) break
+    }
+    const appliedOf = (id: number): number => replays.get(id)?.group.appliedIndex() ?? Infinity
+    for await (const run of reader.runsWhere(({ group, last }) => last > appliedOf(group))) {
+      const later = run.entries.filter(({ index }) => index > appliedOf(run.group))
+      for (const entry of later) replayOf(run.group).group.noteLater(entry)
+    }
+    for (const { group } of replays.values()) await group.keepIrreversible(completeMs)
+  } finally {
+    for (const { group } of replays.values()) await group.close()
+  }
+  return [...replays.values()].reduce((sum, { checksums }) => sum + checksums.length, 0)
+}
+
+async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefined): Promise<void> {
+  const { group, from, checksums } = replay
+  for (const entry of run.entries) {
+    if (entry.index <= from) continue
+    const before = checksums[entry.index - from - 1]
+    if (before !== undefined && before !== checksumOf(entry)) {
+      const what = `entry ${entry.index} of group ${run.group} differs from an earlier copy`
+      throw flaw(run.path, `${what}; two clusters have written to this archive`)
+    }
+    if (before !== undefined) continue
+    // Whatever its leader's clock showed, an entry is older than its segment.
+    replay.isCut ||= toMs !== undefined && run.cutMs > toMs && group.timeOf(entry) > toMs
+    if (replay.isCut) return
+    await group.apply(entry)
+    checksums.push(checksumOf(entry))
+  }
+  const digest = group.digestAt(run.last)
+  if (run.digest === undefined || digest === undefined) return
+  if (digest.high === run.digest[0] && digest.low === run.digest[1]) return
+  throw flaw(run.path, `shard ${run.group} does not reach the state that it had at ${run.last}`)
+}
+
+function checksumOf({ term, kind, payload }: Entry): number {
+  const head = crc32(`${term} ${kind}`)
+  return payload.length === 0 ? head : crc32(payload, head)
+}

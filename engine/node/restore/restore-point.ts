@@ -1,0 +1,121 @@
+// Chooses what a restore goes to: a backup, the archive that continues it, and a time.
+// It only reads, so every refusal here leaves the data directory as it was.
+
+import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archive-reader'
+import {
+  listBackups,
+  type Manifest,
+  readBegun,
+  readManifest,
+  timeOfId,
+} from '#engine/cluster/backup/backup-folder'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
+
+export class RestoreError extends Error {
+  override readonly name = 'RestoreError'
+  readonly code = 'RESTORE_REFUSED'
+}
+
+export interface PointRequest {
+  /** Absent: the newest that fits. */
+  readonly backupId?: string | undefined
+  /** Absent: as far as the archive reaches. */
+  readonly toMs?: number | undefined
+  readonly ignoresArchive?: boolean | undefined
+}
+
+export interface RestorePoint {
+  readonly manifest: Manifest
+  readonly archive: ArchiveSurvey | undefined
+  readonly toMs: number | undefined
+  /** Everything that was acknowledged before this time is restored. */
+  readonly completeMs: number
+  /** Nothing that happened after this time is. */
+  readonly endMs: number
+}
+
+export const timeText = (ms: number): string => new Date(ms).toISOString()
+
+export async function choosePoint(source: BackupStore, asked: PointRequest): Promise<RestorePoint> {
+  const { backupId } = asked
+  if (backupId !== undefined)
+    return await pointOf(source, await wholeBackup(source, backupId), asked)
+  const candidates = await candidatesAt(source, asked.toMs)
+  const [newest] = candidates
+  if (newest === undefined) {
+    const which = asked.toMs === undefined ? '' : ` from before ${timeText(asked.toMs)}`
+    throw new RestoreError(`there is no complete backup${which} at ${source.location}`)
+  }
+  // Only a scheduled backup has an archive, which usually reaches past a later one made by hand.
+  const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
+  const point = await pointOf(source, scheduled, asked)
+  const isBest = scheduled === newest || point.completeMs > newest.createdMs
+  return isBest ? point : await pointOf(source, newest, asked)
+}
+
+/** Throws {@link RestoreError} unless the backup is there and complete. */
+export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
+  const { location } = source
+  const manifest = await readManifest(source, backupId)
+  if (manifest !== undefined) return manifest
+  const isBegun = (await readBegun(source, backupId)) !== undefined
+  throw new RestoreError(
+    isBegun
+      ? `backup ${backupId} at ${location} is not whole: it was never completed; take another one`
+      : `there is no backup ${backupId} at ${location}; "schedctl backup list" shows them`,
+  )
+}
+
+/** Newest first. */
+async function candidatesAt(source: BackupStore, toMs = Infinity): Promise<Manifest[]> {
+  const found: Manifest[] = []
+  for (const id of await listBackups(source)) {
+    if (timeOfId(id) > toMs) continue
+    // An unreadable newest one is an error: taking an older one is for a person to decide.
+    const manifest = await readManifest(source, id).catch((error: unknown) =>
+      found.length === 0 ? Promise.reject(error) : undefined,
+    )
+    if (manifest !== undefined && manifest.completedMs <= toMs) found.push(manifest)
+  }
+  const names = [...new Set(found.map(({ clusterName }) => clusterName))]
+  if (names.length <= 1) return found
+  throw new RestoreError(
+    `${source.location} has backups of the clusters ${names.join(' and ')}: give the id of one; ` +
+      '"schedctl backup list -o wide" shows whose they are',
+  )
+}
+
+async function pointOf(
+  source: BackupStore,
+  manifest: Manifest,
+  { toMs, ignoresArchive }: PointRequest,
+): Promise<RestorePoint> {
+  const { backupId, createdMs, completedMs } = manifest
+  const archive = ignoresArchive ? undefined : await surveyArchive(source, manifest)
+  const times = archive?.groups.map((group) => group.completeMs) ?? [createdMs]
+  const completeMs = Math.min(...times)
+  if (toMs === undefined) {
+    return {
+      manifest,
+      archive,
+      toMs,
+      completeMs,
+      endMs: Math.max(completedMs, archive?.endMs ?? 0),
+    }
+  }
+  const refusal = `backup ${backupId} can not be restored to ${timeText(toMs)}`
+  if (toMs < completedMs) {
+    throw new RestoreError(
+      `${refusal}: it was completed later, at ${timeText(completedMs)}; take an older one`,
+    )
+  }
+  if (archive === undefined) {
+    throw new RestoreError(`${refusal}: no archive continues it, which takes backup.continuous`)
+  }
+  if (toMs > completeMs) {
+    const reach = `the archive is complete only until ${timeText(completeMs)}`
+    const remedy = 'give an earlier time, or none to restore all that there is'
+    throw new RestoreError(`${refusal}: ${[reach, ...archive.problems, remedy].join('; ')}`)
+  }
+  return { manifest, archive, toMs, completeMs: toMs, endMs: toMs }
+}

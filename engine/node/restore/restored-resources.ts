@@ -1,0 +1,66 @@
+// The catalog of a restored cluster: what changes in it, and the keys that its secrets need.
+
+import { readFileSync } from 'node:fs'
+import { clusterPauseOf, putClusterPause } from '#engine/catalog/cluster-pause'
+import { stateChanges, stateOf } from '#engine/catalog/notification-records'
+import { withoutBackups } from '#engine/catalog/operation-record'
+import {
+  removalsOf,
+  type ResourceChange,
+  ResourceTable,
+  type StoredResources,
+} from '#engine/catalog/resource-table'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import { missingKeyIds } from '#engine/catalog/secrets/secret-records'
+import type { NodeConfig } from '#engine/kernel/config'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { apiCodec } from '#proto'
+import type { StateStore } from '#storage'
+import { openMetadataMachine } from './offline-group.ts'
+import { RestoreError, type RestorePoint } from './restore-point.ts'
+
+export function restoredResources(
+  stored: StoredResources,
+  { manifest, completeMs: atMs }: RestorePoint,
+  { isPaused }: { readonly isPaused: boolean },
+): StoredResources {
+  const table = new ResourceTable(withoutBackups(stored))
+  const change = (changes: readonly ResourceChange[]): void =>
+    void table.apply({ changes, requestHash: 0, atMs })
+  // The restoring build founds the cluster, and its features are in force (version-in-force.ts).
+  change(removalsOf(table.list('clusterVersion')))
+  for (const record of table.list('ruleState')) {
+    const state = stateOf(record)
+    const alerts = state.alerts.map((alert) => ({ raisedBy: manifest.clusterName, ...alert }))
+    change(stateChanges(table, record.key, { ...state, alerts }))
+  }
+  if (isPaused) {
+    const codec = apiCodec('PauseInfo')
+    const reason = `restored from backup ${manifest.backupId}`
+    const pause = codec.decode(codec.encode({ reason, pauseTime: toTimestamp(atMs) }))
+    change([putClusterPause(clusterPauseOf(table), { pause, resumedMs: 0 })])
+  }
+  return table.stored()
+}
+
+/** The ids of the keys that secrets in the store are encrypted under, and that `secrets` lacks. */
+export async function keysLackedBy(
+  secrets: NodeConfig['secrets'],
+  store: StateStore,
+): Promise<string[]> {
+  // It encrypts nothing, so it needs no randomness.
+  const keyring = new Keyring(
+    secrets,
+    (path) => readFileSync(path, 'utf8'),
+    () => 0,
+  )
+  return missingKeyIds(keyring, (await openMetadataMachine(store)).resources)
+}
+
+export function lackedKeysError(ids: readonly string[]): RestoreError {
+  return new RestoreError(
+    `its secrets are encrypted under the key ${ids.join(' and ')}, which the configuration ` +
+      'lacks: name the file in secrets.keyFile or secrets.oldKeyFiles. If it is lost for good, ' +
+      'restore with --without-secrets and create secrets, credentials and channels again',
+  )
+}

@@ -1,0 +1,63 @@
+// One pass over a restored shard's tasks: counts what the lost period means for them, and expires
+// the overdue ones on request.
+
+import { defined } from '#base/assert'
+import type { GroupId } from '#base/brand'
+import { createOverdueEnder } from '#engine/cluster/backup/overdue-tasks'
+import { flaw } from '#engine/cluster/backup/part-file'
+import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
+import { hasEnded, type TaskRecord } from '#machine'
+import { keys, type StateStore } from '#storage'
+
+export interface TaskOutlook {
+  /** Waiting tasks whose time has come. */
+  overdue: number
+  /** At-least-once tasks that the old cluster may have delivered. */
+  mayRepeat: number
+  /** At-most-once tasks that it may have delivered; they fail instead (RESTORED-1). */
+  inDoubt: number
+}
+
+export interface TaskPass {
+  readonly store: StateStore
+  readonly nowMs: number
+  readonly lostUntilMs: number
+  readonly expireUntilMs: number | undefined
+  /** The counts are added to it. */
+  readonly outlook: TaskOutlook
+}
+
+export async function passOverTasks(group: GroupId, pass: TaskPass): Promise<void> {
+  const { store, expireUntilMs } = pass
+  const headKey = keys.metaKey(group)
+  const head = defined(store.get(headKey), 'a restored shard has a head')
+  if (decodeMeta(head).shard.taskCount === 0) return
+  const end = expireUntilMs === undefined ? undefined : createOverdueEnder(group, expireUntilMs)
+  end?.({ key: keys.rowOfKey(headKey), value: head })
+  for await (const page of store.scan(keys.taskRange(group))) {
+    const batch = store.batch()
+    for (const { key, value } of page) {
+      count(decoded(group, value), pass)
+      const ended = end?.({ key: keys.rowOfKey(key), value }).value ?? value
+      if (ended !== value) batch.put(key, ended)
+    }
+    if (batch.size > 0) await store.write(batch)
+  }
+}
+
+function decoded(group: GroupId, value: Uint8Array): TaskRecord {
+  try {
+    return decodeTask(value)
+  } catch (error) {
+    throw flaw(`shard ${group} of the backup`, `a task can not be read (${String(error)})`)
+  }
+}
+
+function count(task: TaskRecord, { nowMs, lostUntilMs, outlook }: TaskPass): void {
+  if (hasEnded(task)) return
+  const isUnderWay = task.lease !== undefined
+  if (!isUnderWay && task.nextAttemptAtMs <= nowMs) outlook.overdue += 1
+  if (!isUnderWay && task.nextAttemptAtMs > lostUntilMs) return
+  if (task.definition.guarantee === 'AT_MOST_ONCE') outlook.inDoubt += 1
+  else outlook.mayRepeat += 1
+}

@@ -1,0 +1,50 @@
+// The first start of a restored node: compares what it holds with its peers, and puts the restore
+// on record.
+//   BACKUP-18. A restored node takes part only after every other node has shown the same point.
+
+import type { NodeId } from '#base/brand'
+import { readValue, writeValues } from '#engine/cluster/membership/node-identity'
+import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
+import { DataLossError } from '#engine/cluster/membership/restore-group'
+import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
+import { SingleFlight } from '#engine/cluster/metadata/single-flight'
+import type { NodeContext } from './node-context.ts'
+
+const noteTimeoutMs = 5_000
+
+/** '' if the cluster was not restored. */
+export function restoredPointOf({ startedMetadata, store }: NodeContext): string {
+  return (startedMetadata?.state ?? storedTopology(store))?.restoredPoint ?? ''
+}
+
+/** Introduces this node to a peer, unless that holds something else (BACKUP-18). */
+export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise<Introduction> {
+  const own = readValue(node.store, 'admitted') === undefined ? restoredPointOf(node) : ''
+  if (own === '') return await node.transport.introduce(peer)
+  const theirs = (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point
+  if (theirs === undefined) return undefined
+  if (theirs === own) return await node.transport.introduce(peer)
+  throw new DataLossError(
+    `this node was restored from ${own}, but node ${peer} ` +
+      `${theirs === '' ? 'was not restored' : `from ${theirs}`}. Empty the data directory of the ` +
+      'one that is wrong, and restore it with the same arguments and the same list of nodes',
+    { isFinal: true },
+  )
+}
+
+/** Returns a function to call periodically; it writes the audit record that a restore has left. */
+export function restoreReporter(node: NodeContext): () => void {
+  const flight = new SingleFlight()
+  let pending = readValue(node.store, 'restoreAudit')
+  return () => {
+    if (pending === undefined) return
+    const audit = JSON.parse(pending) as AuditRecord
+    flight.run(async () => {
+      await node.resources.propose({ type: 'Note', events: [], audits: [audit] }, noteTimeoutMs)
+      pending = undefined
+      node.warn('this node was restored from a backup', JSON.parse(audit.change))
+      await writeValues(node.store, { restoreAudit: undefined }).catch(node.onFatal)
+    })
+  }
+}

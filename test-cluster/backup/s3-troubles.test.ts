@@ -1,0 +1,44 @@
+// If this breaks: a few bad seconds of a bucket end a restore, an upload that broke off counts as
+// stored, or one cold backup hides all others.
+// Run: slow
+// Covers: engine/cluster/backup/s3- engine/cluster/backup/backup-
+
+import assert from 'node:assert/strict'
+import { buffer } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { describeBackup } from '#engine/cluster/backup/backup-listing'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { uploadPieceBytes } from '#engine/cluster/backup/s3-store'
+import { scripted } from './scripted-s3.ts'
+
+const id = '20261127T132600Z-1a2b3c4d'
+
+test('a store that may retry for long outlasts more than a few failures', async (t) => {
+  const slowDown = [503, '<Error><Code>SlowDown</Code></Error>'] as const
+  const { s3 } = await scripted(t, [...Array(4).fill(slowDown), [200, 'ok']])
+  assert.equal(String(await buffer(openBackupStore('s3://my_bkt', s3, 60_000).read(id, 'f'))), 'ok')
+})
+
+test('an upload is complete only by its result, or by the size of the object', async (t) => {
+  const content = Buffer.alloc(uploadPieceBytes + 1)
+  const upload = (size: number): (readonly [number, string])[] => [
+    [200, '<UploadId>u</UploadId>'],
+    [200, ''],
+    [200, ''],
+    [200, '   '],
+    [404, '<Error><Code>NoSuchUpload</Code></Error>'],
+    [200, `<ListBucketResult><Contents><Key>${id}/f</Key><Size>${size}</Size></Contents>`],
+  ]
+  const { s3, headers } = await scripted(t, [...upload(content.length), ...upload(1), [204, '']])
+  const store = openBackupStore('s3://bkt', { ...s3, serverSideEncryption: 'AES256' })
+  await store.write(id, 'f', [content])
+  const asked = headers.map((sent) => sent['x-amz-server-side-encryption'])
+  assert.deepEqual(asked, ['AES256', ...Array(5).fill(undefined)])
+  await assert.rejects(store.write(id, 'f', [content]), /NoSuchUpload/)
+})
+
+test('a backup in cold storage does not fail the list', async (t) => {
+  const cold = [403, '<Error><Code>InvalidObjectState</Code></Error>'] as const
+  const { store } = await scripted(t, [cold, cold, cold])
+  assert.equal(await describeBackup(store, id), undefined)
+})

@@ -1,0 +1,37 @@
+// An S3 server with scripted answers, for what a real one does too rarely.
+
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer, type IncomingHttpHeaders } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { S3Client } from '#engine/cluster/backup/s3-client'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+
+export async function scripted(t: TestContext, answers: readonly (readonly [number, string])[]) {
+  const paths: string[] = []
+  const headers: IncomingHttpHeaders[] = []
+  const server = createServer((request, response) => {
+    const [status, body] = answers[paths.length] ?? [500, '']
+    paths.push(request.url ?? '')
+    headers.push(request.headers)
+    request
+      .resume()
+      .on('end', () => response.writeHead(status, { location: '/elsewhere' }).end(body))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  const secretAccessKeyFile = join(temporaryDirectory(t), 'secret')
+  writeFileSync(secretAccessKeyFile, 'secret')
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const s3 = { endpoint, addressing: 'path', accessKeyId: 'id', secretAccessKeyFile } as const
+  return {
+    paths,
+    headers,
+    s3,
+    client: new S3Client('bkt', s3, {}),
+    store: openBackupStore('s3://bkt', s3),
+  }
+}

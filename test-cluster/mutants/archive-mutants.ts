@@ -1,0 +1,86 @@
+// Mutants of continuous backup and of the restore.
+
+import type { Mutant } from './mutant.ts'
+
+export const archiveMutants: readonly Mutant[] = [
+  {
+    id: 'unarchived-log-dropped',
+    rule: 'ARCHIVE-4',
+    file: 'raft/host/handle.ts',
+    find: 'const kept = this.#host.keptAfter(group.id)',
+    replace: 'const kept = Infinity',
+    effect: 'a change of leader or a restart leaves a gap in the archive',
+  },
+  {
+    id: 'archived-before-written',
+    rule: 'ARCHIVE-2',
+    file: 'engine/cluster/backup/archiver.ts',
+    find: 'await this.target.write(store, {',
+    replace: 'void this.target.write(store, {',
+    effect: 'entries whose segment was never stored count as archived',
+  },
+  {
+    id: 'archived-to-own-disk',
+    rule: 'ARCHIVE-3',
+    file: 'engine/cluster/backup/archive-target.ts',
+    find: '      await assertSeesOneOf(store, ids)\n',
+    replace: '',
+    effect: 'a node without the share archives to its own disk',
+  },
+  {
+    id: 'gap-in-span-unseen',
+    rule: 'ARCHIVE-5',
+    file: 'engine/cluster/backup/archive-progress.ts',
+    find: 'later.after > earlier.last ?',
+    replace: 'false ?',
+    effect: 'the cluster takes a broken chain for whole',
+  },
+  {
+    id: 'ended-chain-not-begun-anew',
+    rule: 'ARCHIVE-5',
+    file: 'engine/api/backup/backup-scheduler.ts',
+    find: 'this.context.isChainEnded() &&',
+    replace: 'false &&',
+    effect: 'after a long outage nothing can be restored until the next due backup',
+  },
+  {
+    id: 'gap-replayed-over',
+    rule: 'ARCHIVE-6',
+    file: 'engine/cluster/backup/archive-reader.ts',
+    find: '    if (run.after > last) continue\n',
+    replace: '',
+    effect: 'a restore claims what lies beyond a gap',
+  },
+  {
+    id: 'overlap-not-compared',
+    rule: 'ARCHIVE-7',
+    file: 'engine/node/restore/replay-archive.ts',
+    find: 'before !== undefined && before !== checksumOf(entry)',
+    replace: 'false as boolean',
+    effect: 'the histories of two clusters are mixed',
+  },
+  {
+    id: 'needed-archive-pruned',
+    rule: 'ARCHIVE-10',
+    file: 'engine/cluster/backup/retention.ts',
+    find: 'Math.min(...kept.map(',
+    replace: 'Math.max(...kept.map(',
+    effect: 'only the newest backup keeps its archive',
+  },
+  {
+    id: 'doubtful-task-started',
+    rule: 'RESTORED-1',
+    file: 'engine/machine/grants.ts',
+    find: '  if (failIfInDoubt(state, task)) return false\n',
+    replace: '',
+    effect: 'an at-most-once task runs again after a restore',
+  },
+  {
+    id: 'callback-named-by-number',
+    rule: 'CALLBACK-2',
+    file: 'engine/machine/callbacks.ts',
+    find: "if (!follows(state, 'callbacksAreNamedByEvent'))",
+    replace: 'if (true as boolean)',
+    effect: 'a restored cluster repeats a callback under another idempotency key',
+  },
+]
