@@ -11,6 +11,7 @@ export interface BenchArguments {
   readonly rate: number | undefined
   readonly repeat: number
   readonly batch: boolean
+  readonly archive: boolean
   readonly json: string | undefined
   readonly profile: string | undefined
   readonly directory: string
@@ -41,6 +42,7 @@ export const usage = `npm run bench -- [name…] [options]
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --against VERSION  queries: fills a cluster of this release too, and asks both in turn
   --no-batch         single: every createTask travels alone
+  --archive          with continuous, encrypted backup to a local S3 server
   --json FILE        writes everything that was measured
   --profile DIR      nodes write CPU profiles into DIR; a summary is printed
   --node-argument A  for the nodes' JavaScript engine, e.g. --max-semi-space-size=64; repeatable
@@ -71,6 +73,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     rate: values.rate === undefined ? undefined : positive('--rate', values.rate),
     repeat: positive('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
     batch: values.batch,
+    archive: values.archive,
     json: values.json,
     profile: values.profile,
     directory: values.directory,
@@ -93,6 +96,7 @@ function parsed(args: readonly string[]) {
         peer: { type: 'string', multiple: true, default: [] },
         against: { type: 'string' },
         batch: { type: 'boolean', default: true },
+        archive: { type: 'boolean', default: false },
         json: { type: 'string' },
         profile: { type: 'string' },
         'node-argument': { type: 'string', multiple: true, default: [] },

@@ -4,7 +4,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { SchedulerClient, type SchedulerClientOptions, type TaskInput } from '#sdk'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { ProcessCluster } from '#cli/local-cluster'
+import { configure } from '../test-cluster/backup/operator.ts'
+import { minioBucket, s3ConfigOf, startMinio } from '../test-cluster/servers/minio.ts'
+import type { ServerProcess } from '../test-cluster/servers/server-process.ts'
 import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
 import { readMetrics, sumOf } from './node-metrics.ts'
@@ -24,6 +28,8 @@ export interface LabOptions {
   readonly nodeArguments?: readonly string[]
   /** `add` calls that happen together travel together (default: yes). */
   readonly batch?: boolean
+  /** The nodes back up continuously to an S3 server of the lab's own. */
+  readonly archive?: boolean
   /** The folder of the schedd that the nodes run (default: this one). */
   readonly program?: string
 }
@@ -45,6 +51,7 @@ export class Lab implements Subject {
   private readonly ownIds = new Map<string, string>()
   private readonly clients: SchedulerClient[] = []
   private readonly meters: CostMeter[] = []
+  private s3: ServerProcess | undefined
 
   private constructor(
     cluster: ProcessCluster,
@@ -84,7 +91,11 @@ export class Lab implements Subject {
     const { batch: autoBatch = true } = options
     const lab = new Lab(cluster, await Sink.start(), { directory, autoBatch })
     try {
+      if (options.archive) lab.s3 = await archiveToS3(cluster)
       await cluster.start()
+      // The first backup, and the threads that encrypt it, are not to be measured.
+      if (options.archive)
+        await Promise.any(cluster.processes.map((one) => one.event('backupCompleted')))
       await pause(settleMs)
       await lab.client.connect()
     } catch (error) {
@@ -194,9 +205,18 @@ export class Lab implements Subject {
     for (const meter of this.meters) meter.stop()
     for (const client of this.clients) client.close()
     await this.cluster.close(20_000)
+    await this.s3?.stop()
     await this.sink.stop()
     rmSync(this.directory, { recursive: true, force: true })
   }
+}
+
+async function archiveToS3(cluster: ProcessCluster): Promise<ServerProcess> {
+  const server = await startMinio()
+  const encryptTo = [await identityToRecipient(await generateX25519Identity())]
+  const store = { location: `s3://${minioBucket}`, s3: s3ConfigOf(server) }
+  configure(cluster, { ...store, every: '360d', continuous: true, encryptTo })
+  return server
 }
 
 export async function pause(ms: number): Promise<void> {

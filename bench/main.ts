@@ -157,11 +157,11 @@ async function repeat(
   options: BenchArguments,
   position: number,
 ): Promise<Repetition> {
-  const { nodes, directory, tasks, rate, batch, nodeArguments } = options
+  const { nodes, directory, tasks, rate, batch, archive, nodeArguments } = options
   const profileDirectory =
     options.profile && join(options.profile, `${scenario.name}-${process.pid}-${position}`)
   if (profileDirectory !== undefined) mkdirSync(profileDirectory, { recursive: true })
-  const lab = await Lab.open({ nodes, directory, profileDirectory, nodeArguments, batch })
+  const lab = await Lab.open({ nodes, directory, profileDirectory, nodeArguments, batch, archive })
   let earlier: Lab | undefined
   let result: ScenarioResult
   let pss: readonly number[]
