@@ -1,4 +1,5 @@
 # A node of schedd. The file is the same on every machine, except for node.id.
+# "schedd init" and "schedd join" replace it, unless you have changed it.
 # Check it:      runuser -u schedd -- schedd --check-config
 # All settings:  /usr/share/doc/schedd/docs/reference/configuration.md
 

@@ -58,7 +58,7 @@ export async function bringUp(
   }
   if (starts) {
     status = await waitFor(registry, ids)
-    out.line(`Node ${ids.join(', ')} ${ids.length === 1 ? 'runs' : 'run'} here.`)
+    out.line(ids.length === 1 ? `Node ${ids[0]} runs here.` : `Nodes ${ids.join(', ')} run here.`)
     for (const warning of status.placementWarnings) out.line(`Warning: ${warning}.`)
   }
   const members = status.nodes.map(memberOf)

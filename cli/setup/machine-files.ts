@@ -66,9 +66,8 @@ export class MachineFiles {
   config(ordinal: number): NodeConfig | undefined {
     const file = this.configFile(ordinal)
     if (!fs.existsSync(file)) return undefined
-    const isExample =
-      fs.existsSync(exampleFile) && fs.readFileSync(file).equals(fs.readFileSync(exampleFile))
-    if (isExample) return undefined
+    const text = readOwn(file)
+    if (fs.existsSync(exampleFile) && text === readOwn(exampleFile)) return undefined
     const config = checked(() => loadConfig(file, {}))
     if (config.tls?.authorityKeyFile !== undefined && config.access !== undefined) return config
     throw new UsageError(
@@ -165,6 +164,14 @@ export function checked<T>(read: () => T): T {
       'a node could not start so',
       'correct it and run this again',
     )
+  }
+}
+
+function readOwn(file: string): string {
+  try {
+    return fs.readFileSync(file, 'utf8')
+  } catch (error) {
+    throw new UsageError(`${file} can not be read`, errorMessage(error), 'run this as root')
   }
 }
 

@@ -177,6 +177,9 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     await Promise.all([d.start().event('ready'), d.start('schedd-2.yaml').event('ready')])
     await b.run('node remove 1 --force --wait')
     await b.run('cluster rebalance --wait')
+    // Its file lists only the node that is gone.
+    await b.processes[0]?.kill()
+    await b.start().event('ready')
     await untilPlaced(d, /^4,4,2,2$/)
     assert.match(await d.run('task get kept'), /PENDING/)
   })
