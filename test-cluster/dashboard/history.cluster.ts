@@ -49,6 +49,22 @@ test('the history, by hand', { timeout: 240_000 }, async (t) => {
   await page.waitForURL(/range=\d{4}.*\.\.\d{4}/)
   await tile(/^succeeded0$/i)
 
+  await page.goto('/#/default/failures')
+  await page
+    .getByRole('img', { name: /^Failed attempts and expired tasks: .* last hour/ })
+    .waitFor()
+  await page.goto('/#/default/tasks')
+  const histogram = page.getByRole('img', { name: 'Tasks created: all queues, last 7 days' })
+  await histogram.click({ position: { x: 200, y: 20 } })
+  await page.getByText('No matching tasks').waitFor()
+  await histogram.locator('i').last().click()
+  await page
+    .getByRole('row', { name: /completed|failed|expired/ })
+    .first()
+    .waitFor()
+  await assertAccessible(page)
+  await assertFits(page)
+
   expectOutage(page)
   await cluster.process(1).stop()
   rmSync(join(cluster.process(1).directory, 'data', 'history'))

@@ -29,10 +29,11 @@ interface Subject {
   readonly counts: readonly CountName[]
 }
 
+/** By the time that the list's range is about. Due times are not counted, but starts are. */
 const subjects = {
-  created: { name: 'Tasks created', tone: 'busy', counts: ['createdCount'] },
-  started: { name: 'Attempts started', tone: 'busy', counts: ['startedCount'] },
-  ended: {
+  createTime: { name: 'Tasks created', tone: 'busy', counts: ['createdCount'] },
+  scheduleTime: { name: 'Attempts started', tone: 'busy', counts: ['startedCount'] },
+  endTime: {
     name: 'Tasks completed, failed or expired',
     tone: 'busy',
     counts: ['succeededCount', 'deadLetterCount', 'expiredCount'],

@@ -17,6 +17,7 @@ import {
 } from '../controls.ts'
 import { downloadButton } from '../download.ts'
 import { GroupCard, groupKey } from '../failures/group.ts'
+import { RangeHistogram } from '../history/range-histogram.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
 import { BulkButton } from '../operations/bulk-all.ts'
@@ -90,6 +91,7 @@ function frame(
     h(OperationProgress, { route, session, onProgress: () => void view.reload() }),
     tabs('Views of the failures', [tab('By cause', ''), tab('Dead letters', 'list')]),
     h(FilterBar, { route, names, range: defaultRange(route) }),
+    h(RangeHistogram, { route, of: 'failures', fallback: defaultRange(route) }),
     view.hasDead &&
       mayRetryOne &&
       !mayRetryAll &&

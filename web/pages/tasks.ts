@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks'
 import { type ApiError, apiEvents, get, path } from '../api.ts'
 import { chips, empty, Menu, page, table, useSelection } from '../controls.ts'
 import { downloadButton } from '../download.ts'
+import { RangeHistogram } from '../history/range-histogram.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Task } from '../messages.ts'
 import { BulkButton } from '../operations/bulk-all.ts'
@@ -61,6 +62,7 @@ export function Tasks(props: PageProps): ComponentChildren {
     h(OperationProgress, { ...props, onProgress: () => void reload() }),
     h(StateChips, { route, filter }),
     h(FilterBar, { route, names: searches, range: 'all', seenLabels, hasTimeChoice: true }),
+    h(RangeHistogram, { route, of: timeFieldIn(route.query) }),
     pagedCard(paged, () =>
       table(
         rows,
