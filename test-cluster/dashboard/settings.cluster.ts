@@ -248,7 +248,7 @@ async function notifications(all: Setting): Promise<void> {
   })
   await openForm(page, 'Edit rule billing', { 'Dead letters': false, Severity: 'critical' })
   await submit(page, 'Saved rule billing.')
-  await row(page, /^billing watching failing receivers, late tasks ops/)
+  await row(page, /^billing watching failing receivers, late tasks, missed runs ops/)
   await openForm(page, 'Delete channel ops')
   await submit(page, /is used by rule billing/)
 

@@ -56,6 +56,10 @@ async function withKey(t: TestContext, { newBrowser, keyFor, client }: Setting):
   await screenshots(page, 'sign-in')
   await signIn(page, key)
   await page.waitForURL('**/#/crm/overview')
+  await page
+    .getByRole('navigation', { name: 'Main' })
+    .getByText('editor', { exact: true })
+    .waitFor()
   const stored = JSON.stringify(await page.context().storageState())
   assert.ok(!stored.includes(key.slice(-20)), 'the key is stored in the browser')
   assert.equal(await page.evaluate('document.cookie'), '')

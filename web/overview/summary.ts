@@ -94,7 +94,11 @@ function problemLine(problem: Problem, props: PageProps): ComponentChildren {
             given.endCount ? `, or at a count of ${count(given.endCount)}.` : '.',
           )
         : [
-            h('div', { class: 'detail' }, [detail, remedy].filter(Boolean).join(' ')),
+            h(
+              'div',
+              { class: 'detail' },
+              [detail?.replace(/[^.!?]$/, '$&.'), remedy].filter(Boolean).join(' '),
+            ),
             error && h('div', { class: 'words' }, longText(error)),
           ],
     ),

@@ -15,6 +15,7 @@ import {
   tabs,
   toolbar,
 } from '../controls.ts'
+import { eventChips, typesOfChips } from '../events/event-chips.ts'
 import { word } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { firstPage, pagedCard, searchField, usePages } from '../paged.ts'
@@ -47,27 +48,11 @@ function timeFilter(route: Route): Readonly<Record<string, string>> {
 
 // ---------------------------------------------------------------------------------------- events
 
-/** The event types behind each chip. */
-const kinds: Readonly<Record<string, string>> = {
-  failed: 'TASK_FAILED TASK_EXPIRED LEASE_LOST DEAD_LETTERS_FULL TARGET_DISABLED',
-  retried: 'TASK_RETRYING TASK_REDRIVEN',
-  late: 'TASK_OVERDUE FORECAST_LATE',
-  skipped: 'TASK_SKIPPED TASK_CANCELLED',
-  completed: 'TASK_COMPLETED',
-  created: 'TASK_CREATED',
-  schedules:
-    'SCHEDULE_CREATED SCHEDULE_UPDATED SCHEDULE_PAUSED ' +
-    'SCHEDULE_RESUMED SCHEDULE_COMPLETED SCHEDULE_DELETED',
-  queues: 'QUEUE_PAUSED QUEUE_RESUMED',
-}
-
 function RecentEvents({ route }: PageProps): ComponentChildren {
   const { namespace, query } = route
-  const chosen = (query['kinds'] ?? '').split(',').filter((kind) => Object.hasOwn(kinds, kind))
+  const chosen = (query['kinds'] ?? '').split(',').filter((kind) => eventChips.includes(kind))
   const filter = {
-    types: chosen
-      .flatMap((kind) => kinds[kind]?.split(' ') ?? [])
-      .map((type) => `EVENT_TYPE_${type}`),
+    types: typesOfChips(chosen),
     taskId: query['task'] ?? '',
     scheduleId: query['schedule'] ?? '',
     ...timeFilter(route),
@@ -76,7 +61,7 @@ function RecentEvents({ route }: PageProps): ComponentChildren {
   const paged = usePages<'ListEventsResponse', Event>(route, at, filter, ({ events }) => events)
   const choose = (next: readonly string[]): void =>
     go(route, { query: { ...query, ...firstPage, kinds: next.join() } })
-  const choices = Object.keys(kinds).map((value) => ({ value, label: value }))
+  const choices = eventChips.map((value) => ({ value, label: value }))
   const none = empty('No matching events', 'Events are kept for about an hour.')
   return [
     toolbar(
