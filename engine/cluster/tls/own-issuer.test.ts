@@ -73,6 +73,7 @@ test('it is renewed after a third of its life, and the ports are told (TLS-3)', 
   clock.wall += renewAfterMs - 1_000
   assert.deepEqual(await issuer.renewed(issuer.first), issuer.first)
   clock.wall += 1_000
+  assert.notDeepEqual(await issuer.renewed(issuer.first), issuer.first)
   clock.fire()
   const renewed = await renewal
   assert.equal(renewed.endsMs, clock.wall + lifeMs)
