@@ -3,11 +3,11 @@
 // Covers: deploy/helm/ deploy/compose/
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { loadConfig, version } from '#engine'
-import { eventually } from '../rig/cluster-fixture.ts'
+import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { chart, deploy, podsFor, secure, toolFor } from './chart.ts'
@@ -123,6 +123,35 @@ test("without TLS too, by the image's BusyBox", async (t) => {
   await assertProbed(t, 'image.repository=schedd,insecure=true')
 })
 
+test('a new release restores a backup, once, and starts paused', async (t) => {
+  const helm = await toolFor(t, 'helm')
+  if (helm === undefined) return
+  const old = await startFixture(t, { cluster: { nodes: 1 } })
+  // Not below /tmp, which a pod has its own of.
+  const location = mkdtempSync('/var/tmp/schedd-backups-')
+  t.after(() => rmSync(location, { recursive: true }))
+  await old.client.createTask({ taskId: 'kept', worker: {} })
+  await old.client.call('CreateBackup', { location })
+  await old.cluster.process(1).event('backupCompleted')
+  await old.cluster.killAll()
+
+  const values = `${secure},cluster.shards=1,restore.enabled=true,restore.location=${location}`
+  const { pods, client } = await podsFor(t, await helm('template', 'prod', chart, '--set', values))
+  for (const printed of await Promise.all(pods.map((pod) => pod.initialize()))) {
+    assert.match(printed, /restored for cluster prod/)
+  }
+  for (const pod of pods) pod.start()
+  for (const pod of pods) await becomesReady(pod)
+  assert.equal((await client.getTask('kept')).taskId, 'kept')
+  assert.ok((await client.call('GetClusterStatus', {})).paused)
+
+  const [, , third] = pods
+  await third.terminate()
+  assert.match(await third.initialize(), /has data: nothing is restored/)
+  await third.exec('rm', '-r', '/var/lib/schedd/data')
+  assert.match(await third.initialize(), /the cluster runs: nothing is restored/)
+})
+
 test('the chart refuses values that make no safe cluster', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
@@ -131,6 +160,7 @@ test('the chart refuses values that make no safe cluster', async (t) => {
   await assert.rejects(render('insecure=true'), /image\.repository: name the repository/)
   await assert.rejects(render(`${secure},replicas=2`), /replicas.*1, 3, 5/)
   await assert.rejects(render(`${secure},replica=3`), /replica\b.* not allowed/)
+  await assert.rejects(render(`${secure},restore.backupId=a`), /set restore.enabled=true/)
   assert.doesNotMatch(await render('image.repository=schedd,insecure=true'), /HTTPS|secretName/)
 })
 

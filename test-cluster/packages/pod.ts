@@ -15,10 +15,11 @@ import { z } from 'zod'
 const command = z.array(z.string())
 const action = z.object({ exec: z.object({ command }) })
 const httpGet = z.object({ port: z.string(), path: z.string(), scheme: z.literal('HTTPS') })
+const env = z.array(z.object({ name: z.string(), value: z.string().optional() }))
 const container = z.object({
   command,
   lifecycle: z.object({ preStop: action }).optional(),
-  env: z.array(z.object({ name: z.string(), value: z.string().optional() })),
+  env,
   ports: z.array(z.object({ name: z.string(), containerPort: z.int() })),
   volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string() })),
   livenessProbe: z.object({ httpGet: z.unknown().optional() }),
@@ -35,7 +36,11 @@ const statefulSet = z.object({
   spec: z.object({
     serviceName: z.string(),
     template: z.object({
-      spec: z.object({ containers: z.tuple([container]), volumes: z.array(volume) }),
+      spec: z.object({
+        initContainers: z.array(z.object({ command, env })).default([]),
+        containers: z.tuple([container]),
+        volumes: z.array(volume),
+      }),
     }),
   }),
 })
@@ -99,6 +104,15 @@ export class Pod {
     }
   }
 
+  /** Runs the init containers, with the mounts of the node's. Returns what they printed. */
+  async initialize(): Promise<string> {
+    let printed = ''
+    for (const { command, env } of this.#set.spec.template.spec.initContainers) {
+      printed += await this.#run(command, env)
+    }
+    return printed
+  }
+
   start(): void {
     const [file = '', ...args] = this.#container.command.map((word) => this.#local(word))
     // In a group of its own, which ends as a container does.
@@ -109,9 +123,13 @@ export class Pod {
   }
 
   /** As `kubectl exec`. */
-  async exec(...words: readonly string[]): Promise<string> {
+  exec(...words: readonly string[]): Promise<string> {
+    return this.#run(words, this.#container.env)
+  }
+
+  async #run(words: readonly string[], variables: z.infer<typeof env>): Promise<string> {
     const [file = '', ...args] = words.map((word) => this.#local(word))
-    return (await promisify(execFile)(file, args, { env: this.#environment() })).stdout
+    return (await promisify(execFile)(file, args, { env: this.#environment(variables) })).stdout
   }
 
   preStop(): Promise<string> {
@@ -158,16 +176,16 @@ export class Pod {
     })
   }
 
-  #environment(): Record<string, string> {
+  #environment(declared = this.#container.env): Record<string, string> {
     const podName = `${this.#set.metadata.name}-${this.#o.ordinal}`
-    const { env, resources } = this.#container
+    const { resources } = this.#container
     const ofPod: Readonly<Record<string, string>> = {
       POD_NAME: podName,
       POD_IP: listenHost,
       ADMIN_PORT: String(this.#port(this.#o.ordinal, 7402)),
       MEMORY_LIMIT_MIB: String(Number.parseFloat(resources.limits?.memory ?? '') * 1_024),
     }
-    const variables = env.map(({ name, value = '' }): [string, string] => [
+    const variables = declared.map(({ name, value = '' }): [string, string] => [
       name,
       ofPod[name] ?? this.#local(value.replaceAll('$(POD_NAME)', podName)),
     ])
@@ -179,7 +197,7 @@ export class Pod {
     const { metadata, spec } = this.#set
     const names = `${metadata.name}-(\\d+)\\.${spec.serviceName}\\.default\\.svc\\.cluster\\.local`
     const mounts = this.#container.volumeMounts
-    const paths = new RegExp(mounts.map(({ mountPath }) => mountPath).join('|'), 'g')
+    const paths = new RegExp(`(?<!\\w)(?:${mounts.map((one) => one.mountPath).join('|')})`, 'g')
     const nameAt = (path: string) => mounts.find(({ mountPath }) => mountPath === path)?.name ?? ''
     return text
       .replaceAll('0.0.0.0', listenHost)

@@ -54,6 +54,20 @@ upgradeCheck:
   # Such as one that keeps a service mesh's sidecar out, with which a Job never ends.
   podAnnotations: {}
 
+# Restores a backup into empty volumes before the nodes first start.
+restore:
+  enabled: false
+  # Default: the newest.
+  backupId: ""
+  # Default: config.backup.location.
+  location: ""
+  # For an encrypted backup: a Secret with the private age key as identity.txt.
+  identitySecret: ""
+  # Nothing is delivered until `schedctl cluster resume`.
+  paused: true
+  # Further options of `schedctl backup restore`, such as --to=2026-11-27T13:20:00Z.
+  args: []
+
 # OnDelete: an upgrade replaces no pod. You delete them, one at a time.
 updateStrategy: RollingUpdate
 

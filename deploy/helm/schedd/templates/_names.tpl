@@ -19,3 +19,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
+
+{{/* The client addresses of all nodes. */}}
+{{- define "schedd.endpoints" -}}
+{{- $endpoints := list }}
+{{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
+{{- $endpoints = append $endpoints (printf "%s-%d.%s:7400" (include "schedd.name" $) $id (include "schedd.domain" $)) }}
+{{- end }}
+{{- join "," $endpoints -}}
+{{- end -}}

@@ -45,6 +45,49 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "schedd.selector" . | nindent 14 }}
+      {{- if .Values.restore.enabled }}
+      initContainers:
+        - name: restore
+          {{- include "schedd.container" . | nindent 10 }}
+          command:
+            - sh
+            - /etc/schedd/config/restore.sh
+            {{- with .Values.restore }}
+            {{- with .backupId }}
+            - {{ . | quote }}
+            {{- end }}
+            {{- with .location }}
+            - {{ print "--location=" . | quote }}
+            {{- end }}
+            {{- if .identitySecret }}
+            - --identity=/etc/schedd/identity/identity.txt
+            {{- end }}
+            {{- if .paused }}
+            - --paused
+            {{- end }}
+            {{- range .args }}
+            - {{ . | quote }}
+            {{- end }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - { name: SCHEDCTL_ENDPOINTS, value: {{ include "schedd.endpoints" . | quote }} }
+            {{- include "schedd.schedctlEnv" . | nindent 12 }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/schedd }
+            - { name: config, mountPath: /etc/schedd/config, readOnly: true }
+            {{- include "schedd.mounts" . | nindent 12 }}
+            {{- if .Values.restore.identitySecret }}
+            - { name: identity, mountPath: /etc/schedd/identity, readOnly: true }
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      {{- else if or .Values.restore.backupId .Values.restore.location }}
+      {{- fail "restore: a backup is named, but would not be restored; set restore.enabled=true, or remove the name" }}
+      {{- end }}
       containers:
         - name: schedd
           {{- include "schedd.container" . | nindent 10 }}
@@ -113,6 +156,9 @@ spec:
       volumes:
         - { name: config, configMap: { name: {{ $name }} } }
         {{- include "schedd.volumes" . | nindent 8 }}
+        {{- with and .Values.restore.enabled .Values.restore.identitySecret }}
+        - { name: identity, secret: { secretName: {{ . | quote }}, defaultMode: 288 } }
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: { name: data }

@@ -1,10 +1,6 @@
 {{- /* Not rendered for tools that only apply templates: they would run it before the first start. */}}
 {{- if and .Release.IsUpgrade .Values.upgradeCheck.enabled }}
 {{- $name := include "schedd.name" . }}
-{{- $endpoints := list }}
-{{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
-{{- $endpoints = append $endpoints (printf "%s-%d.%s:7400" $name $id (include "schedd.domain" $)) }}
-{{- end }}
 # The controller stops the last pod without looking at the others, or at the disruption budget.
 # This runs the new image, so one that cannot be pulled stops no node either.
 apiVersion: batch/v1
@@ -37,7 +33,7 @@ spec:
           {{- include "schedd.container" . | nindent 10 }}
           command: [schedctl, cluster, health, --wait, "{{ .Values.upgradeCheck.waitSeconds }}s"]
           env:
-            - { name: SCHEDCTL_ENDPOINTS, value: {{ join "," $endpoints | quote }} }
+            - { name: SCHEDCTL_ENDPOINTS, value: {{ include "schedd.endpoints" . | quote }} }
             {{- include "schedd.schedctlEnv" . | nindent 12 }}
           resources:
             requests: { cpu: 100m, memory: 256Mi }
