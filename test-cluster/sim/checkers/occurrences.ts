@@ -238,23 +238,25 @@ export class OccurrenceChecker {
 
   /** Policies that keep runs apart: no attempt of a later run before the last of an earlier one. */
   private judgeOverlap(story: ScheduleStory, untilMs: number): void {
-    const { overlap, triggers, backfills } = story
+    const { overlap, catchup, triggers, backfills } = story
     if (overlap === 'ALLOW_ALL' || triggers.length > 0 || backfills.length > 0) return
-    let last = { name: '', token: 0 }
+    const runs: { name: string; first: number; last: number }[] = []
     const fromMs = story.definitions[0]?.invokedMs ?? 0
     for (let ms = trueMsOf(firstSecond(fromMs)); ms <= untilMs; ms += 1_000) {
       const name = nameOfRun(story.key, ms)
-      const record = this.sim.recordOf(name)
-      const attempts = record?.attempts ?? []
-      if (record === undefined || attempts.length === 0) continue
+      const attempts = this.sim.recordOf(name)?.attempts ?? []
+      if (attempts.length === 0) continue
       this.sim.history.saw('overlap')
-      const first = attempts[0]?.token ?? 0
-      if (first <= last.token) {
-        this.violated(
-          `${name} began at entry ${first}, and ${last.name} at ${last.token}: ${overlap}`,
-        )
-      }
-      last = { name, token: attempts.at(-1)?.token ?? 0 }
+      runs.push({ name, first: attempts[0]?.token ?? 0, last: attempts.at(-1)?.token ?? 0 })
+    }
+    // An occurrence that ends a run takes its place, before the missed ones that still wait.
+    if (catchup === 'ALL' && overlap.endsWith('_OTHER')) runs.sort((a, b) => a.first - b.first)
+    for (const [at, { name, first }] of runs.entries()) {
+      const before = runs[at - 1]
+      if (before === undefined || first > before.last) continue
+      this.violated(
+        `${name} began at entry ${first}, and ${before.name} at ${before.last}: ${overlap}`,
+      )
     }
   }
 
