@@ -427,7 +427,7 @@ export class SchedulerClient {
 
 const waitMsDefault = 30_000
 
-function changedOf(answer: ResponseOf<'UpdateTask'>, method: MethodName): ChangedTask {
+function changedOf(answer: ResponseOf<'CancelTask'>, method: MethodName): ChangedTask {
   const task = taskOf(answered(answer.task, method))
   return { task, inFlightAttempt: inFlightOf(answer.inFlightAttempt) }
 }

@@ -27,6 +27,7 @@ export {
   dueExtraOf,
   isSnoozed,
   hasEnded,
+  isWaiting,
   isHolder,
   isTooOld,
   levelsGained,

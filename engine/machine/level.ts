@@ -22,6 +22,10 @@ const rulesSince = {
   ageBeginsAtStart: 10,
   /** CALLBACK-2. */
   callbacksAreNamedByEvent: 10,
+  /** An update of a schedule's runs also reaches the retries of one that is in flight. */
+  retriesTakeTemplate: 10,
+  /** Failures do not pause a schedule that has nothing left to start. */
+  lastRunsDoNotPause: 10,
 } as const
 
 export const latestLevel: number = Math.max(...Object.values(rulesSince))

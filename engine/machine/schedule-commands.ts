@@ -26,6 +26,7 @@ import {
   withRequest,
 } from './idempotency.ts'
 import { putBackSchedule } from './leader-view.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from './records.ts'
@@ -218,15 +219,13 @@ interface Changed {
   readonly inFlightTask?: string
 }
 
-/** Gives the new template to the schedule's own waiting runs; one in flight keeps the old one. */
+/** Gives the new template to the schedule's own runs; an attempt in flight keeps the old one. */
 function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
   let changed: Changed = noRuns
   for (const task of runsOf(state, schedule)) {
     if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
-    if (!isWaiting(task)) {
-      changed = { ...inFlightOf(task), ...changed }
-      continue
-    }
+    changed = { ...inFlightOf(task), ...changed }
+    if (!isWaiting(task) && !follows(state, 'retriesTakeTemplate')) continue
     const { fireAtMs } = task.definition
     changeTask(state, task, task.state, (t) => {
       t.definition = { ...template, fireAtMs }

@@ -11,6 +11,7 @@
 import { insertCallback } from './callbacks.ts'
 import type { RunAnswer, StepItem } from './command.ts'
 import { withRequest } from './idempotency.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import {
@@ -340,10 +341,12 @@ function endedLife(state: State, life: ScheduleLife, task: TaskRecord): Partial<
 }
 
 function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRecord): void {
-  const { policy, failuresInRow, failuresForgiven } = lifeOf(schedule)
+  const { policy, failuresInRow, failuresForgiven, isExhausted, buffer: waiting } = lifeOf(schedule)
   const { pauseAfterFailures: bound, resumeAfterMs } = policy
   if (task.state !== 'FAILED' || bound === 0 || schedule.paused) return
   if (failuresInRow - failuresForgiven < bound) return
+  // A paused schedule would never be deleted after its end.
+  if (isExhausted && waiting.length === 0 && follows(state, 'lastRunsDoNotPause')) return
   const atMs = state.clockMs
   const reason = `${failuresInRow} runs failed in a row`
   const untilMs = resumeAfterMs === 0 ? 0 : atMs + resumeAfterMs

@@ -25,7 +25,7 @@ import { clockLagMaxMs, type SessionReport } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
-import { isHostWaitList, type ResourceQueues } from './limits/resource-queues.ts'
+import type { ResourceQueues } from './limits/resource-queues.ts'
 import {
   externalWaitLists,
   limitCondition,
@@ -366,7 +366,7 @@ export class LeaderScheduler {
         if (waitList === undefined) taken.push(task)
         else {
           this.hold(task, waitList)
-          if (isHostWaitList(waitList)) this.waitTimeouts?.note(task, asOfMs)
+          this.waitTimeouts?.note(task, waitList, asOfMs)
         }
       }
       for (const key of behind.toReversed()) machine.putBackReady(key)
@@ -386,6 +386,7 @@ export class LeaderScheduler {
       const { queue, extra } = task.definition
       const held = holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey)
       this.hold(task, held ?? work.waitListFor(task))
+      if (held !== undefined) this.waitTimeouts?.note(task, held, asOfMs)
     }
     if (tasks.length === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
   }

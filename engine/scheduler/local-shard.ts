@@ -33,7 +33,7 @@ import { searchTasks } from '#engine/shard/query/task-search'
 import { type Usage, usageOf, type UsageQuery } from '#engine/shard/query/usage'
 import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
-import { taskView } from '#engine/shard/task-view'
+import { taskViews } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
 import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
@@ -149,6 +149,8 @@ export interface ReadRequest extends Consistency {
   readonly wait?: TaskWait
   /** Include every known detail in `holds`. */
   readonly explains?: boolean
+  /** The tasks that hold these follow the others in the answer. A 0.5.0 node leaves them out. */
+  readonly dedupeKeys?: readonly string[]
 }
 
 interface DeadLetterAnswer {
@@ -281,7 +283,7 @@ export class LocalShard implements ShardHandlers {
     if (!request.stale) await this.readIndex(timeoutMs)
     if (request.wait !== undefined) await this.waits.until(request.wait)
     const { machine } = this.replica
-    const tasks = request.tasks.map((key) => taskView(machine, key))
+    const tasks = taskViews(machine, request.tasks, request.dedupeKeys)
     const describe = request.explains === true ? explainedHold : holdOf
     return {
       outcomes: [],

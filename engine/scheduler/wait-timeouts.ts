@@ -1,11 +1,13 @@
-// Wait timeouts: proposes to end tasks that have waited too long for their host.
+// Wait timeouts: proposes to end tasks that have waited too long for a host, a pause or a limit.
 //   LIMIT-11. A task that waits for a host ends at its start deadline, whatever the host does, and
 //       at its retry policy's maximum age while the host's circuit breaker is open. A task that was
 //       already too old when it began to wait, after a pause or an outage, gets its full age again.
+//   LIMIT-16. A task that a pause or a limit holds back ends at its start deadline too. Otherwise
+//       nobody would hear of it, and its schedule would skip later runs, until its turn came.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { ageBeginsMs, dueAtMs, isTooOld, missedStart, type TaskRecord, TimingWheel } from '#machine'
-import type { ResourceQueues } from './limits/resource-queues.ts'
+import { isHostWaitList, type ResourceQueues } from './limits/resource-queues.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Tasks that one entry ends. */
@@ -27,13 +29,13 @@ export class WaitTimeouts {
     this.hosts = hosts
   }
 
-  /** Called when a task begins to wait for its host. */
-  note(task: TaskRecord, asOfMs: number): void {
-    const endMs = endOfWait(task, asOfMs)
+  /** Called when a task begins to wait in this list. */
+  note(task: TaskRecord, waitList: string, asOfMs: number): void {
+    const endMs = isHostWaitList(waitList) ? endOfWait(task, asOfMs) : startDeadlineOf(task)
     if (endMs === Infinity) return
     this.set(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
-    this.wheel.sweep(({ key }) => this.troubleOf(key) === undefined)
+    this.wheel.sweep(({ key }) => this.o.machine().heldAt(key) === undefined)
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
   }
 
@@ -51,13 +53,15 @@ export class WaitTimeouts {
       if (row === undefined) break
       if (examined === endsPerEntryMax) this.o.wakeAt(this.o.clock.wallMs() + 1)
       const task = this.o.machine().readTask(row.key)
-      const trouble = this.troubleOf(row.key)
-      if (task === undefined || trouble === undefined) continue
-      if (missedStart(task, asOfMs) || (trouble !== '' && isTooOld(task, asOfMs))) {
+      const waitList = this.o.machine().heldAt(row.key)
+      if (task === undefined || waitList === undefined) continue
+      const trouble = this.hosts.troubleAt(waitList)
+      if (missedStart(task, asOfMs) || (trouble && isTooOld(task, asOfMs))) {
         ended.push(task)
-        notes.push(trouble === '' ? 'it waited for its host' : `it waited for ${trouble}`)
+        notes.push(trouble === undefined ? '' : `it waited for ${trouble || 'its host'}`)
         continue
       }
+      if (trouble === undefined) continue
       const endMs = endOfWait(task, 0)
       this.set(task, endMs >= asOfMs ? endMs + 1 : asOfMs + lookAgainMs)
     }
@@ -74,20 +78,17 @@ export class WaitTimeouts {
   private set({ key, number }: TaskRecord, dueMs: number): void {
     this.wheel.insert({ dueMs, number, kind: 'FIRE', priority: 0, key })
   }
-
-  /** Undefined: the task no longer waits for a host. */
-  private troubleOf(key: string): string | undefined {
-    const waitList = this.o.machine().heldAt(key)
-    return waitList === undefined ? undefined : this.hosts.troubleAt(waitList)
-  }
 }
 
-/** The last moment at which the task may still wait; Infinity: there is no limit. */
+function startDeadlineOf({ definition, state }: TaskRecord): number {
+  const isUntried = definition.startDeadlineMs > 0 && state === 'PENDING'
+  return isUntried ? dueAtMs(definition) + definition.startDeadlineMs : Infinity
+}
+
+/** The last moment at which the task may still wait for its host; Infinity: there is no limit. */
 function endOfWait(task: TaskRecord, asOfMs: number): number {
-  const { startDeadlineMs, retry } = task.definition
-  const dueMs = dueAtMs(task.definition)
-  const isUntried = startDeadlineMs > 0 && task.state === 'PENDING'
-  const startMs = isUntried ? dueMs + startDeadlineMs : Infinity
+  const { retry } = task.definition
+  const startMs = startDeadlineOf(task)
   if (retry.maxAgeMs === 0) return startMs
   const ageMs = ageBeginsMs(task) + retry.maxAgeMs
   return Math.min(startMs, ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs)

@@ -12,10 +12,14 @@ export class EndedRuns {
     for (const { key, state } of events) {
       if (state === undefined || !taskStates[state].isTerminal) continue
       const schedule = scheduleKeyOf(key)
-      if (schedule === undefined) continue
-      if (this.counts.size >= schedulesMax && !this.counts.has(schedule)) this.counts.clear()
-      this.counts.set(schedule, (this.counts.get(schedule) ?? 0) + 1)
+      if (schedule !== undefined) this.add(schedule, 1)
     }
+  }
+
+  add(scheduleKey: string, count: number): void {
+    if (count <= 0) return
+    if (this.counts.size >= schedulesMax && !this.counts.has(scheduleKey)) this.counts.clear()
+    this.counts.set(scheduleKey, (this.counts.get(scheduleKey) ?? 0) + count)
   }
 
   entries(): readonly (readonly [scheduleKey: string, count: number])[] {

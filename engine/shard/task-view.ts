@@ -34,3 +34,14 @@ export function lastFailureKind(task: Pick<TaskRecord, 'attempts'>): FailureKind
   if (outcome === 'CANCELLED' || outcome === 'NOT_SENT') return undefined
   return status > 0 ? 'HTTP_STATUS' : 'CONNECT'
 }
+
+/** The tasks with these keys, and then those that hold the dedupe keys. */
+export function taskViews(
+  machine: Machine,
+  keys: readonly string[],
+  dedupeKeys: readonly string[] = [],
+): (TaskRecord | undefined)[] {
+  const holders = dedupeKeys.map((key) => machine.readReservation(key)?.task)
+  const all = [...keys, ...holders]
+  return all.map((key) => (key === undefined ? undefined : taskView(machine, key)))
+}

@@ -38,6 +38,7 @@ import { checkQueueCount } from '../tasks/task-quotas.ts'
 import { activeDeletion, deleteQueue, schedulesOfQueue } from './queue-deletion.ts'
 import { checkQueue, queueFields } from './queue-input.ts'
 import { type QueueContext, statsOf, withStats } from './queue-stats-reader.ts'
+import { queueWarnings } from './queue-warnings.ts'
 
 type Queue = MessageOutputs['Queue']
 const queueOrders = ['queue_id', 'queue_id desc', 'create_time', 'create_time desc']
@@ -72,12 +73,17 @@ const queues: EditableType<Queue> = {
 }
 
 export const queueMethods: Methods<'QueueService', QueueContext> = {
-  UpdateQueue: async (...args) => ({ queue: await updateResource(queues, ...args) }),
   DeleteQueue: deleteQueue,
 
   async CreateQueue(context, request, call) {
     const { resource, repeated } = await createResource(queues, context, request, call)
-    return { queue: resource, existing: repeated }
+    return { queue: resource, existing: repeated, warnings: queueWarnings(resource) }
+  },
+
+  async UpdateQueue(context, request, call) {
+    const queue = await updateResource(queues, context, request, call)
+    // A mere check answers with the queue as it is.
+    return { queue, warnings: request.validateOnly ? [] : queueWarnings(queue) }
   },
 
   async GetQueue(context, request, call) {

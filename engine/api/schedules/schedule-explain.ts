@@ -21,11 +21,12 @@ import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { readShard } from '../request/shard-calls.ts'
 import { checkNamespace, required } from '../request/validate.ts'
-import { warningText } from '../request/warnings.ts'
+import { type Warning, warningText } from '../request/warnings.ts'
 import { spanWords } from '../service/time-words.ts'
 import { type Explanation, finding, iso } from '../tasks/task-explain.ts'
 import { matchingTimes } from './matching-times.ts'
 import { occurrenceAt } from './occurrences.ts'
+import { policyWarnings } from './policy-warnings.ts'
 import {
   readRun,
   readSchedule,
@@ -128,6 +129,9 @@ async function saved(
     ...(await blockingRuns(context, read, call)),
     ...missing,
     ...doubts(schedule.key, times),
+    ...policyWarnings({ policy: life.policy, template: schedule.template, times }, nowMs).map(
+      asFinding,
+    ),
     ...policies(life, context.router.allows('owedRuns')),
     ...special(times, nowMs, aheadMs),
   ]
@@ -141,8 +145,10 @@ function next(times: ScheduleTimes, fromMs: number, runsMax = Infinity): object[
 }
 
 function doubts(key: string, { stored }: ScheduleTimes): Explanation[] {
-  return scheduleWarnings(key, stored).map((one) => finding(one.code, warningText(one), 0))
+  return scheduleWarnings(key, stored).map(asFinding)
 }
+
+const asFinding = (one: Warning): Explanation => finding(one.code, warningText(one), 0)
 
 async function recordedAt(
   context: ScheduleContext,

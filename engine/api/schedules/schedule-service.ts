@@ -33,6 +33,7 @@ import { inFlight } from '../tasks/task-calls.ts'
 import { digestOf } from '../tasks/task-extras.ts'
 import { checkQuota } from '../tasks/task-quotas.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
+import { policyWarnings } from './policy-warnings.ts'
 import {
   accepted,
   changed,
@@ -162,7 +163,7 @@ async function create(
   const first = staysCompleted(context, given) ? never : firstTime(checked, nowMs)
   // The only time may have passed before the call was retried: then the schedule exists.
   if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRuns()
-  const warnings = scheduleWarnings(key, checked.stored)
+  const warnings = warningsAbout(key, checked, nowMs)
   const drafted = (existing: boolean): Created => {
     return { schedule: draft(context, name, checked), existing, warnings }
   }
@@ -193,6 +194,10 @@ async function create(
   if (written.schedule === undefined) return drafted(existing)
   const schedule = await afterWrite(scheduleReply(context, changed(written), true, call))
   return { schedule, existing, warnings }
+}
+
+function warningsAbout(key: string, checked: CheckedSchedule, nowMs: number): Warning[] {
+  return [...scheduleWarnings(key, checked.stored), ...policyWarnings(checked, nowMs)]
 }
 
 function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: ScheduleMessage): boolean {
@@ -232,7 +237,7 @@ async function tryUpdate(
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
-  const warnings = scheduleWarnings(key, checked.stored)
+  const warnings = warningsAbout(key, checked, subject.nowMs)
   if (update.validateOnly) {
     return { schedule: draft(context, read, checked), inFlightAttempt: null, warnings }
   }

@@ -24,6 +24,8 @@ interface NewTask {
   readonly namespace: string
   readonly queue: string
   readonly payloadBytes?: number
+  /** Another task holds its dedupe key, so it adds none. */
+  readonly isDuplicate?: boolean
 }
 
 interface Counted {
@@ -91,20 +93,21 @@ export class TaskQuotas {
 
   private boundsOf(tasks: readonly NewTask[]): Bound[] {
     const found = new Map<string, Bound>()
-    const add = (bound: Omit<Bound, 'adds'>, adds = 1): void => {
+    const add = (bound: Omit<Bound, 'adds'>, adds: number): void => {
       if (bound.max === 0 || adds === 0) return
       const name = nameOf(bound)
       found.set(name, { ...bound, adds: (found.get(name)?.adds ?? 0) + adds })
     }
     const { view } = this.context
-    for (const { namespace, queue: named, payloadBytes = 0 } of tasks) {
+    for (const { namespace, queue: named, payloadBytes = 0, isDuplicate } of tasks) {
+      const count = isDuplicate === true ? 0 : 1
       const queue = named || defaultQueue
       const { quotas } = view.namespace(namespace)?.message ?? {}
       const ofQueue = view.queue(namespace, queue)?.message.maxTasks
       if (!quotas && (ofQueue ?? '0') === '0') continue
       const max = Number(quotas?.maxLiveTasks ?? 0)
-      add({ limit: 'max_live_tasks', namespace, queue: '', max })
-      add({ limit: 'max_tasks', namespace, queue, max: Number(ofQueue ?? 0) })
+      add({ limit: 'max_live_tasks', namespace, queue: '', max }, count)
+      add({ limit: 'max_tasks', namespace, queue, max: Number(ofQueue ?? 0) }, count)
       const bytesMax = Number(quotas?.maxPayloadBytes ?? 0)
       add({ limit: 'max_payload_bytes', namespace, queue: '', max: bytesMax }, payloadBytes)
     }

@@ -16,6 +16,7 @@ import {
   type Command,
   idOf,
   initialTask,
+  isWaiting,
   type Reservation,
   type TaskDefinition,
   type TaskRecord,
@@ -42,6 +43,7 @@ import {
   required,
   tooMany,
 } from '../request/validate.ts'
+import { distinct, type Warning } from '../request/warnings.ts'
 import { connectionsOf } from './message-input.ts'
 import {
   accepted,
@@ -65,6 +67,7 @@ import {
 import { digestOf, reservationOf } from './task-extras.ts'
 import { definitionOf, momentOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
+import { taskWarnings } from './task-warnings.ts'
 import { secretsOf } from './webhook-references.ts'
 
 /** In a call that exceeds a quota, up to this many tasks are checked for being retries. */
@@ -84,6 +87,7 @@ interface NewTask {
   readonly origin: Origin
   readonly name: Located
   readonly command: Extract<Command, { type: 'CreateTask' }>
+  readonly warnings: readonly Warning[]
 }
 
 interface Creations {
@@ -112,13 +116,14 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
     const created = newTask(context, task, origin, v)
     v.check()
-    if (request.validateOnly) return { task: null, existing: false }
+    const { warnings } = created
+    if (request.validateOnly) return { task: null, existing: false, warnings }
     await admit(context, [created], call)
     const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
     const [result] = await create(context, write, call)
     const { error, ...reply } = defined(result, 'the task has a result')
     if (error !== null) throw error
-    return reply
+    return { ...reply, warnings }
   },
 
   async BatchCreateTasks(context, request, call) {
@@ -164,7 +169,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       }
     })
     await Promise.all(writes)
-    return { results, succeededCount: results.filter(({ error }) => error === null).length }
+    const succeededCount = results.filter(({ error }) => error === null).length
+    return { results, succeededCount, warnings: distinct(valid.flatMap((one) => one.warnings)) }
   },
 
   async UpdateTask(context, request, call) {
@@ -198,13 +204,14 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       })
       const { queue, spec } = definition
       if (queue !== current.queue) checkOpen(context, [{ namespace, queue }])
-      if (request.validateOnly) return { task: null, inFlightAttempt: null }
+      const warnings = taskWarnings('task.', changes, definition)
+      if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
       await context.quotas.admitPayload(namespace, payloadLengthOf(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version
       const command = { type: 'UpdateTask', key, expectedVersion, definition, requestHash } as const
       const written = await writeTask(context, name, command, call)
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
-      if (!lostRace || attempt >= updateTriesMax) return changeReply(written)
+      if (!lostRace || attempt >= updateTriesMax) return { ...changeReply(written), warnings }
     }
   },
 }
@@ -230,32 +237,39 @@ function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violat
     reservation === undefined
       ? plain
       : { ...plain, claim: reservation, ...memoryOf(reservation, requestId) }
-  return { origin, name, command }
+  return { origin, name, command, warnings: v.any ? [] : taskWarnings(path, task, definition) }
 }
 
 /**
  * Throws if a draining queue or a quota refuses the tasks. A task that already exists is exempt:
- * its request is a retry after a lost reply, and creates nothing.
+ * its request is a retry after a lost reply, and creates nothing. A duplicate needs no room.
  */
 async function admit(context: TaskContext, tasks: NewTask[], call: CallContext): Promise<void> {
-  const admitAll = (some: readonly NewTask[]): Promise<void> => {
-    const references = some.map(({ origin }) => origin.references)
+  const admitAll = (references: readonly TaskReferences[]): Promise<void> => {
     checkOpen(context, references)
     return context.quotas.admit(references, call)
   }
   try {
-    await admitAll(tasks)
+    await admitAll(tasks.map(({ origin }) => origin.references))
   } catch (error) {
     const code = error instanceof SchedulerError ? error.code : undefined
     const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'
     if (!isClosed || tasks.length > repetitionsLookedAt) throw error
-    const reads = await Promise.all(
-      tasks.map(({ name }) => readShard(context, name.shard, { tasks: [name.key] }, call)),
-    )
-    const fresh = tasks.filter((_, i) => reads[i]?.tasks[0] === undefined)
-    if (fresh.length === tasks.length) throw error
+    const fresh = (await Promise.all(tasks.map((task) => unlessKnown(context, task, call)))).flat()
+    if (fresh.filter(({ isDuplicate }) => !isDuplicate).length === tasks.length) throw error
     await admitAll(fresh)
   }
+}
+
+/** What the task adds to the quotas: nothing if it exists. */
+async function unlessKnown(context: TaskContext, task: NewTask, call: CallContext) {
+  const { name, command, origin } = task
+  const { claim } = command
+  const read = { tasks: [name.key], dedupeKeys: claim === undefined ? [] : [claim.key] }
+  const [own, holder] = (await readShard(context, name.shard, read, call)).tasks
+  // An edit that comes too late for the holder becomes a task of its own.
+  const isDuplicate = holder && (claim?.onConflict !== 'DEBOUNCE' || isWaiting(holder))
+  return own === undefined ? [{ ...origin.references, isDuplicate: isDuplicate === true }] : []
 }
 
 /** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */

@@ -260,9 +260,12 @@ export class RateLimiterHome {
     this.clock = clock
   }
 
-  /** Called when the leadership changes: another leader may have issued unknown allowances. */
+  /**
+   * Called when the leadership changes: another leader may have issued unknown allowances. The
+   * wait for their end (LIMIT-3) begins now, so that it does not delay a task days later.
+   */
   reset(): void {
-    this.limiter = undefined
+    this.limiter = new DistributedRateLimiter(this.clock.monotonicMs())
   }
 
   /** Only while this replica leads. */

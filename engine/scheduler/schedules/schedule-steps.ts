@@ -249,9 +249,11 @@ class StepPlanner {
     }
     const windowFromMs = this.windowFrom(timeMs, missedUntilMs)
     if (windowFromMs >= missedUntilMs) return missedUntilMs
-    if (catchup === 'ONCE') return this.newest(windowFromMs, missedUntilMs, 1) ?? missedUntilMs
-    if (catchupRunsMax >= Number.MAX_SAFE_INTEGER) return windowFromMs
-    return this.newest(windowFromMs, missedUntilMs, catchupRunsMax) ?? missedUntilMs
+    const count = catchup === 'ONCE' ? 1 : catchupRunsMax
+    if (count >= Number.MAX_SAFE_INTEGER) return windowFromMs
+    // Times that count from the end of a run are not listed: the first in the window runs.
+    const otherwiseMs = this.times.evaluator.followsRuns ? windowFromMs : missedUntilMs
+    return this.newest(windowFromMs, missedUntilMs, count) ?? otherwiseMs
   }
 
   /**

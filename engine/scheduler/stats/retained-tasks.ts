@@ -116,7 +116,11 @@ export class RetainedScan {
     const { type, namespace, id } = scope
     if (type === 'schedule') {
       this.runs.forget(`${namespace}/${id}`)
-      return { ...(await oldestRuns(source, scope, limit)), max: this.maxOf(machine, scope) }
+      const { count, oldest } = await oldestRuns(source, scope, limit)
+      const max = this.maxOf(machine, scope)
+      // The others of the excess are too young, and no later run may come to remind of them.
+      this.runs.add(`${namespace}/${id}`, count - max - oldest.length)
+      return { count, oldest, max }
     }
     const count = countOf(machine.countsOf(namespace, id) ?? [], type)
     const found = type === 'dead' ? await oldestDead(source, scope, limit) : []

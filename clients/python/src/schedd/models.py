@@ -753,7 +753,8 @@ class TaskTemplate:
     retry_policy: Optional[RetryPolicy] = None
     """As in Task."""
     start_deadline: Optional[timedelta] = None
-    """As in Task, from the nominal time on."""
+    """As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
+    buffered."""
     attempt_timeout: Optional[timedelta] = None
     """As in Task."""
     delivery_guarantee: DeliveryGuarantee = "UNSPECIFIED"

@@ -1,0 +1,37 @@
+// The warnings about options of a queue that defeat each other.
+
+import { Violations } from '#engine/kernel/violations'
+import { durationMs } from '#engine/kernel/wire-time'
+import type { MessageOutputs } from '#proto'
+import { retryPolicy } from '../request/retry-input.ts'
+import { unused, type Warning } from '../request/warnings.ts'
+import { ageWarnings } from '../tasks/task-warnings.ts'
+
+type Queue = MessageOutputs['Queue']
+
+/** The queue must be valid. */
+export function queueWarnings(queue: Queue): Warning[] {
+  const context = { violations: new Violations(), path: 'queue.', nowMs: 0 }
+  const retry = retryPolicy(queue.retryPolicy, context)
+  const warnings = ageWarnings('queue.', queue, retry, durationMs(queue.attemptTimeout) ?? 0)
+  const { rateLimit, defaultKeyLimit, deadLetterPolicy: dead } = queue
+  for (const [name, limit] of Object.entries({
+    rate_limit: rateLimit,
+    default_key_limit: defaultKeyLimit,
+  })) {
+    if (limit === null || limit.maxBurstSize === 0 || limit.maxDispatchesPerSecond > 0) continue
+    warnings.push(
+      unused(`queue.${name}.max_burst_size`, 'without max_dispatches_per_second; set it'),
+    )
+  }
+  if (dead?.disabled === true && dead.retention !== null) {
+    const why = 'while dead letters are disabled, which keeps them for a minute; enable them'
+    warnings.push(unused('queue.dead_letter_policy.retention', why))
+  }
+  const [deadlineMs, overdueMs] = [durationMs(queue.startDeadline), durationMs(queue.overdueAfter)]
+  if (deadlineMs !== undefined && overdueMs !== undefined && overdueMs >= deadlineMs) {
+    const why = 'on tasks that cannot start: they expire first; make it shorter than start_deadline'
+    warnings.push(unused('queue.overdue_after', why))
+  }
+  return warnings
+}

@@ -1,0 +1,71 @@
+// If this breaks: options that cannot do what they say are taken without a word, or sound ones are
+// warned of. test-cluster/pairs has the pairs that fit into its minute and a half.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Warning } from '../request/warnings.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { everyMinute, template } from '../testing/schedule-requests.ts'
+
+const seconds = (count: number): object => ({ seconds: count })
+const { target } = template
+const jitter = { max: seconds(90), mode: 'JITTER_MODE_RANDOM' }
+const callback = (event: string, consecutiveFailures: number): object[] => [
+  { target, events: [`CALLBACK_EVENT_${event}`], consecutiveFailures },
+]
+
+const expected: Readonly<Record<string, readonly (readonly [object, RegExp])[]>> = {
+  Schedule: [
+    [{ jitter }, /^RUNS_LOST schedule.jitter .*up to 1 minute 30 seconds.*skips/],
+    [{ jitter, overlapPolicy: 'OVERLAP_POLICY_CANCEL_OTHER' }, /ends it before it starts/],
+    [{ jitter, maxConcurrentRuns: 2 }, /^$/],
+    [{ pausePolicy: { resumeAfter: seconds(5) } }, /resume_after has no effect/],
+    [{ callbacks: callback('RECOVERY', 2) }, /without one for CONSECUTIVE_FAILURES/],
+    [
+      {
+        callbacks: callback('CONSECUTIVE_FAILURES', 3),
+        pausePolicy: { afterConsecutiveFailures: 2 },
+      },
+      /pauses after 2 failures/,
+    ],
+    [
+      { taskTemplate: { target, retryPolicy: { minBackoff: seconds(3_600) } } },
+      /task_template.retry_policy never retries.*\(10 minutes\)/,
+    ],
+  ],
+  Task: [
+    [{ retryPolicy: { maxAttempts: 9, maxAge: seconds(10) } }, /only 4 attempts fit/],
+    [{ retryPolicy: { maxAttempts: 4, maxAge: seconds(10) } }, /^$/],
+    [{ retryPolicy: { maxAge: seconds(10) }, attemptTimeout: seconds(20) }, /retry a timeout/],
+    [{ retryPolicy: { rules: [{ errorTypes: ['E'] }] } }, /rules\[0\] .*only workers/],
+    [
+      { target: { worker: {} }, retryPolicy: { rules: [{ httpStatuses: [{ first: 404 }] }] } },
+      /no HTTP status/,
+    ],
+  ],
+  Queue: [
+    [{ rateLimit: { maxBurstSize: 5 } }, /rate_limit.max_burst_size has no effect/],
+    [{ deadLetterPolicy: { disabled: true, retention: seconds(600) } }, /retention has no effect/],
+    [{ startDeadline: seconds(60), overdueAfter: seconds(300) }, /they expire first/],
+    [{ startDeadline: seconds(600), overdueAfter: seconds(300) }, /^$/],
+  ],
+}
+
+test('options that defeat each other are named', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const told = async (method: string, request: object): Promise<string> => {
+    const { warnings } = await fixture.ask<{ warnings: Warning[] }>(method, request)
+    return warnings.map(({ code, field, message }) => `${code} ${field} ${message}`).join('\n')
+  }
+  const plain = { target, spec: everyMinute, taskTemplate: template, queueId: 'q' }
+  for (const [kind, rows] of Object.entries(expected)) {
+    for (const [options, warning] of rows) {
+      const request = { [kind.toLowerCase()]: { ...plain, ...options }, validateOnly: true }
+      assert.match(await told(`${kind}Service/Create${kind}`, request), warning)
+    }
+  }
+  const task = { target, retryPolicy: { maxAttempts: 9, maxAge: seconds(10) } }
+  const tasks = [{ target, taskId: 'a' }, task, task]
+  assert.match(await told('TaskService/BatchCreateTasks', { tasks }), /^\S+ tasks\[1\]\.[^\n]+$/)
+  assert.match(await told('TaskService/UpdateTask', { task: { ...task, taskId: 'a' } }), /only 4/)
+})

@@ -1,0 +1,100 @@
+// The warnings about policies of a schedule that defeat each other, or its template's.
+
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import type { SchedulePolicy, TaskDefinition } from '#machine'
+import { apiLimits } from '#proto'
+import { unused, type Warning } from '../request/warnings.ts'
+import { spanWords } from '../service/time-words.ts'
+import { taskWarnings } from '../tasks/task-warnings.ts'
+
+interface Defined {
+  readonly policy: SchedulePolicy
+  readonly template: TaskDefinition
+  readonly times: ScheduleTimes
+}
+
+export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
+  const { policy, template, times } = defined
+  const { taskTemplate } = times.stored.message
+  // A record of format 1 has neither a template nor policies that anybody chose.
+  if (taskTemplate === null) return []
+  return [
+    ...lostToJitter(defined, nowMs),
+    ...lostToDeadline(defined),
+    ...unusedOptions(policy),
+    ...unusedCallbacks(policy),
+    ...taskWarnings('schedule.task_template.', taskTemplate, template, true),
+  ]
+}
+
+/** A run is unfinished from its nominal time on, so also while it waits out its jitter. */
+function lostToJitter({ policy, times }: Defined, nowMs: number): Warning[] {
+  const { overlap, concurrentRunsMax } = policy
+  const { isRandom, maxMs } = times.stored.jitter
+  const jitterMs = isRandom ? maxMs : times.jitterMs(nowMs)
+  if (jitterMs === 0 || overlap === 'ALLOW_ALL' || overlap === 'BUFFER_ALL') return []
+  const next = times.evaluator.preview(nowMs, apiLimits.nextTimesCount)
+  const places = concurrentRunsMax + (overlap === 'BUFFER_ONE' ? 1 : 0)
+  if (!next.some((timeMs, at) => (next[at + places] ?? Infinity) <= timeMs + jitterMs)) return []
+  const fate = overlap.endsWith('_OTHER') ? 'ends it before it starts' : 'skips occurrences'
+  const message =
+    `delays a run by ${isRandom ? 'up to ' : ''}${spanWords(jitterMs)}, beyond later ` +
+    `occurrences, so the overlap policy ${fate}; shorten it, or use ALLOW_ALL`
+  return [{ code: 'RUNS_LOST', field: 'schedule.jitter', message }]
+}
+
+function lostToDeadline({ policy, template: { startDeadlineMs } }: Defined): Warning[] {
+  if (policy.catchup !== 'ALL' || startDeadlineMs === 0) return []
+  if (startDeadlineMs >= policy.catchupWindowMs) return []
+  const message =
+    `cannot run what was missed more than ${spanWords(startDeadlineMs)} ago: it expires by the ` +
+    'start_deadline; raise that, or lower catchup.window to it'
+  return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
+}
+
+/** Defaults are stored and exported, so only other values were surely meant. */
+function unusedOptions(policy: SchedulePolicy): Warning[] {
+  const { overlap, catchup, catchupWindowMs: windowMs } = policy
+  const doubts: readonly (readonly [applies: boolean, field: string, why: string])[] = [
+    [
+      overlap === 'ALLOW_ALL' && policy.concurrentRunsMax > 1,
+      'max_concurrent_runs',
+      'with the overlap policy ALLOW_ALL, which starts every run; BUFFER_ALL keeps to it',
+    ],
+    [
+      overlap !== 'BUFFER_ALL' && policy.bufferMax !== apiLimits.bufferLimitDefault,
+      'buffer_limit',
+      `with the overlap policy ${overlap}; it is for BUFFER_ALL`,
+    ],
+    [
+      catchup !== 'ALL' && policy.catchupRunsMax !== apiLimits.catchupRunsDefault,
+      'catchup.max_catchup_runs',
+      `with the mode ${catchup}; it is for ALL`,
+    ],
+    [
+      catchup !== 'SKIP' && windowMs < policy.graceMs,
+      'catchup.window',
+      'below misfire_grace, up to which a late occurrence still runs; lower that too',
+    ],
+    [
+      policy.pauseAfterFailures === 0 && policy.resumeAfterMs > 0,
+      'pause_policy.resume_after',
+      'without after_consecutive_failures; set it',
+    ],
+  ]
+  return doubts.flatMap(([applies, field, why]) =>
+    applies ? unused(`schedule.${field}`, why) : [],
+  )
+}
+
+function unusedCallbacks({ callbacks, pauseAfterFailures, resumeAfterMs }: SchedulePolicy) {
+  const tellsFailures = callbacks.some(({ events }) => events.includes('CONSECUTIVE_FAILURES'))
+  const failuresMax = resumeAfterMs === 0 ? pauseAfterFailures || Infinity : Infinity
+  return callbacks.flatMap(({ events, failures }, at) => {
+    const field = `schedule.callbacks[${at}]`
+    if (!tellsFailures) return unused(field, 'without one for CONSECUTIVE_FAILURES; add that event')
+    if (!events.includes('CONSECUTIVE_FAILURES') || failures <= failuresMax) return []
+    const why = `since the schedule pauses after ${failuresMax} failures; name at most as many`
+    return unused(`${field}.consecutive_failures`, why)
+  })
+}

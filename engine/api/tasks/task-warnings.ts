@@ -1,0 +1,98 @@
+// The warnings about options of a task or a template that defeat each other. None is a refusal,
+// because released programs send them.
+
+import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
+import type { RetryPolicy, TaskDefinition } from '#machine'
+import { unused, type Warning } from '../request/warnings.ts'
+import { spanWords } from '../service/time-words.ts'
+
+type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
+
+/**
+ * `named`: what the request itself sets. A queue's defaults are for tasks of all kinds, so what is
+ * only inherited gives no warning. `definition` is valid, and has both.
+ */
+export function taskWarnings(
+  path: string,
+  named: Named,
+  definition: TaskDefinition,
+  isOccurrence = false,
+): Warning[] {
+  const { retryPolicy: policy, attemptTimeout, callbacks = [] } = named
+  if (!policy && !attemptTimeout && callbacks.length === 0) return []
+  const { retry, attemptTimeoutMs, guarantee, startDeadlineMs, extra } = definition
+  const warnings = policy
+    ? ofTarget(`${path}retry_policy`, policy, extra?.handler !== undefined)
+    : []
+  if (guarantee === 'AT_LEAST_ONCE') {
+    warnings.push(...ageWarnings(path, named, retry, attemptTimeoutMs))
+  } else if ((policy?.maxAttempts ?? 0) > 1) {
+    const why = 'with AT_MOST_ONCE, which ends the task at its first failure; use AT_LEAST_ONCE'
+    warnings.push(unused(`${path}retry_policy.max_attempts`, why))
+  }
+  for (const [at, { events = [] }] of callbacks.entries()) {
+    const isOnlyMissed = events.every((event) => event === 'CALLBACK_EVENT_MISSED')
+    if (!isOnlyMissed || isOccurrence || startDeadlineMs > 0) continue
+    const why = 'since only a task with a start_deadline can be MISSED; set one'
+    warnings.push(unused(`${path}callbacks[${at}]`, why))
+  }
+  return warnings
+}
+
+/** The retries that the maximum age leaves no time for. */
+export function ageWarnings(
+  path: string,
+  named: Named,
+  retry: RetryPolicy,
+  attemptTimeoutMs: number,
+): Warning[] {
+  const { maxAgeMs, maxAttempts } = retry
+  if (maxAgeMs === 0 || maxAttempts === 1) return []
+  const cut = (field: string, what: string): Warning[] => {
+    const age = `retry_policy.max_age (${spanWords(maxAgeMs)})`
+    return [
+      { code: 'RETRIES_CUT_SHORT', field: path + field, message: `${what} ${age}; raise that` },
+    ]
+  }
+  const { retryPolicy: policy } = named
+  const wanted = maxAttempts || 2
+  const hasOwnWaits = policy?.rules?.some(({ backoff }) => backoff) === true
+  const fitting = policy && !hasOwnWaits ? attemptsWithin(retry, wanted) : wanted
+  if (fitting === 1)
+    return cut('retry_policy', 'never retries, since its first wait is longer than')
+  if (fitting < wanted) {
+    return cut('retry_policy.max_attempts', `is never reached: only ${fitting} attempts fit into`)
+  }
+  const isTooLong = named.attemptTimeout && policy?.maxAge && attemptTimeoutMs >= maxAgeMs
+  return isTooLong ? cut('attempt_timeout', 'leaves no time to retry a timeout within') : []
+}
+
+/** At best: each attempt fails at once, and each wait is the shortest. */
+function attemptsWithin(retry: RetryPolicy, wanted: number): number {
+  const { minBackoffMs, maxBackoffMs, multiplierPercent, jitterPercent, maxAgeMs } = retry
+  let [count, ageMs, waitMs] = [1, 0, minBackoffMs]
+  for (; count < wanted; count += 1) {
+    ageMs += waitMs * (1 - jitterPercent / 100)
+    if (ageMs > maxAgeMs) break
+    waitMs = Math.min(maxBackoffMs, (waitMs * multiplierPercent) / 100)
+  }
+  return count
+}
+
+/** The parts of a retry policy that are for the other kind of target. */
+function ofTarget(field: string, policy: WireRetryPolicy, isForWorker: boolean): Warning[] {
+  const warnings: Warning[] = []
+  const obeyed = 'for a worker, whose own delay is always obeyed; bound it in the handler'
+  if (isForWorker && policy.ignoreRetryAfter)
+    warnings.push(unused(`${field}.ignore_retry_after`, obeyed))
+  if (isForWorker && policy.maxRetryAfter) warnings.push(unused(`${field}.max_retry_after`, obeyed))
+  for (const [at, rule] of (policy.rules ?? []).entries()) {
+    const { httpStatuses = [], errorTypes = [], kinds = [] } = rule
+    if (kinds.length + (isForWorker ? errorTypes : httpStatuses).length > 0) continue
+    const why = isForWorker
+      ? 'for a worker, which has no HTTP status; name error_types or kinds'
+      : 'for this target, since only workers have error types; name http_statuses or kinds'
+    warnings.push(unused(`${field}.rules[${at}]`, why))
+  }
+  return warnings
+}
