@@ -14,6 +14,7 @@ import { machineMutants } from './machine-mutants.ts'
 import { machineTimeMutants } from './machine-time-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { nodeMutants } from './node-mutants.ts'
+import { pairMutants } from './pair-mutants.ts'
 import { raftCoreMutants } from './raft-core-mutants.ts'
 import { raftHostMutants } from './raft-host-mutants.ts'
 import { scheduleMutants } from './schedule-mutants.ts'
@@ -36,6 +37,7 @@ export const mutants: readonly Mutant[] = [
   ...machineMutants,
   ...machineTimeMutants,
   ...nodeMutants,
+  ...pairMutants,
   ...raftCoreMutants,
   ...raftHostMutants,
   ...scheduleMutants,

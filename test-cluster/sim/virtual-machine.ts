@@ -8,6 +8,7 @@ import type { Clock, Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Handler } from '#engine/api/request/status'
 import { handlersOf } from '#engine/api/server'
+import type { Executor } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/environment'
 import type { SchedNode } from '#engine/node/node'
@@ -33,8 +34,9 @@ export interface MachineContext {
   readonly queue: EventQueue
   readonly trace: Trace
   readonly peers: PeerContext
-  readonly executor: ExecutorContext
   readonly location?: VirtualLocation | undefined
+  /** The simulation's receivers, or another executor for a process with this clock. */
+  readonly executor: ExecutorContext | ((clock: Clock) => Executor)
   readonly configOf: (node: NodeId) => NodeConfig
   /** Code of the process ran: checkers look at it when the turn is over. */
   readonly touched: (machine: VirtualMachine) => void
@@ -321,6 +323,7 @@ export class VirtualProcess {
       readKeyFile: (path) => Buffer.from(path.padEnd(32).slice(0, 32)).toString('base64'),
       createExecutor: (config, executorClock, secrets) => {
         this.executorClock = executorClock
+        if (typeof sim.executor === 'function') return sim.executor(executorClock)
         return new VirtualExecutor({
           sim: sim.executor,
           clock: executorClock,

@@ -1,0 +1,10 @@
+// The cases of a seed.
+
+import { createPrng } from '#base/prng'
+import { coveringArray } from './covering-array.ts'
+import { type Case, scheduleOptions, taskOptions } from './options.ts'
+
+export function casesOf(seed: number): Case[] {
+  const prng = createPrng(seed)
+  return [taskOptions, scheduleOptions].flatMap((options) => coveringArray<Case>(options, prng))
+}

@@ -1,0 +1,145 @@
+// Real nodes on the simulation's virtual machines, without its random faults and workloads.
+// Owns: virtual time, in seconds, and the way of a call.  Does not: know a case.
+
+import type { NodeId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import { createPrng } from '#base/prng'
+import type { Executor } from '#engine/delivery/attempt'
+import { parseConfig } from '#engine/kernel/config'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageOutputs } from '#proto'
+import { EventQueue } from '../sim/event-queue.ts'
+import { MachineClock } from '../sim/machine-clock.ts'
+import { drawPlan } from '../sim/plan.ts'
+import { live } from '../sim/run.ts'
+import { onTheWire } from '../sim/simulation.ts'
+import { Trace } from '../sim/trace.ts'
+import { VirtualDisk } from '../sim/virtual-disk.ts'
+import { type MachineContext, VirtualMachine } from '../sim/virtual-machine.ts'
+import { VirtualNetwork } from '../sim/virtual-network.ts'
+
+type Method<Name> = Name extends `${infer Bare}Response` ? Bare : never
+type MethodName = Method<keyof MessageOutputs>
+export type Reply<M extends MethodName> = MessageOutputs[`${M}Response`]
+
+/** Fewer ticks than the default, because they are most of a case's cost. */
+const timing = { tickMs: 400, electionTicks: 4, heartbeatTicks: 1 }
+const callTimeoutMs = 5_000
+
+export class VirtualCluster {
+  readonly machines: VirtualMachine[] = []
+  /** What went wrong in a node: the run ends at the first. */
+  readonly violations: string[] = []
+  readonly queue = new EventQueue()
+
+  constructor(nodeCount: number, executor: (clock: Clock) => Executor) {
+    const { queue } = this
+    const context = this.contextOf(executor)
+    for (let id = 1; id <= nodeCount; id += 1) {
+      const prng = createPrng(id)
+      const disk = new VirtualDisk(prng, { writeMs: 0.1, syncMs: 1 })
+      const exact = { offsetMs: 0, rate: 1, monotonicZeroMs: 1_000_000 }
+      const clock = new MachineClock(() => queue.nowMs, exact)
+      this.machines.push(new VirtualMachine(context, { id: id as NodeId, disk, clock, prng }))
+    }
+  }
+
+  get now(): number {
+    return this.queue.nowMs / 1_000
+  }
+
+  /** Starts the nodes, and lets time pass until the story has ended. */
+  async live(story: () => Promise<void>): Promise<void> {
+    const { queue, violations } = this
+    const violated = (what: string): void => void violations.push(what)
+    let isOver = false
+    for (const machine of this.machines) machine.start()
+    story().then(
+      () => (isOver = true),
+      (error: unknown) => violated(error instanceof Error ? `${error.stack}` : String(error)),
+    )
+    await live({ queue, violations, violated, observe: () => {} }, () => isOver)
+  }
+
+  until(seconds: number): Promise<void> {
+    return new Promise((resolve) => void this.queue.at(seconds * 1_000, resolve))
+  }
+
+  /** Resolves with the reply, or with the refusal. A call to a node that dies times out. */
+  tryCall<M extends MethodName>(
+    method: `${string}/${M}`,
+    request: object,
+    hasHungUp = (): boolean => false,
+  ): Promise<Reply<M> | SchedulerError> {
+    return new Promise((resolve, reject) => {
+      const { process } = this.machines.find((one) => one.process?.node?.isReady === true) ?? {}
+      const handler = process?.handlers?.[method]
+      const gone = (): void => resolve(new SchedulerError('STOPPING', 'no node answers'))
+      const timer = this.queue.after(handler === undefined ? 200 : callTimeoutMs + 100, gone)
+      process?.enter(() => {
+        handler?.(onTheWire(method, request), { timeoutMs: callTimeoutMs, hasHungUp })
+          .finally(() => timer.cancel())
+          .then(
+            (reply) => resolve(reply as Reply<M>),
+            (error: unknown) => (error instanceof SchedulerError ? resolve(error) : reject(error)),
+          )
+      })
+    })
+  }
+
+  /** Repeats the call for as long as the cluster is away, as the SDKs do. */
+  async insist<M extends MethodName>(
+    method: `${string}/${M}`,
+    request: object,
+  ): Promise<Reply<M> | SchedulerError> {
+    for (const last = this.now + 60; ; await this.until(this.now + 0.2)) {
+      const reply = await this.tryCall(method, request)
+      if (!isAway(reply) || this.now > last) return reply
+    }
+  }
+
+  async call<M extends MethodName>(method: `${string}/${M}`, request: object): Promise<Reply<M>> {
+    const reply = await this.insist(method, request)
+    if (reply instanceof SchedulerError) throw reply
+    return reply
+  }
+
+  private contextOf(executor: MachineContext['executor']): MachineContext {
+    const { queue, machines, violations } = this
+    const prng = createPrng(0)
+    const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
+    return {
+      plan: { ...drawPlan(0), log },
+      queue,
+      executor,
+      trace: new Trace(() => queue.nowMs),
+      peers: {
+        network: new VirtualNetwork(queue, prng),
+        prng,
+        listening: new Map(),
+        isOn: (node) => machines[node - 1]?.isOff === false,
+        codecEvery: 32,
+        snapshots: { sent: 0, resumed: 0, broken: 0, staged: 0 },
+        onRaft: () => {},
+      },
+      configOf: (id) => {
+        const nodes = machines.map(({ id: n }) => {
+          return { id: n, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
+        })
+        const cluster = { name: 'pairs', nodes, shards: 1, replicationFactor: nodes.length }
+        return parseConfig({ node: { id, dataDirectory: `/data-${id}` }, cluster, timing }, 'pairs')
+      },
+      touched: () => {},
+      watchLog: (_, store) => store,
+      endMarkerWriteBegins: () => () => {},
+      examine: async () => {},
+      onNodeEvent: () => {},
+      violated: (what) => void violations.push(what),
+    }
+  }
+}
+
+export function isAway(reply: object): boolean {
+  const codes = ['STOPPING', 'NO_LEADER', 'NOT_LEADER', 'PROPOSAL_DROPPED', 'OUTCOME_UNKNOWN']
+  return reply instanceof SchedulerError && codes.includes(reply.code)
+}

@@ -1,0 +1,57 @@
+// A covering array of strength two: few cases in which every two values of different options meet.
+// Greedy, after Cohen et al., "The AETG System" (1997), with fewer candidates.
+
+import type { Prng } from '#base/prng'
+
+type Options = Readonly<Record<string, readonly unknown[]>>
+type Choice = readonly [name: string, at: number]
+
+/** The best of so many candidates becomes the next case. */
+const candidateCount = 4
+
+const keyOf = (a: Choice, b: Choice): string => [a.join(), b.join()].sort().join()
+
+/** Where a value would add no pair the first is taken, so that few options hide each other. */
+export function coveringArray<Case>(options: Options, prng: Prng): Case[] {
+  const choices = Object.entries(options).flatMap(([name, values]) =>
+    values.map((_, at): Choice => [name, at]),
+  )
+  const open = new Map<string, readonly Choice[]>()
+  for (const a of choices) {
+    for (const b of choices.filter(([name]) => name > a[0])) open.set(keyOf(a, b), [a, b])
+  }
+  const cases: Case[] = []
+  while (open.size > 0) {
+    const pairs = [...open.values()]
+    const candidates = Array.from({ length: candidateCount }, () =>
+      completed(prng.pick(pairs), { options, prng, isOpen: (key) => open.has(key) }),
+    )
+    const { row } = candidates.reduce((best, one) => (one.gain > best.gain ? one : best))
+    for (const a of row) for (const b of row) open.delete(keyOf(a, b))
+    const chosen = new Map(row)
+    const values = Object.entries(options).map(([name, all]) => [name, all[chosen.get(name) ?? 0]])
+    cases.push(Object.fromEntries(values) as Case)
+  }
+  return cases
+}
+
+interface Search {
+  readonly options: Options
+  readonly prng: Prng
+  readonly isOpen: (key: string) => boolean
+}
+
+/** Adds the other options in random order, each with the value that meets most open pairs. */
+function completed(pair: readonly Choice[], { options, prng, isOpen }: Search) {
+  const row = [...pair]
+  const left = Object.entries(options).filter(([name]) => !pair.some(([taken]) => taken === name))
+  let gain = 0
+  while (left.length > 0) {
+    const [[name, values] = ['', []]] = left.splice(prng.range(0, left.length), 1)
+    const gains = values.map((_, at) => row.filter((one) => isOpen(keyOf(one, [name, at]))).length)
+    const most = Math.max(...gains)
+    row.push([name, gains.indexOf(most)])
+    gain += most
+  }
+  return { row, gain }
+}

@@ -1,0 +1,101 @@
+// What happens in the middle of a case.
+
+import { defined } from '#base/assert'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { VirtualMachine } from '../sim/virtual-machine.ts'
+import type { VirtualCluster } from './cluster.ts'
+import type { Application } from './conduct.ts'
+import type { Span } from './history.ts'
+import { type Case, timetable } from './options.ts'
+import type { Receiver } from './receiver.ts'
+import { payloadOf, queueId, scheduleId } from './requests.ts'
+
+interface Scene {
+  readonly c: Case
+  readonly cluster: VirtualCluster
+  readonly application: Application
+  readonly receivers: readonly Receiver[]
+  readonly taskIds: readonly string[]
+}
+
+export async function happen(scene: Scene): Promise<Span> {
+  const { cluster } = scene
+  const end = await begin(scene)
+  const from = cluster.now
+  if (end === undefined) return { from, until: from }
+  await end()
+  return { from, until: cluster.now }
+}
+
+/** Gives what ends the event, if it lasts. */
+async function begin(scene: Scene): Promise<(() => Promise<unknown>) | undefined> {
+  const { c, cluster, application } = scene
+  const later = (act: () => unknown) => () => cluster.until(timetable.eventUntil).then(act)
+  const served = (): Promise<unknown> => cluster.call('TaskService/ListTasks', {})
+  const leader = defined(cluster.machines.find(leads), 'the shard has a leader')
+  const startAgain = (): Promise<unknown> => {
+    leader.start()
+    return served()
+  }
+  switch (c.event) {
+    case 'none':
+      return undefined
+    case 'outage':
+    case 'failover':
+      scene.receivers.find((one) => one.clock === leader.process?.executorClock)?.die()
+      leader.end('lost power')
+      return c.event === 'outage' ? later(startAgain) : served
+    case 'restart':
+      return () => defined(leader.process, 'it runs').stop().then(startAgain)
+    case 'deploy':
+      application.leave()
+      return later(() => (application.isAway = false))
+    case 'queue pause':
+      await cluster.call('QueueService/PauseQueue', { queueId })
+      return later(() => cluster.call('QueueService/ResumeQueue', { queueId }))
+    case 'update':
+      await update(scene)
+      return undefined
+    case 'cancel':
+      await cancel(scene)
+      return undefined
+    default:
+      await cluster.call('ScheduleService/PauseSchedule', { scheduleId })
+      return later(async () => {
+        if (c.event.includes('update')) await update(scene)
+        const catchUp = c.event.includes('catch up')
+        await cluster.call('ScheduleService/ResumeSchedule', { scheduleId, catchUp })
+      })
+  }
+}
+
+function leads({ process }: VirtualMachine): boolean {
+  const shards = [...(process?.node?.shards.shards.values() ?? [])]
+  return shards.some(({ local }) => local.handle.isLeader)
+}
+
+async function update({ c, cluster, taskIds }: Scene): Promise<void> {
+  const payload = payloadOf('updated')
+  for (const taskId of taskIds) {
+    const request = { task: { taskId, payload }, updateMask: { paths: ['payload'] } }
+    unlessEnded(await cluster.insist('TaskService/UpdateTask', request))
+  }
+  if (c.subject === 'tasks') return
+  await cluster.call('ScheduleService/UpdateSchedule', {
+    schedule: { scheduleId, taskTemplate: { payload } },
+    updateMask: { paths: ['task_template.payload'] },
+    updatePendingTasks: true,
+  })
+}
+
+async function cancel({ c, cluster, taskIds }: Scene): Promise<void> {
+  for (const taskId of taskIds) {
+    unlessEnded(await cluster.insist('TaskService/CancelTask', { taskId }))
+  }
+  if (c.subject === 'tasks') return
+  await cluster.call('ScheduleService/DeleteSchedule', { scheduleId, cancelTasks: true })
+}
+
+function unlessEnded(reply: object): void {
+  if (reply instanceof SchedulerError && reply.code !== 'TASK_ENDED') throw reply
+}

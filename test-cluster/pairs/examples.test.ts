@@ -1,0 +1,24 @@
+// If this breaks: a promise of the manual is broken in a plain case, or its checker sees nothing.
+// Run: slow
+// Covers: engine/machine/ engine/scheduler/ engine/api/tasks/ engine/api/schedules/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { examples } from './examples.ts'
+import { play } from './story.ts'
+import { brokenBy, caseOf, chronicleOf, promises } from './verdicts.ts'
+
+for (const [title, chosen] of Object.entries(examples)) {
+  test(title, async () => {
+    const history = await play(caseOf(chosen))
+    const broken = brokenBy(history)
+    assert.ok(broken.length === 0, [...broken, ...chronicleOf(history)].join('\n'))
+    const own = promises.find(({ name }) => title.startsWith(name))
+    assert.notDeepEqual([...(own?.judge(history) ?? [])], [], 'its promise judged nothing')
+  })
+}
+
+test('every promise has an example', () => {
+  const left = promises.map(({ name }) => name).filter((name) => !(name in examples))
+  assert.deepEqual(left, [])
+})

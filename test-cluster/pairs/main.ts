@@ -1,0 +1,11 @@
+// Plays one case, and prints what happened and which promises it breaks:
+//   npm run pairs -- '{"subject":"schedule","event":"outage","catchup":"ALL"}'
+
+import type { Case } from './options.ts'
+import { play } from './story.ts'
+import { brokenBy, caseOf, chronicleOf } from './verdicts.ts'
+
+const history = await play(caseOf(JSON.parse(process.argv[2] ?? '{}') as Partial<Case>))
+const broken = brokenBy(history)
+console.log([...chronicleOf(history), ...broken].join('\n'))
+process.exitCode = broken.length === 0 ? 0 : 1

@@ -1,0 +1,25 @@
+// If this breaks: two options that are right alone, or an option and an event, break a promise of
+// the manual. Every seed covers all pairs, in other company.
+// Run: slow
+// Covers: engine/machine/ engine/scheduler/ engine/api/tasks/ engine/api/schedules/
+// Covers: engine/api/queues/ engine/api/workers/ engine/api/request/ engine/delivery/retry-rules
+// Covers: engine/catalog/ proto/sched/v1/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { casesOf } from './cases.ts'
+import { play } from './story.ts'
+import { brokenBy, chronicleOf, textOf } from './verdicts.ts'
+
+const seed = Number(process.env['SEED'] ?? process.env['FIRST_SEED'] ?? 1)
+
+for (const [at, c] of casesOf(seed).entries()) {
+  test(`case ${at} of seed ${seed}`, async () => {
+    const replay = `npm run pairs -- '${textOf(c)}'`
+    const history = await play(c).catch((cause: unknown) =>
+      assert.fail(`${replay}\n${String(cause)}`),
+    )
+    const broken = brokenBy(history)
+    assert.ok(broken.length === 0, [...broken, ...chronicleOf(history), replay].join('\n'))
+  })
+}

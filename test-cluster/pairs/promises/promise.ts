@@ -1,0 +1,98 @@
+// A promise of the manual, and what several of them take from the manual or a history.
+
+import type { Delivery, History, Run, Span } from '../history.ts'
+import { amounts, type Case, type ScheduleCase, type TaskCase } from '../options.ts'
+
+/** Whether it holds in one instance, and what to say if not. */
+export type Verdict = readonly [holds: boolean, otherwise: string]
+
+export interface ManualPromise {
+  readonly name: string
+  /** The page that makes it, from the project's root, and a few of its words. */
+  readonly cites: readonly [page: string, words: string]
+  readonly judge: (history: History) => Iterable<Verdict>
+}
+
+type Judge<C extends Case> = (history: History<C>) => Iterable<Verdict>
+
+export const ofTasks =
+  (judge: Judge<TaskCase>): ManualPromise['judge'] =>
+  ({ c, ...rest }) =>
+    c.subject === 'tasks' ? judge({ c, ...rest }) : []
+
+export const ofSchedules =
+  (judge: Judge<ScheduleCase>): ManualPromise['judge'] =>
+  ({ c, ...rest }) =>
+    c.subject === 'schedule' ? judge({ c, ...rest }) : []
+
+/** Seconds between a decision and what a receiver or a client sees of it. */
+export const slack = 0.3
+
+export const timeoutOf = (c: Case): number => c.attemptTimeout || 30
+
+export function jitterOf(c: Case): number {
+  const isOrdered = c.subject === 'tasks' && c.isOrdered
+  return c.jitter === 'none' || isOrdered ? 0 : amounts.jitter
+}
+
+/** The earliest that it may start: a second request with its dedupe key may have moved it. */
+export function dueOf({ c, runs, replies }: History, run: Run): number {
+  const isMoved = c.subject === 'tasks' && (c.dedupe === 'REPLACE' || c.dedupe === 'DEBOUNCE')
+  if (!isMoved || run !== runs[amounts.dedupedTask] || replies['duplicate'] !== 'existing') {
+    return run.due
+  }
+  return c.dedupe === 'REPLACE' ? amounts.duplicateDue : run.life.from + amounts.debounceWaitMax
+}
+
+export const losesNode = ({ event }: Case): boolean =>
+  event === 'outage' || event === 'failover' || event === 'restart'
+
+/** Whether schedd may never have learnt how it ended. */
+export function isInDoubt({ c, event }: History, { from, until, ending }: Delivery): boolean {
+  return ending === 'lost' || (losesNode(c) && until >= event.from - slack && from <= event.until)
+}
+
+/** What follows an attempt by the manual, if the limits of the retry policy allow. */
+export function sequelOf(c: Case, { ending }: Delivery): 'done' | 'failed' | 'retry' | 'free' {
+  const isSnooze = ending === 'snooze' && (c.target === 'worker' || c.retryAfter !== 'ignored')
+  const isOnce = c.guarantee === 'AT_MOST_ONCE'
+  if (ending === 'success' || (ending === 'error' && c.rule === 'SUCCEED')) return 'done'
+  if (isSnooze || (ending === 'unreachable' && isOnce)) return 'free'
+  if (ending === 'refusal' || isOnce) return 'failed'
+  if (ending === 'interrupted' && c.target === 'worker') return 'free'
+  if (ending === 'error' && c.rule === 'DISABLE_TARGET') return 'failed'
+  return c.rule === 'FAIL' && (ending === 'error' || ending === 'timeout') ? 'failed' : 'retry'
+}
+
+/** The attempts that the retry policy counts. */
+export const countedOf = (c: Case, deliveries: readonly Delivery[]): Delivery[] =>
+  deliveries.filter((one) => sequelOf(c, one) !== 'free')
+
+/** The least and the most that the attempt at this position is waited after. */
+export function waitAfter(h: History, run: Run, position: number): readonly [number, number] {
+  const { c } = h
+  const before = run.deliveries.slice(0, position + 1)
+  const last = before.at(-1)
+  const { min, max, multiplier, jitter } = amounts.backoffs[c.backoff]
+  const middle = Math.min(max, min * multiplier ** (countedOf(c, before).length - 1))
+  const [least, most] = [middle * (1 - jitter), Math.min(max, middle * (1 + jitter))]
+  const asked = { obeyed: amounts.askedWait, capped: amounts.cappedWait, ignored: 0 }[
+    c.target === 'worker' ? 'obeyed' : c.retryAfter
+  ]
+  if (last === undefined || last.ending === 'cut') return [0, most]
+  if (before.some((one) => isInDoubt(h, one))) return [0, Math.max(most * multiplier, asked)]
+  if (last.ending === 'snooze' && asked > 0) return [asked, asked]
+  if (sequelOf(c, last) === 'free') return [0, last.ending === 'interrupted' ? 0 : max]
+  if (last.ending === 'wait') return [Math.max(least, asked), Math.max(most, asked)]
+  const isRuled = last.ending === 'error' && c.rule === 'RETRY'
+  return isRuled ? [amounts.ruleBackoff, amounts.ruleBackoff] : [least, most]
+}
+
+/** How many of the spans hold this moment. */
+export const countAt = (spans: readonly Span[], at: number): number =>
+  spans.filter(({ from, until }) => from <= at && at < until).length
+
+export const nameOf = ({ due, taskId }: Run): string =>
+  `the run due at ${due.toFixed(1)} (…${taskId.slice(-7)})`
+
+export const hasRun = ({ state }: Run): boolean => state !== 'SKIPPED'

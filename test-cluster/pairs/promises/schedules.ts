@@ -1,0 +1,180 @@
+// Promises about the occurrences of a schedule.
+
+import type { History, Run, Span } from '../history.ts'
+import { amounts, type ScheduleCase, timetable } from '../options.ts'
+import {
+  countAt,
+  hasRun,
+  losesNode,
+  type ManualPromise,
+  nameOf,
+  ofSchedules,
+  slack,
+} from './promise.ts'
+
+type Story = History<ScheduleCase>
+
+const roomOf = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
+const isOverlap = ({ reason }: Run): boolean => reason === 'OVERLAP' || reason === 'BUFFER_FULL'
+
+/** When the schedule has paused by itself: from so many failures in a row to a resumption. */
+function selfPauses({ c, runs, end }: Story): Span[] {
+  const ends = runs.filter(({ state }) => state === 'FAILED' || state === 'COMPLETED')
+  const spans: Span[] = []
+  let inRow = 0
+  for (const { state, life } of ends.toSorted((a, b) => a.life.until - b.life.until)) {
+    inRow = state === 'FAILED' ? inRow + 1 : 0
+    const from = life.until
+    const until = c.failures === 'pause' ? end : from + amounts.resumeAfter
+    const isNew = countAt(spans, from) === 0
+    if (c.failures !== 'go on' && inRow >= amounts.failuresInRow && isNew)
+      spans.push({ from, until })
+  }
+  return spans
+}
+
+/** The occurrences that the event has kept from being decided, if they are to be caught up with. */
+function piledUp(h: Story): Run[] {
+  const { c, runs, event } = h
+  const isSure = c.event === 'outage' || c.event.includes('catch up')
+  if (!isSure || selfPauses(h).length > 0) return []
+  return runs.filter(({ due }) => due > event.from && due < timetable.eventUntil)
+}
+
+/** Why the catch-up policy leaves out one of them; '': it does not. */
+function missedReason(h: Story, run: Run): string {
+  const { c, event } = h
+  const all = piledUp(h)
+  const missed = all.filter(({ due }) => due < event.until - (c.grace || 60))
+  if (!missed.includes(run)) return ''
+  if (c.window > 0 && run.due < event.until - c.window) return 'CATCHUP_WINDOW'
+  if (c.catchup !== 'ALL') return c.catchup === 'ONCE' && run === all.at(-1) ? '' : 'CATCHUP_POLICY'
+  return missed.slice(-(c.maxCatchupRuns || 100)).includes(run) ? '' : 'CATCHUP_LIMIT'
+}
+
+export const schedulePromises: readonly ManualPromise[] = [
+  {
+    name: 'every occurrence',
+    cites: ['docs/concepts.md', 'Every occurrence is accounted for'],
+    judge: ofSchedules(function* ({ c, runs, event }) {
+      const dues = runs.map(({ due }) => due)
+      if (c.times === 'COMPLETION') {
+        for (const [at, run] of runs.entries()) {
+          const before = runs.slice(0, at).findLast(hasRun)?.life.until ?? -Infinity
+          yield [run.due >= before + amounts.period - slack, `${nameOf(run)} came too soon`]
+        }
+        return
+      }
+      const isUsedUp = c.maxRuns > 0 && runs.filter(hasRun).length >= c.maxRuns
+      const last = Math.min(
+        c.event === 'cancel' ? event.from : Infinity,
+        isUsedUp ? Math.max(...dues) : Infinity,
+      )
+      const expected = timetable.occurrences.filter(
+        (due) => due <= last && (due !== amounts.excluded || c.exclusion === 'none'),
+      )
+      yield [dues.join() === expected.join(), `they are ${dues.join()}, not ${expected.join()}`]
+    }),
+  },
+  {
+    name: 'catch-up',
+    cites: [
+      'docs/guides/schedules.md',
+      'occurrences that have piled up, missed or only late, wait',
+    ],
+    judge: ofSchedules(function* (h) {
+      const { c, event } = h
+      const piled = piledUp(h)
+      for (const run of h.runs) {
+        const reason = run.reason.startsWith('CATCHUP') ? run.reason : ''
+        const isNear = run.due > event.from - slack && run.due < event.until
+        const text = `${nameOf(run)} is ${run.state} (${run.reason})`
+        if (!piled.includes(run)) yield [reason === '' || isNear || selfPauses(h).length > 0, text]
+        else yield [reason === missedReason(h, run), `${text}, not "${missedReason(h, run)}"`]
+        const isOwed = c.catchup === 'ALL' && (piled.length > 1 || c.grace > 0)
+        if (isOwed && piled.includes(run)) yield [!isOverlap(run), text]
+      }
+      const starts = piled.filter(hasRun).map(({ life }) => life.from)
+      yield [starts.every((at, i) => at >= (starts[i - 1] ?? 0)), 'they ran out of order']
+    }),
+  },
+  {
+    name: 'pauses',
+    cites: ['docs/guides/schedules.md', 'Occurrences during a pause are skipped unless you resume'],
+    judge: ofSchedules(function* (h) {
+      const { c, event } = h
+      const own = selfPauses(h)
+      const asked = c.event.startsWith('pause') ? [event] : []
+      // A resumption by hand ends the schedule's own pause, and forgives the failures before it.
+      const isPlain = asked.length === 0 || own.length === 0
+      for (const run of isPlain ? h.runs : []) {
+        const isPaused = countAt([...own, ...(c.event === 'pause' ? asked : [])], run.due) > 0
+        const isUnclear = losesNode(c) && run.due > event.from && run.due < event.until + 5
+        const text = `${nameOf(run)} is ${run.state} (${run.reason})`
+        if (!isUnclear) yield [isPaused === (run.reason === 'PAUSED'), text]
+      }
+    }),
+  },
+  {
+    name: 'overlapping runs',
+    cites: ['docs/guides/schedules.md', 'an occurrence is skipped while the previous run is'],
+    judge: ofSchedules(function* ({ c, runs }) {
+      const started = runs.filter(hasRun)
+      const lives = started.map(({ life }) => life)
+      const mayBe: Readonly<Record<string, readonly string[]>> = {
+        OVERLAP: ['SKIP', 'CANCEL_OTHER'],
+        BUFFER_FULL: ['BUFFER_ONE', c.bufferLimit > 0 ? 'BUFFER_ALL' : ''],
+        REPLACED: ['CANCEL_OTHER', 'TERMINATE_OTHER'],
+      }
+      for (const run of runs) {
+        const text = `${nameOf(run)} is ${run.reason}`
+        yield [mayBe[run.reason]?.includes(c.overlap) ?? true, `${text} under ${c.overlap}`]
+        const isFull = (at: number): boolean => countAt(lives, at) >= roomOf(c)
+        if (isOverlap(run) && c.overlap === 'SKIP')
+          yield [isFull(run.life.until), `${text} of nothing`]
+      }
+      for (const { life, deliveries } of c.overlap === 'ALLOW_ALL' ? [] : started) {
+        yield [countAt(lives, life.from + 0.01) <= roomOf(c), `too many runs at ${life.from}`]
+        // A terminated run learns of its end after the next has begun.
+        const all = c.overlap === 'TERMINATE_OTHER' ? [] : started.flatMap((one) => one.deliveries)
+        for (const { from } of deliveries) {
+          yield [countAt(all, from) <= roomOf(c), `too many attempts at ${from}`]
+        }
+      }
+      if (!c.overlap.endsWith('_OTHER') || c.event !== 'none' || roomOf(c) > 1) return
+      for (const run of started.slice(1)) {
+        yield [run.life.from < run.due + 3, `${nameOf(run)} began only at ${run.life.from}`]
+      }
+    }),
+  },
+  {
+    name: 'the end of a schedule',
+    cites: ['proto/sched/v1/schedule.proto', 'Ends the schedule after this many runs'],
+    judge: ofSchedules(function* ({ c, runs, scheduleState }) {
+      const count = runs.filter(hasRun).length
+      yield [count <= (c.maxRuns || Infinity), `it had ${count} runs`]
+      const hasEnded = c.event === 'cancel' || count === c.maxRuns
+      const cut = runs.find(({ reason }) => reason === 'SCHEDULE_ENDED')
+      yield [hasEnded || cut === undefined, `it ended at ${cut?.due}, after ${count} runs`]
+      const state = c.event === 'cancel' || c.deleteAfter > 0 ? 'SCHEDULE_NOT_FOUND' : 'COMPLETED'
+      yield [scheduleState === state, `it is ${scheduleState}, not ${state}`]
+    }),
+  },
+  {
+    name: 'failures in a row',
+    cites: ['proto/sched/v1/policy.proto', 'runs failed several times in a row'],
+    judge: ofSchedules(function* ({ c, runs, callbacks }) {
+      if (!c.callbacks) return
+      const ends = runs.toSorted((a, b) => a.life.until - b.life.until)
+      const results = ends
+        .map(({ state }) => ({ FAILED: 'F', COMPLETED: 'C' })[state] ?? '')
+        .join('')
+      const series = results.match(new RegExp(`F{${amounts.failuresInRow},}C?`, 'g')) ?? []
+      const told = (event: string): number => callbacks.filter((one) => one.event === event).length
+      const recovered = series.filter((one) => one.endsWith('C')).length
+      const isRight =
+        told('CONSECUTIVE_FAILURES') === series.length && told('RECOVERY') === recovered
+      yield [isRight, `the runs ended ${results}, and it told otherwise`]
+    }),
+  },
+]

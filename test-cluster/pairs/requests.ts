@@ -1,0 +1,170 @@
+// The definitions that a case stands for, as a client writes them.
+
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import { epochMs } from '../sim/machine-clock.ts'
+import { amounts, type Case, type ScheduleCase, type TaskCase, timetable } from './options.ts'
+
+export const queueId = 'q'
+export const scheduleId = 's'
+export const callbackUrl = 'https://callbacks.test/'
+
+export const span = (seconds: number): object | null =>
+  seconds === 0 ? null : toDuration(seconds * 1_000)
+const time = (seconds: number): object | null => toTimestamp(epochMs + seconds * 1_000)
+export const payloadOf = (text: string): Buffer => Buffer.from(text)
+
+export function queueOf(c: Case): object {
+  const limit = c.limit.endsWith('rate')
+    ? { maxDispatchesPerSecond: amounts.ratePerSecond, maxBurstSize: 1 }
+    : { maxConcurrentDispatches: 1 }
+  const isOnQueue = c.policiesOn === 'queue'
+  return {
+    queueId,
+    ...(isOnQueue && { ...policiesOf(c), jitter: jitterOf(c) }),
+    rateLimit: c.limit.startsWith('queue') ? limit : null,
+    defaultKeyLimit: c.limit.startsWith('key') ? limit : null,
+    slowStart: c.slowStart ? null : { seconds: 0 },
+    maxTasks: c.maxTasks,
+    overdueAfter: span(c.overdueAfter),
+    priorityAging: span(c.subject === 'tasks' ? c.priorityAging : 0),
+    retention:
+      isOnQueue || (c.subject === 'tasks' && c.retention !== 'age') ? retentionOf(c) : null,
+    deadLetterPolicy: deadLettersOf(c),
+  }
+}
+
+export function taskOf(c: TaskCase, position: number, due: number, now: number): object {
+  const isOnTask = c.policiesOn === 'task'
+  const isFavoured = position === amounts.favouredTask
+  const isDeduped = c.dedupe !== 'none' && position === amounts.dedupedTask
+  return {
+    ...workOf(c),
+    ...(c.time === 'delay' ? { delay: span(due - now) } : { scheduleTime: time(due) }),
+    // An ordering key beside a task's own jitter is refused.
+    jitter: isOnTask && !c.isOrdered ? jitterOf(c) : null,
+    retention: span(isOnTask && c.retention === 'age' ? amounts.retainedAge : 0),
+    orderingKey: c.isOrdered ? 'line' : '',
+    priority: c.favour === 'priority' && isFavoured ? 9 : 0,
+    fairness: c.favour === 'fairness' ? { key: isFavoured ? 'few' : 'many', weight: 1 } : null,
+    dedupe: isDeduped ? dedupeOf(c) : null,
+  }
+}
+
+function dedupeOf({ dedupe }: TaskCase): object {
+  const maxWait = span(dedupe === 'DEBOUNCE' ? amounts.debounceWaitMax : 0)
+  return { key: 'page', window: span(60), onConflict: `DEDUPE_CONFLICT_${dedupe}`, maxWait }
+}
+
+export function scheduleOf(c: ScheduleCase): object {
+  const isOwn = c.policiesOn === 'task'
+  const events = c.callbacks ? ['CONSECUTIVE_FAILURES', 'RECOVERY'] : []
+  const { failuresInRow, resumeAfter } = amounts
+  return {
+    scheduleId,
+    spec: specOf(c),
+    taskTemplate: workOf(c),
+    jitter: isOwn ? jitterOf(c) : null,
+    retention: isOwn ? retentionOf(c) : null,
+    overlapPolicy: `OVERLAP_POLICY_${c.overlap}`,
+    maxConcurrentRuns: c.maxConcurrentRuns,
+    bufferLimit: c.bufferLimit,
+    catchup: {
+      mode: `CATCHUP_MODE_${c.catchup}`,
+      window: span(c.window),
+      maxCatchupRuns: c.maxCatchupRuns,
+      misfireGrace: span(c.grace),
+    },
+    maxRuns: c.maxRuns,
+    pausePolicy: {
+      afterConsecutiveFailures: c.failures === 'go on' ? 0 : failuresInRow,
+      resumeAfter: span(c.failures === 'pause a while' ? resumeAfter : 0),
+    },
+    completion: { deleteAfter: span(c.deleteAfter) },
+    callbacks: events.map((event) => ({
+      ...callbackOf(event),
+      consecutiveFailures: failuresInRow,
+    })),
+  }
+}
+
+function specOf({ times, exclusion }: ScheduleCase): object {
+  const { period, excluded } = amounts
+  const phase = times === 'START' ? period / 2 : 0
+  const interval = { every: span(period), anchor: `INTERVAL_ANCHOR_${times}`, phase: span(phase) }
+  return {
+    cron: times === 'cron' ? [`*/${period} * * * * *`] : [],
+    times: times === 'listed' ? timetable.occurrences.map(time) : [],
+    intervals: times === 'cron' || times === 'listed' ? [] : [interval],
+    excludeTimes: exclusion === 'time' ? [time(excluded)] : [],
+    excludeCron: exclusion === 'cron' ? [`${excluded} * * * * *`] : [],
+    startTime: time(period - phase),
+    endTime: time(Math.max(...timetable.occurrences)),
+  }
+}
+
+/** What a task and a template have in common. */
+function workOf(c: Case): object {
+  const events = ['SUCCESS', 'ATTEMPT_FAILURE', 'DEAD_LETTER', 'CANCELLED', 'MISSED']
+  return {
+    queue: queueId,
+    target: c.target === 'worker' ? { worker: {} } : { webhook: { url: 'https://work.test/' } },
+    payload: payloadOf('first'),
+    ...(c.policiesOn === 'task' && policiesOf(c)),
+    deliveryGuarantee: `DELIVERY_GUARANTEE_${c.guarantee}`,
+    concurrencyKey: c.limit.startsWith('key') ? 'customer' : '',
+    callbacks: c.callbacks ? events.map(callbackOf) : [],
+  }
+}
+
+function callbackOf(event: string): object {
+  return { events: [`CALLBACK_EVENT_${event}`], target: { webhook: { url: callbackUrl + event } } }
+}
+
+function policiesOf(c: Case): object {
+  const { min, max, multiplier, jitter } = amounts.backoffs[c.backoff]
+  const waits = { minBackoff: span(min), maxBackoff: span(max), backoffMultiplier: multiplier }
+  return {
+    startDeadline: span(c.startDeadline),
+    attemptTimeout: span(c.attemptTimeout),
+    retryPolicy: {
+      maxAttempts: c.maxAttempts,
+      maxAge: span(c.maxAge),
+      ...(c.backoff !== 'default' && { ...waits, jitter }),
+      ignoreRetryAfter: c.retryAfter === 'ignored',
+      maxRetryAfter: span(c.retryAfter === 'capped' ? amounts.cappedWait : 0),
+      rules: c.rule === 'none' ? [] : [ruleOf(c)],
+    },
+  }
+}
+
+/** It matches the answer `error`, and the rule FAIL a timeout too. */
+function ruleOf({ rule, target }: Case): object {
+  return {
+    httpStatuses: target === 'webhook' ? [{ first: 500, last: 501 }] : [],
+    errorTypes: target === 'worker' ? ['error'] : [],
+    kinds: rule === 'FAIL' ? ['FAILURE_KIND_TIMEOUT'] : [],
+    action: `RETRY_ACTION_${rule}`,
+    backoff: span(rule === 'RETRY' ? amounts.ruleBackoff : 0),
+  }
+}
+
+function jitterOf({ jitter }: Case): object | null {
+  return jitter === 'none' ? null : { max: span(amounts.jitter), mode: `JITTER_MODE_${jitter}` }
+}
+
+function retentionOf({ retention }: Case): object | null {
+  const maxAge = span(amounts.retainedAge)
+  return {
+    default: null,
+    age: { maxAge },
+    'age of completed': { byState: [{ state: 'TASK_STATE_COMPLETED', maxAge }] },
+    count: { maxCount: amounts.retainedCount },
+  }[retention]
+}
+
+function deadLettersOf({ deadLetters }: Case): object | null {
+  if (deadLetters === 'default') return null
+  if (deadLetters === 'age') return { retention: span(amounts.deadLetterAge) }
+  if (deadLetters === 'disabled') return { disabled: true }
+  return { maxCount: amounts.deadLetterCount, onFull: `DEAD_LETTER_OVERFLOW_${deadLetters}` }
+}

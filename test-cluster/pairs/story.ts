@@ -1,0 +1,206 @@
+// Plays one case on a cluster of its own: defines, lets the event happen, and reads the results.
+// Does not: judge (promises/).
+
+import { warningsOf } from '#engine/api/request/warnings'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageOutputs } from '#proto'
+import { VirtualCluster } from './cluster.ts'
+import { Application } from './conduct.ts'
+import { happen } from './events.ts'
+import { bare, type History, type Run, secondsOf } from './history.ts'
+import { amounts, type Case, type TaskCase, timetable } from './options.ts'
+import { Receiver } from './receiver.ts'
+import { payloadOf, queueId, queueOf, scheduleId, scheduleOf, taskOf } from './requests.ts'
+import { poll } from './worker.ts'
+
+type Task = MessageOutputs['Task']
+
+const lookEvery = 10
+/** Records stay for a minute or a little longer; some seconds later they must be gone. */
+const retentionWait = 85
+
+/** Rejects if a node fails, or if a call is refused that has to succeed. */
+export async function play(c: Case): Promise<History> {
+  const story = new Story(c)
+  await story.cluster.live(() => story.tell())
+  const [violation] = story.cluster.violations
+  if (violation !== undefined) throw new Error(violation)
+  return story.history()
+}
+
+class Story {
+  readonly cluster: VirtualCluster
+  private readonly c: Case
+  private readonly application: Application
+  private readonly receivers: Receiver[] = []
+  /** Of the acknowledged tasks. */
+  private readonly dues = new Map<string, number>()
+  private readonly records = new Map<string, Task>()
+  private readonly overdue = new Set<number>()
+  private readonly warnings = new Set<string>()
+  private readonly replies: Record<string, string> = {}
+  private kept: readonly Task[] = []
+  private event = { from: Infinity, until: Infinity }
+  private queueState = ''
+  private scheduleState = ''
+
+  constructor(c: Case) {
+    this.c = c
+    this.application = new Application(c, () => this.cluster.now)
+    this.cluster = new VirtualCluster(c.event === 'failover' ? 3 : 1, (clock) => {
+      const receiver = new Receiver(this.application, clock)
+      this.receivers.push(receiver)
+      return receiver
+    })
+  }
+
+  async tell(): Promise<void> {
+    const { c, cluster, application, receivers } = this
+    this.note('queue', await cluster.call('QueueService/CreateQueue', { queue: queueOf(c) }))
+    if (c.target === 'worker') void poll(cluster, application)
+    await cluster.until(timetable.created)
+    if (c.subject === 'tasks') await this.createTasks(c)
+    else {
+      const request = { schedule: scheduleOf(c) }
+      this.note('schedule', await cluster.call('ScheduleService/CreateSchedule', request))
+    }
+    await cluster.until(timetable.eventFrom - 0.5)
+    await this.look()
+    await cluster.until(timetable.eventFrom)
+    const taskIds = [...this.dues.keys()]
+    this.event = await happen({ c, cluster, application, receivers, taskIds })
+    await this.look()
+    await this.lookUntil(timetable.resumed)
+    await this.resume()
+    await this.awaitEnd()
+  }
+
+  private async createTasks(c: TaskCase): Promise<void> {
+    const { cluster } = this
+    const dues: readonly number[] = timetable.tasksDue
+    const tasks = dues.map((due, at) => taskOf(c, at, due, timetable.created))
+    if (c.creation === 'singly') {
+      for (const [at, task] of tasks.entries()) {
+        const late = c.time === 'delay' ? cluster.now - timetable.created : 0
+        const reply = await cluster.insist('TaskService/CreateTask', { task })
+        if (this.note(`task ${at}`, reply)) this.acknowledge(reply.task?.taskId, at, late)
+      }
+    } else if (!(await this.createBatch('batch', tasks))) {
+      await this.createBatch('smaller batch', tasks.slice(0, c.maxTasks))
+    }
+    if (c.dedupe === 'none') return
+    await cluster.until(timetable.duplicated)
+    const again = taskOf(c, amounts.dedupedTask, amounts.duplicateDue, timetable.duplicated)
+    const task = { ...again, payload: payloadOf('duplicate') }
+    this.note('duplicate', await cluster.insist('TaskService/CreateTask', { task }))
+  }
+
+  private async createBatch(name: string, tasks: readonly object[]): Promise<boolean> {
+    const reply = await this.cluster.insist('TaskService/BatchCreateTasks', { tasks })
+    if (!this.note(name, reply)) return false
+    for (const [at, { taskId }] of reply.results.entries()) this.acknowledge(taskId, at, 0)
+    return true
+  }
+
+  private acknowledge(taskId: string | undefined, position: number, late: number): void {
+    this.dues.set(taskId ?? '', (timetable.tasksDue[position] ?? 0) + late)
+  }
+
+  private note<R extends object>(name: string, reply: R | SchedulerError): reply is R {
+    if (reply instanceof SchedulerError) {
+      this.replies[name] = reply.code
+      return false
+    }
+    this.replies[name] = 'existing' in reply && reply.existing === true ? 'existing' : 'done'
+    for (const { code, field } of warningsOf(reply)) this.warnings.add(`${code} ${field}`)
+    return true
+  }
+
+  private async lookUntil(seconds: number): Promise<void> {
+    do {
+      await this.cluster.until(Math.min(seconds, this.cluster.now + 3 * lookEvery))
+      await this.look()
+    } while (this.cluster.now < seconds)
+  }
+
+  private async look(): Promise<void> {
+    const { cluster } = this
+    this.kept = (await cluster.call('TaskService/ListTasks', { pageSize: 1_000 })).tasks
+    for (const task of this.kept) this.records.set(task.taskId, task)
+    if (this.c.overdueAfter === 0) return
+    const types = ['EVENT_TYPE_TASK_OVERDUE']
+    const { events } = await cluster.call('EventService/ListEvents', { types })
+    for (const { time } of events) this.overdue.add(secondsOf(time))
+  }
+
+  /** As an operator who finds that something has paused by itself. */
+  private async resume(): Promise<void> {
+    const { c, cluster } = this
+    const name = { queueId, view: 'VIEW_BASIC' }
+    this.queueState = bare((await cluster.call('QueueService/GetQueue', name)).queue?.state)
+    if (c.deadLetters === 'STOP_DISPATCH') {
+      const updateMask = { paths: ['dead_letter_policy'] }
+      await cluster.call('QueueService/UpdateQueue', { queue: name, updateMask })
+      await cluster.call('QueueService/ResumeQueue', name)
+    }
+  }
+
+  private async awaitEnd(): Promise<void> {
+    const { c, cluster } = this
+    const isOpen = (): boolean => this.kept.some(({ endTime }) => !endTime)
+    for (let isAtRest = false; !isAtRest && cluster.now < timetable.latest; ) {
+      const read = await cluster.insist('ScheduleService/GetSchedule', { scheduleId })
+      const { state, stats } = (read instanceof SchedulerError ? null : read.schedule) ?? {}
+      const hasMore = bare(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0
+      if (hasMore) await cluster.call('ScheduleService/ResumeSchedule', { scheduleId })
+      await this.lookUntil(cluster.now + (isOpen() ? lookEvery : 1))
+      isAtRest = !isOpen() && !hasMore
+    }
+    const ends = [...this.records.values()].map(({ endTime }) => secondsOf(endTime))
+    const lastEnd = Math.min(Math.max(0, ...ends), cluster.now)
+    const isBounded = c.retention !== 'default' || c.deadLetters !== 'default'
+    await this.lookUntil(lastEnd + (isBounded ? retentionWait : lookEvery))
+    const read = await cluster.insist('ScheduleService/GetSchedule', { scheduleId })
+    this.scheduleState = read instanceof SchedulerError ? read.code : bare(read.schedule?.state)
+  }
+
+  history(): History {
+    const { c, event, replies, queueState, scheduleState } = this
+    const found = [...this.records.values()].filter(
+      ({ triggerSource }) => triggerSource !== 'TRIGGER_SOURCE_CALLBACK',
+    )
+    const sorted = found.toSorted((a, b) => secondsOf(a.nominalTime) - secondsOf(b.nominalTime))
+    const { deliveries } = this.application
+    const seen = [...sorted, ...deliveries].map(({ taskId }) => taskId)
+    const runs = [...new Set([...this.dues.keys(), ...seen])].map((id) => this.runOf(id))
+    return {
+      c,
+      runs,
+      deliveries,
+      callbacks: [...this.application.callbacks.values()],
+      keptCount: this.kept.length,
+      event,
+      end: this.cluster.now,
+      warnings: [...this.warnings],
+      replies,
+      overdue: [...this.overdue],
+      queueState,
+      scheduleState,
+    }
+  }
+
+  private runOf(taskId: string): Run {
+    const record = this.records.get(taskId)
+    const state = bare(record?.state)
+    return {
+      taskId,
+      record,
+      state,
+      due: this.dues.get(taskId) ?? secondsOf(record?.nominalTime),
+      reason: bare(state === 'SKIPPED' ? record?.skipReason : record?.endReason),
+      life: { from: secondsOf(record?.createTime), until: secondsOf(record?.endTime) },
+      deliveries: this.application.deliveries.filter((one) => one.taskId === taskId),
+      isKept: this.kept.some((one) => one.taskId === taskId),
+    }
+  }
+}
