@@ -140,7 +140,7 @@ async function listAndCalendar({ page, client, receiver }: Shown): Promise<void>
   await page.getByRole('link', { name: 'Schedules', exact: true }).click()
   const row = page.getByRole('row', { name: /export queue default failing/ })
   await row.getByRole('img', { name: 'Last runs: 1 completed, 2 failed' }).waitFor()
-  await page.getByRole('row', { name: /report-3 active every day at \d\d:00, UTC/ }).waitFor()
+  await page.getByRole('row', { name: /report-3 .* active every day at \d\d:00, UTC/ }).waitFor()
   await look(page, 'schedules')
   await page.getByRole('link', { name: 'Calendar' }).first().click()
   await page
