@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { Metadata, status } from '@grpc/grpc-js'
 import { encodeStatus, statusDetailsKey, statusObject } from '../proto/index.ts'
 import { errorOfCall, errorOfItem, finalError, SchedulerError } from './errors.ts'
+import { securityOf } from './security.ts'
 import { Refusal } from './testing/scripted-cluster.ts'
 
 const write = { requestId: 'r-1', endpoint: 'a:1' }
@@ -30,6 +31,14 @@ test('a connection that broke leaves a write unknown and a read undone', () => {
     assert.equal(errorOfCall(one, read).code, 'UNAVAILABLE')
     assert.equal(errorOfCall(one, read).answered, false)
   }
+})
+
+test('a key may end with a line break, and one that cannot be sent is not quoted', () => {
+  assert.deepEqual(securityOf({ apiKey: 'sk-1\r\n' }).metadata().get('authorization'), ['Bearer sk-1'])
+  assert.throws(
+    () => securityOf({ apiKey: 'Your key:\nsk-1' }),
+    ({ message }: Error) => message.includes('apiKey') && !message.includes('sk-1'),
+  )
 })
 
 test('a request that never left leaves nothing unknown', () => {

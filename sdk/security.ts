@@ -3,6 +3,7 @@
 import { isIP } from 'node:net'
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls'
 import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
+import { invalidArgument } from './errors.ts'
 
 export interface SecurityOptions {
   /** Enables TLS. `true` trusts Node's default CAs. */
@@ -40,7 +41,7 @@ const unnamed = 'schedd'
 export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions): ClientSecurity {
   const shows = (key: string | undefined): Metadata => {
     const shown = new Metadata()
-    if (key !== undefined) shown.set('authorization', `Bearer ${key}`)
+    if (key !== undefined) shown.set('authorization', `Bearer ${sendable(key)}`)
     return shown
   }
   const always = typeof apiKey === 'function' ? undefined : shows(apiKey)
@@ -67,6 +68,13 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
       }
     },
   }
+}
+
+/** A key from a file ends with a line break. The error of gRPC would quote the key. */
+function sendable(key: string): string {
+  const trimmed = `${key}`.trim()
+  if (/^[ -~]*$/.test(trimmed)) return trimmed
+  throw invalidArgument('apiKey', 'must be one line of ASCII characters: give the key alone')
 }
 
 function bytesOf(pem: string | Uint8Array | undefined): Buffer | undefined {

@@ -1,6 +1,6 @@
 // If this breaks, the SDK cannot read what the server has, or does not say what went wrong.
 // Run: slow
-// Covers: sdk/task-responses sdk/schedule-responses sdk/errors sdk/worker-attempt
+// Covers: sdk/task-responses sdk/schedule-responses sdk/errors sdk/worker-attempt sdk/task-batch
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -31,6 +31,14 @@ test('the SDK reads back progress, errors and templates, and knows the admin por
   const { worker, payload, retry } = (await client.schedules.get('s')).task
   const read = [worker?.handler, Buffer.from(payload).toString(), retry?.maxAttempts]
   assert.deepEqual(read, ['bill', 'gold', 4])
+
+  const warned: string[] = []
+  const onWarning = ({ code }: { code: string }): number => warned.push(code)
+  using heeding = new SchedulerClient({ endpoints: [schedd.endpoint], onWarning })
+  const once = { worker: { handler: 'bill' }, deliveryGuarantee: 'AT_MOST_ONCE' } as const
+  const retried = { ...once, retry: { maxAttempts: 3 } }
+  await Promise.all([once, retried, once].map((task) => heeding.createTask(task)))
+  assert.deepEqual(warned, ['OPTION_UNUSED'])
 
   const endpoints = [new URL(schedd.url).host]
   using misled = new SchedulerClient({ endpoints, retry: { attemptsMax: 1 } })
