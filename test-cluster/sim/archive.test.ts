@@ -20,14 +20,14 @@ import { live, runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
 import { VirtualLocation } from './virtual-location.ts'
 
-const [firstSeed = 1, seedCount = 6] = process.env['ARCHIVE_SEEDS']?.split(' ').map(Number) ?? []
+const seeds = process.env['ARCHIVE_SEEDS']?.split(' ').map(Number) ?? [1, 5, 6, 7]
 const faultMs = 9_000
 const promisedMs = 10_000
 /** Failed backups are repeated at doubling intervals. */
 const mendMsMax = 600_000
 const seen = { overlaps: 0, boundsReached: 0, newChains: 0, replayed: 0 }
 
-for (let seed = firstSeed; seed < firstSeed + seedCount; seed += 1) {
+for (const seed of seeds) {
   test(`the archive under the faults of seed ${seed}`, async (t) => {
     const hasBound = seed % 3 === 0
     const location = new VirtualLocation(createPrng(seed), hasBound ? 20_000 : Infinity)
@@ -39,7 +39,9 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed += 1) {
       if (line.includes('too far behind')) seen.boundsReached += 1
       if (line.includes('a new one begins')) seen.newChains += 1
     }
-    await runSeed(seed, { location, onBegin, onLine })
+    // With a short log, entries that are given up are gone at the next flush.
+    const plan = hasBound ? { retainedBytes: 1_024, safetyMs: 45_000 } : {}
+    await runSeed(seed, { location, plan, onBegin, onLine })
     const { sim, checker } = defined(begun, 'the simulation began')
     const untilMs = sim.queue.nowMs + mendMsMax
     await live(sim, () => ageMs(sim) < promisedMs / 2 || sim.queue.nowMs > untilMs)
@@ -68,7 +70,10 @@ function watch(sim: Simulation, location: VirtualLocation, hasBound: boolean): A
   const change = (): void => {
     location.fault = 'none'
     if (queue.nowMs > plan.safetyMs) return
-    location.drawFault(plan.nodes)
+    // Two seeds of three have a fault that lasts, so that a few seeds reach its consequences.
+    if (hasBound) location.fault = 'down'
+    else if (plan.seed % 3 === 1) location.fault = { unmounted: 1 }
+    else location.drawFault(plan.nodes)
     sim.trace.say('location', JSON.stringify(location.fault))
     queue.after(faultMs, change)
   }
