@@ -176,6 +176,7 @@ test('one URL for different endpoints is refused; a new host keeps each path', a
   const toOne = { target: webhook('/invoices/render') }
   await assert.rejects(redrive(toOne), /different endpoints \(\/invoices\/\*\/render, \/refunds\)/)
   await assert.rejects(redrive({ host: 'new.example/api' }), /overrides.host: must be a host/)
+  await assert.rejects(redrive({ queue: 'mial' }), /overrides.queue: there is no queue mial/)
   const invoices = { filter: { taskIdPrefix: 'i' }, onDifference: 'ON_DIFFERENCE_REFUSE' }
   await assert.rejects(redrive(toOne, invoices), /URLs that differ/)
   const payload = { payload: Buffer.from('x'), overridePayload: true }

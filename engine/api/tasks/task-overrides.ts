@@ -25,7 +25,7 @@ const path = 'overrides.'
 /** A DNS name with a scheme and a port. */
 const hostCharsMax = 270
 
-export function checkOverrides(
+function checkOverrides(
   v: Violations,
   overrides: Overrides | null,
   rules: InputRules,

@@ -30,12 +30,11 @@ import { selectionOf } from '../operations/selection.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
-import { assertInForce } from '../request/shard-calls.ts'
 import { filterOf, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { checkDifferences } from './redrive-differences.ts'
 import { cancellation } from './task-actions.ts'
-import { checkOverrides, storedOverrides, withStoredOverrides } from './task-overrides.ts'
+import { admitOverrides, storedOverrides, withStoredOverrides } from './task-overrides.ts'
 
 /** Records that one page scans, matching or not. */
 const scanPerPageMax = 5_000
@@ -93,9 +92,7 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     }
     const given = strictFilterOf(v, request.filter)
     if (given.states !== undefined) v.add('filter.states', 'must be empty: dead letters are FAILED')
-    checkOverrides(v, overrides, { payloadBytesMax: context.payloadBytesMax?.() })
-    v.check()
-    if (overrides?.host) assertInForce(context, 'failureCauses', 'overrides.host')
+    await admitOverrides(context, v, { namespace, overrides }, call)
     const inQueue = queueId === '' ? {} : { queues: [queueId] }
     const failed = { ...given, ...inQueue, states: ['FAILED'] } as const
     const filter = await resolveFilter(context, namespace, failed, call)
