@@ -34,7 +34,9 @@ test('a connection that broke leaves a write unknown and a read undone', () => {
 })
 
 test('a key may end with a line break, and one that cannot be sent is not quoted', () => {
-  assert.deepEqual(securityOf({ apiKey: 'sk-1\r\n' }).metadata().get('authorization'), ['Bearer sk-1'])
+  assert.deepEqual(securityOf({ apiKey: 'sk-1\r\n' }).metadata().get('authorization'), [
+    'Bearer sk-1',
+  ])
   assert.throws(
     () => securityOf({ apiKey: 'Your key:\nsk-1' }),
     ({ message }: Error) => message.includes('apiKey') && !message.includes('sk-1'),

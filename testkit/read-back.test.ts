@@ -34,10 +34,10 @@ test('the SDK reads back progress, errors and templates, and knows the admin por
 
   const warned: string[] = []
   const onWarning = ({ code }: { code: string }): number => warned.push(code)
-  using heeding = new SchedulerClient({ endpoints: [schedd.endpoint], onWarning })
+  using watchful = new SchedulerClient({ endpoints: [schedd.endpoint], onWarning })
   const once = { worker: { handler: 'bill' }, deliveryGuarantee: 'AT_MOST_ONCE' } as const
   const retried = { ...once, retry: { maxAttempts: 3 } }
-  await Promise.all([once, retried, once].map((task) => heeding.createTask(task)))
+  await Promise.all([once, retried, once].map((task) => watchful.createTask(task)))
   assert.deepEqual(warned, ['OPTION_UNUSED'])
 
   const endpoints = [new URL(schedd.url).host]

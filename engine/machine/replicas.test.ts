@@ -347,7 +347,7 @@ function checkFate(
   } else if (hasEnded(before)) {
     // LEASE-7: nothing else changes when the lease of a cancelled task ends.
     const isDropped = before.lease !== undefined && task.lease === undefined
-    const same = isDropped ? { ...before, lease: undefined, version: before.version + 1 } : before
+    const same = isDropped ? { ...before, lease: undefined } : before
     assert.deepEqual(task, same, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)

@@ -225,7 +225,9 @@ function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefini
   for (const task of runsOf(state, schedule)) {
     if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
     changed = { ...inFlightOf(task), ...changed }
-    if (!isWaiting(task) && !follows(state, 'retriesTakeTemplate')) continue
+    // A run that began as at-most-once has no retry, whatever the new template says.
+    const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
+    if (!isWaiting(task) && !(mayBeRetried && follows(state, 'retriesTakeTemplate'))) continue
     const { fireAtMs } = task.definition
     changeTask(state, task, task.state, (t) => {
       t.definition = { ...template, fireAtMs }

@@ -228,13 +228,15 @@ export function changeTask(
   if (order !== wasOrder) wakeNext(state, order)
 }
 
-/** Ends the lease that outlasted a cancel (LEASE-7). The task has ended before: no event. */
+/**
+ * Ends the lease that outlasted a cancel (LEASE-7). The task has ended before, so there is no
+ * event, and the etag that the cancel returned stays valid.
+ */
 export function dropLease(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task gives up a lease in silence', () => task.key)
   state.tasks.beforeChange(task)
   state.leases.remove(task.number)
   task.lease = undefined
-  task.version += 1
   setTimer(state, state.tasks.afterChange(task))
   digestTask(state, task)
   touch(state, task.key)

@@ -115,7 +115,7 @@ function resolveConflict(
     case 'DEBOUNCE': {
       if (isFollowed(claim) && !isWaiting(task)) {
         // A retry of the old content must not arrive after the new task, which takes the key.
-        if (task.lease !== undefined) {
+        if (!hasEnded(task)) {
           changeTask(state, task, task.state, (t) =>
             addExtra(t, { isReplaced: true, claim: undefined }),
           )

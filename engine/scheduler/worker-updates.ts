@@ -127,8 +127,9 @@ function workerResult(
   const { number, lease } = task
   const isWorkers = lease?.worker !== undefined
   // A handler that stops at its own timer must not get another outcome by being first to say so.
-  const isLate =
-    isWorkers && reported.outcome === 'FAILED_RETRYABLE' && asOfMs >= timeoutAtMs(lease)
+  // One that names a wait has ended by itself.
+  const isPlain = reported.outcome === 'FAILED_RETRYABLE' && reported.retryAfterMs === 0
+  const isLate = isWorkers && isPlain && asOfMs >= timeoutAtMs(lease)
   const report = judged(task, isLate ? timedOut(reported.endedAtMs, reported) : reported)
   // A worker begins when it gets the task, and says so only later, if at all.
   const begunMs = isWorkers ? undefined : lease?.startedAtMs

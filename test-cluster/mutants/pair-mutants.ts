@@ -23,8 +23,8 @@ export const pairMutants: readonly Mutant[] = [
     id: 'retry-keeps-old-template',
     rule: 'S-09',
     file: 'engine/machine/schedule-commands.ts',
-    find: "!isWaiting(task) && !follows(state, 'retriesTakeTemplate')",
-    replace: '!isWaiting(task)',
+    find: "mayBeRetried && follows(state, 'retriesTakeTemplate')",
+    replace: 'false',
     effect: 'after an update a run is retried with the old payload',
   },
   {

@@ -25,11 +25,7 @@ const path = 'overrides.'
 /** A DNS name with a scheme and a port. */
 const hostCharsMax = 270
 
-function checkOverrides(
-  v: Violations,
-  overrides: Overrides | null,
-  rules: InputRules,
-): void {
+function checkOverrides(v: Violations, overrides: Overrides | null, rules: InputRules): void {
   if (overrides === null) return
   const context = { violations: v, path, nowMs: 0, ...rules }
   checkContent(overrides, context)

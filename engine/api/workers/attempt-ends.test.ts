@@ -3,8 +3,10 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import type { NodeId } from '#base/brand'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { afterFailoverMs } from '#engine/scheduler/attempt-timeouts'
 import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
@@ -190,6 +192,33 @@ for (const reportsStops of [true, false]) {
     assert.equal(sent.length, 2, 'it is told once')
   })
 }
+
+test('ATTEMPT-2: what a worker held before its restart never counts as not begun', async (t) => {
+  const shard = await start(t)
+  const { gateway, clock, task, matcher } = shard
+  await createWork(shard, 'a', { guarantee: 'AT_MOST_ONCE' })
+  const { info } = checkHello({ ...wanted, capacity: 1 }, '', clock.wallMs())
+  const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]
+  const order = { sessionId: info.sessionId, nodeId: 1, ttlMs: 600_000, worker: 'w', count: 1 }
+  await matcher.await({ interests, leases: [], after: undefined, waitMs: 20_000 })
+  await matcher.lease({ orders: [{ ...order, interests }] }, 20_000)
+  const stream = { send() {}, end() {}, isBacklogged: () => false }
+  const worker = new ConnectedWorker(info, { ...stream, nowMs: clock.monotonicMs() })
+  // Its hello arrives by way of a node that cannot reach the shard.
+  const remote = () => Promise.reject(new SchedulerError('INTERNAL', 'it cannot be reached'))
+  const router = new Router({
+    self: soloNode,
+    clock,
+    shards: new Map(),
+    replicasOf: () => [2 as NodeId],
+    remote,
+  })
+  await new WorkerGateway({ ...gateway.o, router }).resume(worker, [])
+  worker.doubtful.add(soloGroup)
+  for (let renewals = 0; renewals < 3; renewals += 1) await gateway.renew(worker)
+  await until(() => task('a').lease === undefined)
+  assert.equal(task('a').endReason, 'OUTCOME_UNKNOWN')
+})
 
 test('WORKER-8: a poll whose caller has hung up leases nothing', async (t) => {
   const shard = await start(t)

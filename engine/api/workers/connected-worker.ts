@@ -45,6 +45,8 @@ export class ConnectedWorker {
   readonly leases = new Map<string, WorkerLease>()
   /** Shards that may have granted leases unknown to this node, because a response was lost. */
   readonly doubtful = new Set<GroupId>()
+  /** Shards that may still have leases of an earlier connection, whose handlers may have run. */
+  readonly unresumed = new Set<GroupId>()
   readonly stream: WorkerStream
   credits = 0
   isDraining = false

@@ -275,7 +275,10 @@ export class WorkerGateway {
         isDoubtful = true
         continue
       }
-      const report = notBegun(this.o.clock.wallMs(), 'the grant was confirmed too late')
+      const nowMs = this.o.clock.wallMs()
+      const report = worker.unresumed.has(link.group)
+        ? vanished(nowMs)
+        : notBegun(nowMs, 'the grant was confirmed too late')
       link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
     }
     if (!isDoubtful) worker.doubtful.delete(link.group)
@@ -310,6 +313,7 @@ export class WorkerGateway {
       session = await link.touch(this.renewal(worker))
     } catch (error) {
       // The outcome is unknown; the next renewal settles it.
+      worker.unresumed.add(shard)
       if (held.size === 0) return []
       throw error
     }
@@ -318,8 +322,8 @@ export class WorkerGateway {
     for (const { key, token } of standing) {
       if (held.get(key) === token) worker.hold({ key, token, shard })
       else {
-        const report = vanished(this.o.clock.wallMs())
-        link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
+        const result = { key, token, report: vanished(this.o.clock.wallMs()) }
+        link.touch({ type: 'result', result }).catch(() => worker.unresumed.add(shard))
       }
     }
     return [...held]
