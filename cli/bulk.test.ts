@@ -30,6 +30,18 @@ test('the number of matches is printed before the operation begins', async () =>
   })
 })
 
+test('an operation with failed items, or for a queue that does not exist, says so', async () => {
+  const ended = { ...operation, state: 'OPERATION_STATE_SUCCEEDED' }
+  node.answers = { BulkCancelTasks: { operation: { ...ended, succeededCount: 1, failedCount: 8 } } }
+  const partly = await run(['task', 'cancel', '--all', '--wait'])
+  assert.equal(partly.code, exitCodes.failed)
+  assert.match(partly.stdout, /ended with failures \(1 changed, 8 failed\)/)
+  const GetQueue = { refuse: 'RESOURCE_NOT_FOUND', grpc: 'NOT_FOUND', tryAgain: 'no', message: '' }
+  node.answers = { BulkCancelTasks: { operation: { ...ended, dryRun: true } }, GetQueue }
+  const none = await run(['task', 'cancel', '--queue', 'hoks', '--dry-run'])
+  assert.match(none.stderr, /there is no queue hoks/)
+})
+
 test('the operation runs even if counting fails', async () => {
   // A script that worked goes on working.
   node.answers = { PurgeDeadLetters: { operation } }

@@ -131,7 +131,7 @@ function taskDetails(task: Json, show: Show): [string, string][] {
     ['payload', payloadOf(task)],
     ['labels', map(task['labels'])],
     ['metadata', map(task['metadata'])],
-    ['attempts', `${text(task['attemptCount'] ?? 0)} of ${attemptsMax(retry['maxAttempts'])}`],
+    ['attempts', attemptsText(Number(task['attemptCount'] ?? 0), Number(retry['maxAttempts']))],
     ['in flight', flight['executor'] === undefined ? '' : inFlightText(flight, show)],
     ['last error', errorText(error)],
     ['guarantee', enumName('DELIVERY_GUARANTEE_', task['deliveryGuarantee'])],
@@ -145,7 +145,11 @@ function taskDetails(task: Json, show: Show): [string, string][] {
   ]
 }
 
-const attemptsMax = (value: unknown): string => (Number(value) > 0 ? text(value) : 'any number')
+function attemptsText(count: number, max: number): string {
+  if (!(max > 0)) return `${count} of any number`
+  const uncounted = 'interrupted ones and those before a redrive do not count'
+  return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
+}
 
 function inFlightText(flight: Json, show: Show): string {
   const since = show.time(flight['startTime'])

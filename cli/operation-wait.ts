@@ -10,13 +10,18 @@ const timeout = { seconds: '1' }
 
 /** Reports the start of an operation or, with `wait` or once it has ended, its outcome. */
 export async function followOperation(
-  { call, done, out }: Session,
+  { call, done, out, checkNamespace }: Session,
   response: { readonly operation: Operation__Output | null },
-  { wait = false }: { readonly wait?: boolean },
+  { wait = false, max }: { readonly wait?: boolean; readonly max?: string },
 ): Promise<void> {
   let operation = response.operation as Operation__Output
   const { operationId, detail } = operation
   const name = `operation/${operationId}`
+  // It counts before it changes anything, and only then is it known whether `--max` refuses it.
+  while (max !== undefined && !wait && !isOver(operation) && !hasBegun(operation)) {
+    const polled = await call('WaitOperation', { operationId, timeout })
+    operation = polled.operation as Operation__Output
+  }
   if (!isOver(operation)) {
     const summary = `${name} started: ${detail}; follow it with "op wait"`
     if (!wait) return await done(operationKind, operation, summary)
@@ -31,17 +36,20 @@ export async function followOperation(
     operation = polled.operation as Operation__Output
   }
   const state = operation.state.replace('OPERATION_STATE_', '').toLowerCase()
+  const isPartial = state === 'succeeded' && operation.failedCount !== '0'
+  const verdict = isPartial ? 'ended with failures' : state
   const reason = operation.error === null ? '' : `: ${operation.error.message}`
-  await done(operationKind, operation, `${name} ${state}${reason} (${progressOf(operation)})`)
+  await done(operationKind, operation, `${name} ${verdict}${reason} (${progressOf(operation)})`)
   if (operation.dryRun && operation.detail !== '') out.note(operation.detail)
   const [first] = operation.failures
   if (first !== undefined) {
     const why = `${first.resourceId}: ${first.error?.message ?? ''}`
     out.note(`first failure: ${why}; "op get" shows more`)
   }
-  // A scrub that finds damage still succeeds as an operation.
+  if (operation.dryRun && !hasBegun(operation)) await checkNamespace()
+  // An operation succeeds when it has been through all its items, whatever became of each.
   const isDamaged = operation.kind === 'OPERATION_KIND_SCRUB' && first !== undefined
-  if (state !== 'succeeded' || isDamaged) process.exitCode = exitCodes.failed
+  if (state !== 'succeeded' || isPartial || isDamaged) process.exitCode = exitCodes.failed
 }
 
 /** What a cancellation came to: it may have been too late, or still be under way. */
@@ -54,6 +62,10 @@ export function stopText(operation: Operation__Output | null): string {
 
 function isOver({ state }: Operation__Output): boolean {
   return state !== 'OPERATION_STATE_PENDING' && state !== 'OPERATION_STATE_RUNNING'
+}
+
+function hasBegun({ succeededCount, unchangedCount, failedCount }: Operation__Output): boolean {
+  return [succeededCount, unchangedCount, failedCount].some((count) => count !== '0')
 }
 
 function progressOf(operation: Operation__Output): string {

@@ -294,8 +294,9 @@ function progressOf(operation: Json): string {
   return `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
 }
 
-function operationStateOf({ state, stopping }: Json): string {
-  return stopping === true ? 'STOPPING' : enumName('OPERATION_STATE_', state)
+function operationStateOf({ state, stopping, dryRun }: Json): string {
+  const name = stopping === true ? 'STOPPING' : enumName('OPERATION_STATE_', state)
+  return dryRun === true ? `${name} (dry run)` : name
 }
 
 export const operationKind: MessageKind = {

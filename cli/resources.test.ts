@@ -79,7 +79,7 @@ test('--wait follows an operation to its end, and fails when it does', async () 
     totalCount: '7',
   }
   node.answers = { PurgeQueue: { operation }, WaitOperation: { operation: failed } }
-  const ran = await run(['queue', 'purge', 'mail', '--max', '3', '--wait'])
+  const ran = await run(['queue', 'purge', 'mail', '--max', '3'])
   assert.equal(ran.code, exitCodes.failed)
   assert.deepEqual(lines(ran.stdout), ['operation/op-1 failed: too many (0 of 7 changed)'])
   const purge = node.calls.find(({ method }) => method === 'PurgeQueue')

@@ -362,10 +362,13 @@ describe('driving', () => {
   })
 
   test('backfill: its range and its bounds', async () => {
-    node.answers = { BackfillSchedule: { operation } }
+    node.answers = {
+      WaitOperation: { operation: { ...operation, succeededCount: 1 } },
+      BackfillSchedule: { operation },
+    }
     const range = ['--from', due, '--until', due, '--rate', '50', '--max', '20', '--newest-first']
     await run(['schedule', 'backfill', 's', ...range, '--overlap', 'skip', '--queue', 'slow'])
-    const { startTime, endTime, maxPerSecond, maxAffected, newestFirst, overrides } = sent(-1)
+    const { startTime, endTime, maxPerSecond, maxAffected, newestFirst, overrides } = sent(-2)
     assert.deepEqual([startTime, endTime, maxPerSecond, maxAffected], [dueAt, dueAt, 50, '20'])
     assert.deepEqual([newestFirst, (overrides as Fields)['queue']], [true, 'slow'])
   })

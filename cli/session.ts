@@ -25,7 +25,12 @@ const pageSizeMax = 1_000
 export class Session {
   readonly parsed: Command
   /** The options that mean the same in every command that has them. */
-  readonly given: { readonly requestId?: string; readonly dryRun?: true; readonly limit?: string }
+  readonly given: {
+    readonly requestId?: string
+    readonly dryRun?: true
+    readonly limit?: string
+    readonly queue?: string
+  }
   readonly settings: Settings
   readonly namespace: string
   readonly out: Output
@@ -103,13 +108,21 @@ export class Session {
     this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
   }
 
-  /** Rejects if the namespace does not exist. A caller without the right to check gets no error. */
+  /**
+   * For a result that is empty. Rejects if the namespace does not exist, and notes a `--queue` that
+   * does not: it may come later. A caller without the right to check gets neither.
+   */
   readonly checkNamespace = async (): Promise<void> => {
-    if (this.namespace === 'default') return
-    try {
-      await this.call('GetNamespace', { namespace: this.namespace })
-    } catch (error) {
-      if ((error as { code?: unknown }).code === 'RESOURCE_NOT_FOUND') throw error
+    const { namespace } = this
+    if (namespace !== 'default') {
+      const missing = await notFoundIn(this.call('GetNamespace', { namespace }))
+      if (missing !== undefined) throw missing
+    }
+    for (const name of this.given.queue?.split(',') ?? []) {
+      const queueId = name.trim()
+      if (await notFoundIn(this.call('GetQueue', { namespace, queueId }))) {
+        this.out.note(`warning: there is no queue ${queueId} in namespace ${namespace}`)
+      }
     }
   }
 
@@ -120,6 +133,14 @@ export class Session {
   close(): void {
     this.client?.close()
   }
+}
+
+function notFoundIn(call: Promise<unknown>): Promise<Error | undefined> {
+  return call.then(
+    () => undefined,
+    (error: Error & { code?: unknown }) =>
+      error.code === 'RESOURCE_NOT_FOUND' ? error : undefined,
+  )
 }
 
 /** Sets the exit code; never throws. */

@@ -32,7 +32,7 @@ export const taskOptions = {
   '--label <key=value>': repeatable('label for filtering'),
   '--metadata <key=value>': repeatable('metadata to store'),
   '--max-attempts <count>': 'maximum attempts, including the first; -1: limited by --max-age only',
-  '--max-age <duration>': 'stop retrying this long after the first attempt',
+  '--max-age <duration>': 'stop retrying this long after the due time',
   '--min-backoff <duration>': 'delay after the first failed attempt',
   '--max-backoff <duration>': 'longest delay between attempts',
   '--backoff-multiplier <factor>': 'growth factor of the delay between attempts',

@@ -91,6 +91,7 @@ export const scheduleControlCommands = [
           ? `would be resumed (dry run); ${released} would run`
           : `resumed${nextRunText(out, schedule)}; ${released} will run`
         await done(scheduleKind, schedule, `schedule/${scheduleId} ${outcome} as a result`)
+        out.note(catchUp ? skippedByPolicy : skippedByPause)
       }
     },
   }),
@@ -175,6 +176,9 @@ export const scheduleControlCommands = [
     },
   }),
 ]
+
+const skippedByPause = 'occurrences of the pause are skipped; "schedule backfill" runs them'
+const skippedByPolicy = 'any other occurrences of the pause are skipped by its catch-up policy'
 
 /** The filter, or undefined if ids were given. */
 function selectionOf(ids: readonly string[], options: SelectOptions): ScheduleFilter | undefined {

@@ -176,6 +176,7 @@ export function nextRunText(out: Output, schedule: MessageOutputs['Schedule'] | 
   if (schedule?.state === 'SCHEDULE_STATE_PAUSED') return ', paused'
   if (schedule?.state === 'SCHEDULE_STATE_COMPLETED') return ', which has ended'
   if (!schedule?.nextRunTime) return ', with no next run yet'
+  if (msOf(schedule.nextRunTime) <= Date.now()) return ', due now'
   return `, runs ${out.show.time(new Date(msOf(schedule.nextRunTime)).toISOString())}`
 }
 

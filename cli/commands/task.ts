@@ -142,7 +142,8 @@ export function noteInFlight(
   fate: string,
 ): void {
   if (attempt === null) return
-  out.note(`attempt ${attempt.attemptNumber} is in flight on ${attempt.executor} and ${fate}`)
+  const where = attempt.executor && ` on ${attempt.executor}`
+  out.note(`attempt ${attempt.attemptNumber} is in flight${where} and ${fate}`)
 }
 
 async function reportAttempt(

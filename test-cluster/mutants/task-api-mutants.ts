@@ -65,7 +65,7 @@ export const taskApiMutants: readonly Mutant[] = [
     id: 'bound-ignored',
     rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
-    find: 'if (request.maxAffected > 0 && Number(totalCount) > request.maxAffected) {',
+    find: 'if (isExcess) {',
     replace: 'if (request.maxAffected < 0) {',
     effect: 'an operation changes more than it was allowed to',
   },

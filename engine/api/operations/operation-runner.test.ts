@@ -140,13 +140,14 @@ test('OPERATION-1: what a runner that died has left is taken up where its record
 })
 
 test('a dry run counts and changes nothing; a bound is kept before anything changes', async () => {
-  for (const asked of [request({ dryRun: true }), request({ maxAffected: 19 })]) {
+  for (const asked of [request({ dryRun: true, maxAffected: 19 }), request({ maxAffected: 19 })]) {
     const store = new SoloTable()
     const numbers = new Numbers(20)
     accept(store, asked)
     runnerOn(store, numbers.step).maintain()
     await until(isOver(store))
-    const { state, totalCount, error } = operationOf(store)
+    const { state, totalCount, error, detail } = operationOf(store)
+    assert.equal(/it would be refused/.test(detail), asked.dryRun)
     assert.equal(totalCount, '20')
     assert.equal(numbers.changed.size, 0)
     assert.equal(state, asked.dryRun ? 'OPERATION_STATE_SUCCEEDED' : 'OPERATION_STATE_FAILED')

@@ -256,10 +256,14 @@ function isOutage(error: unknown): boolean {
 function counted(record: OperationRecord, nowMs: number): OperationRecord {
   const { request, operation } = record
   const { totalCount } = operation
+  const isExcess = request.maxAffected > 0 && Number(totalCount) > request.maxAffected
   if (request.dryRun) {
-    return { ...record, operation: succeeded({ ...operation, succeededCount: totalCount }, nowMs) }
+    const excess = `; it would be refused: more than max_affected (${request.maxAffected})`
+    const detail = operation.detail + (isExcess ? excess : '')
+    const dry = { ...operation, detail, succeededCount: totalCount }
+    return { ...record, operation: succeeded(dry, nowMs) }
   }
-  if (request.maxAffected > 0 && Number(totalCount) > request.maxAffected) {
+  if (isExcess) {
     const error = new SchedulerError(
       'RESOURCE_BUSY',
       `${totalCount} would be changed, more than max_affected (${request.maxAffected}): nothing ` +

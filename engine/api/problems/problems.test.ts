@@ -91,7 +91,7 @@ test('runs that were skipped for overlap or downtime are a problem, those of a p
   const after = await p.get('skipped-runs/slow')
   assert.match(
     after.detail,
-    /^Cause: missed while the cluster was down or behind \(2\d\); the previous run/,
+    /^Cause: left out by the catch-up policy .* a pause \(2\d\); the previous run/,
   )
   p.f.cluster.shard.local.leadershipChanged()
   assert.deepEqual(await p.lines(), [`skipped-runs/slow ${after.count}`])

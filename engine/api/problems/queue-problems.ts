@@ -107,7 +107,9 @@ export function missingWorkers(queue: QueueTotals, scene: Scene): Problem[] {
       detail: isAbsent
         ? `${waiting}${names.length === 0 ? '' : ` for the ${needed}`}.`
         : `${waiting}. Its workers have ${namesOf(offered)}.`,
-      remedy: isAbsent ? 'Start a worker.' : 'Start a worker that has it, or correct the name.',
+      remedy: isAbsent
+        ? 'Start a worker.'
+        : 'Start a worker that has it, or correct the name, also in the tasks that wait.',
       command: 'worker list',
     }
   }
@@ -152,6 +154,7 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
   const words = () => {
     const holds = [...queue.limitedBy].flatMap((reason) => holdWords[reason] ?? [])
     if (queue.handlers.size > 0) holds.push('a lack of free workers')
+    const stuck = workersOf(queue, scene).find(({ overdueCount = 0 }) => overdueCount > 0)
     const ahead = scene.forecast
       .get(`${namespace}/${id}`)
       ?.find((period) => hasBegun(period, scene))
@@ -162,7 +165,9 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
         holds.length > 0 && `Held back by ${namesOf(holds)}.`,
         ahead && `By the forecast, tasks will start up to ${roughSpan(ahead.delayMs)} late.`,
       ),
-      remedy: 'Raise the limit that holds it back, or add capacity.',
+      remedy: stuck
+        ? `Restart worker ${stuck.workerId}: a cancelled handler holds its place until it stops.`
+        : 'Raise the limit that holds it back, or add capacity.',
       command: `queue stats ${id}`,
       brief: `a task has been due for ${spanWords(lateMs - (lateMs % 1_000))}`,
     }

@@ -59,15 +59,15 @@ export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
 const reasonWords: Readonly<Record<MissReason, readonly [cause: string, remedy: string]>> = {
   expired: [
     'not started within the start deadline',
-    'Find what held them back, or allow a later start; then run them again.',
+    'Find what held them back, or allow a later start. Expired tasks must be created anew.',
   ],
   overlap: [
     'the previous run had not finished',
     'Let runs end sooner or come less often, or change the overlap policy.',
   ],
   downtime: [
-    'missed while the cluster was down or behind',
-    'Backfill them, or change the catch-up policy.',
+    'left out by the catch-up policy after an outage, a backlog or a pause',
+    'Backfill them with the overlap policy buffer-all, or change the catch-up policy.',
   ],
   quota: ['a quota of the namespace was reached', 'Raise the quota, and backfill them.'],
 }
@@ -140,7 +140,8 @@ export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Proble
       const words = () => ({
         title: `schedule ${id} ${cause}`,
         detail: reason === '' ? '' : `${reason}.`,
-        remedy: 'Mend the cause, then resume it.',
+        remedy:
+          'Mend the cause, then resume it. Without --catch-up the runs of the pause are skipped.',
         command: `schedule resume ${id}`,
         brief: reason === '' ? cause : `${cause} (${reason})`,
       })

@@ -67,10 +67,10 @@ async function create(w: World): Promise<void> {
       ? 'INVALID_ARGUMENT'
       : model.isDraining
         ? 'QUEUE_DRAINING'
-        : isFull
-          ? 'OVERLOADED'
-          : isHeld
-            ? 'DEDUPE_KEY_HELD'
+        : isHeld
+          ? 'DEDUPE_KEY_HELD'
+          : isFull
+            ? 'OVERLOADED'
             : undefined
   // With a dedupe key the server chooses the id.
   const named = key === '' ? { ...task, taskId } : task

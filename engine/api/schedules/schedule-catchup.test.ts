@@ -71,3 +71,18 @@ test('an update keeps the occurrences of a pause, unless it changes the times', 
   assert.equal(await resume(), 0)
   assert.equal((await occurrences(fixture, startMs))[0], '6: SKIPPED PAUSED')
 })
+
+test('an update of the target warns of the runs that keep the old one', async (t) => {
+  const { fixture } = await start(t)
+  await make(fixture, {})
+  await fixture.pass(minuteMs)
+  const warningsOf = async (handler: string, updatePendingTasks = false): Promise<string[]> => {
+    const schedule = { ...name, taskTemplate: { target: { worker: { handler } } } }
+    const request = { schedule, updatePendingTasks }
+    const { warnings } = await fixture.schedules<{ warnings: Warning[] }>('UpdateSchedule', request)
+    return warnings.map(({ code }) => code)
+  }
+  assert.deepEqual(await warningsOf('chrage'), ['RUNS_KEEP_TARGET'])
+  assert.deepEqual(await warningsOf('chrage'), [])
+  assert.deepEqual(await warningsOf('charge', true), [])
+})

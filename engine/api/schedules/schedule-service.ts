@@ -51,7 +51,7 @@ import {
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule, scheduleFields } from './schedule-input.ts'
 import { currentOf, templateToWire } from './schedule-output.ts'
-import { scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
+import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
 /** Tries of an update that conflicts with occurrences or concurrent writes. */
@@ -237,7 +237,8 @@ async function tryUpdate(
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
-  const warnings = warningsAbout(key, checked, subject.nowMs)
+  const ofRuns = update.updatePendingTasks ? [] : runsKeepTarget(schedule, checked.template)
+  const warnings = [...warningsAbout(key, checked, subject.nowMs), ...ofRuns]
   if (update.validateOnly) {
     return { schedule: draft(context, read, checked), inFlightAttempt: null, warnings }
   }

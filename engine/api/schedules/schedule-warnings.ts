@@ -1,8 +1,10 @@
 // The warnings about a schedule's definition, for its creation, its update and its explanation.
 
+import { isDeepStrictEqual } from 'node:util'
 import { shortMonthGaps, type SpecViolation, unnamedTimes, zoneOf } from '#engine/schedule/index'
 import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
-import type { ScheduleRecord, ScheduleStep } from '#machine'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
+import type { ScheduleRecord, ScheduleStep, TaskDefinition } from '#machine'
 import { abbreviatedZone } from '#proto'
 import type { Warning } from '../request/warnings.ts'
 
@@ -48,6 +50,17 @@ export function skippedInPause(
     `has changed, so the occurrences of the pause so far (${count}) are skipped, also by a ` +
     'resume with catch-up; a backfill runs that range by the new times'
   return [{ code: 'PAUSE_SKIPPED', field: 'schedule.spec', message }]
+}
+
+/** A run that waits for a target that was wrong never ends, and holds up the repaired ones. */
+export function runsKeepTarget(schedule: ScheduleRecord, template: TaskDefinition): Warning[] {
+  const count = schedule.life?.runningCount ?? 0
+  const whereOf = ({ queue, spec }: TaskDefinition) => [queue, decodeSpec(spec).target]
+  if (count === 0 || isDeepStrictEqual(whereOf(schedule.template), whereOf(template))) return []
+  const message =
+    `has another target or queue, but its unfinished runs (${count}) keep the old one and may ` +
+    'hold up later runs; update_pending_tasks (--pending-tasks) changes them too'
+  return [{ code: 'RUNS_KEEP_TARGET', field: 'schedule.task_template', message }]
 }
 
 /** Refuses a new definition, and warns of a stored one. */

@@ -167,7 +167,7 @@ export function inFlight(record: TaskRecord | undefined, outcome: Accepted): obj
   const ended = record?.attempts.find((a) => a.attempt === attempt)
   return {
     attemptNumber: attempt,
-    executor: ended === undefined ? '' : executorName(ended.nodeId),
+    executor: ended === undefined ? '' : executorName(ended.nodeId, ended.worker),
     leaseToken: String(ended?.token ?? 0),
     cancelRequested: true,
   }

@@ -23,6 +23,7 @@ import {
 } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
+import { spanWords } from '../service/time-words.ts'
 
 export interface Explanation {
   /** UPPER_SNAKE, for programs. */
@@ -154,8 +155,14 @@ function retrying(task: TaskRecord): Explanation {
     const message = 'its worker or receiver has put it off until then; no attempt was counted'
     return finding('PUT_OFF', message, nextAttemptAtMs)
   }
-  const message = `it waits for attempt ${attemptCount + 1}, after the backoff of its retry policy`
+  const why = askedWait(task) ?? 'the backoff of its retry policy'
+  const message = `it waits for attempt ${attemptCount + 1}, after ${why}`
   return finding('RETRY_BACKOFF', message, nextAttemptAtMs)
+}
+
+function askedWait({ attempts }: TaskRecord): string | undefined {
+  const askedMs = attempts.at(-1)?.details?.retryAfterMs ?? 0
+  return askedMs === 0 ? undefined : `the wait of ${spanWords(askedMs)} that its target asked for`
 }
 
 function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explanation {
@@ -168,6 +175,8 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
   }
+  const isShared = extra?.handler !== undefined && hold.reason.endsWith('_CONCURRENCY')
+  const stopping = isShared ? '; a cancelled task counts until its handler has stopped' : ''
   switch (hold.reason) {
     case 'ORDERING':
       return since(`it waits for its turn${hold.ahead === undefined ? '' : behind(hold.ahead)}`)
@@ -175,10 +184,12 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
       return since(awaitedWorker(task, workers))
     case 'QUEUE_RATE':
     case 'QUEUE_CONCURRENCY':
-      return since(`it waits for the ${limitOf(hold.reason)} of queue ${queue}`)
+      return since(`it waits for the ${limitOf(hold.reason)} of queue ${queue}${stopping}`)
     case 'KEY_RATE':
     case 'KEY_CONCURRENCY':
-      return since(`it waits for the ${limitOf(hold.reason)} of key ${key} of queue ${queue}`)
+      return since(
+        `it waits for the ${limitOf(hold.reason)} of key ${key} of queue ${queue}${stopping}`,
+      )
     case 'HOST_RATE':
     case 'HOST_CONCURRENCY':
       return since(`it waits for the ${limitOf(hold.reason)} of its target's host`)
@@ -292,7 +303,9 @@ function running(task: TaskRecord, state: VisibleTaskState): Explanation {
 }
 
 function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
-  const reason = task.extra?.endNote ?? ''
+  const asked = task.endReason === 'MAX_AGE' ? askedWait(task) : undefined
+  const age = spanWords(task.definition.retry.maxAgeMs)
+  const reason = task.extra?.endNote || (asked ? `${asked} would end after its age of ${age}` : '')
   const why = reason === '' ? '' : `: ${reason}`
   const kept = state === 'FAILED' ? '; it is a dead letter and can be redriven' : ''
   const stops = task.lease ? '; its handler is still stopping, and keeps its place until then' : ''

@@ -14,6 +14,7 @@ import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matc
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { type Handler, serve } from '../request/methods.ts'
+import { explain } from '../tasks/task-explain.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
 import { workersHere } from './list-workers.ts'
@@ -132,6 +133,8 @@ test('a wait of weeks is obeyed, and one beyond a year is cut and says so', asyn
     assert.equal(Math.round((task(id).nextAttemptAtMs - clock.wallMs()) / dayMs), expected)
   }
   assert.equal(task('weeks').attempts[0]?.error, 'declined')
+  const why = explain(task('weeks'), { clockMs: 0, pause: undefined, hold: undefined })
+  assert.match(JSON.stringify(why), /the wait of 14 days that its target asked for/)
   assert.match(task('years').attempts[0]?.error ?? '', /cut to 366 days/)
 })
 
