@@ -224,8 +224,14 @@ export function loseLease(state: State, key: string): void {
   else if (lease.sessionId === noSession) complete(state, task, notReported(state, task, lease))
   else {
     const decision = afterUnknown(task, state.clockMs + waitAfterLossMs(state, task))
-    retryOrFail(state, task, attemptEnded(state, lease, 'LEASE_EXPIRED'), decision)
+    const error = follows(state, 'lossesAreExplained') ? lossText(lease) : ''
+    retryOrFail(state, task, { ...attemptEnded(state, lease, 'LEASE_EXPIRED'), error }, decision)
   }
+}
+
+function lossText({ worker }: Lease): string {
+  const executor = worker === undefined ? 'node' : 'worker'
+  return `outcome unknown: its ${executor} fell silent; it may have crashed, hung or been cut off`
 }
 
 /** One lost lease is its executor's fault. After the second in a row the task may be the cause. */

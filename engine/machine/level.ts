@@ -12,6 +12,8 @@ const rulesSince = {
   leasesOutlastCancels: 10,
   /** The second lease in a row that a worker loses costs a backoff. */
   lossesBackOff: 10,
+  /** The record of a lost lease has a message. */
+  lossesAreExplained: 10,
   /** An attempt that its executor's stop cuts short is not counted. */
   stopsAreFree: 10,
   /** A task that is given back before it ever began is still bound by its start deadline. */

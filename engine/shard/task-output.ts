@@ -190,17 +190,11 @@ export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequeste
   }
 }
 
-/** The machine records no text for it. */
-function leaseLostText({ nodeId, worker }: AttemptRecord): string {
-  const executor = executorName(nodeId, worker)
-  return `outcome unknown: ${executor} fell silent; it may have crashed, hung or been cut off`
-}
-
 function attemptError(attempt: AttemptRecord): object {
   const kind = lastFailureKind({ attempts: [attempt] })
   return {
     kind: `FAILURE_KIND_${kind ?? 'UNSPECIFIED'}`,
-    message: attempt.outcome === 'LEASE_EXPIRED' ? leaseLostText(attempt) : attempt.error,
+    message: attempt.error,
     httpStatus: attempt.status,
     errorType: attempt.details?.errorType ?? '',
     attemptNumber: attempt.attempt,
@@ -289,7 +283,8 @@ function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number):
     queueId: task.definition.queue,
     shard,
     taskState: `TASK_STATE_${task.state}`,
-    task: taskToWire(task, view),
+    // A callback's payload is the same in every attempt, also across an upgrade.
+    task: { ...taskToWire(task, view), lastStartTime: null },
     attempt: last === undefined ? null : attemptToWire(task, last, includesPayload),
     message: eventMessage(cause),
   }

@@ -46,6 +46,10 @@ const mayDiffer: readonly MayDiffer[] = [
     reason: 'summaries had quoted some cron expressions, and say all in plain words now',
   },
   {
+    place: /\.inFlightAttempt\.(startTime|deadlineTime)$/,
+    reason: "they had been the worker's first report and the lease's end, not those of the attempt",
+  },
+  {
     place: /\.error\.stack$/,
     was: /^null$/,
     reason: 'full answers had left out the stack that a worker reported',

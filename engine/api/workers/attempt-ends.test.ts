@@ -106,6 +106,14 @@ test('a polled attempt times out, with its backoff, whether its worker says so o
   await assert.rejects(ask('HeartbeatTask', { report: silent }), /its attempt timed out/)
 })
 
+test('a lost lease says what is known about it', async (t) => {
+  const shard = await start(t)
+  await createWork(shard, 'a')
+  await shard.lease()
+  await propose(shard, { type: 'CloseSession', sessionId: shard.task('a').lease?.sessionId ?? 0 })
+  assert.match(shard.task('a').attempts[0]?.error ?? '', /its worker fell silent/)
+})
+
 test('a new leader waits for results before it times anything out', async (t) => {
   const shard = await start(t)
   const { lease, task, pass, clock, matcher } = shard
