@@ -34,6 +34,8 @@ export interface GroupHandle {
   appliedEntries(index: number, bytesMax: number): readonly Entry[]
   /** The state is durable up to `meta.index`: the log before it may go, unless it is kept. */
   flushed(meta: SnapshotMeta): void
+  /** Drops what the last flush had to keep and is kept no longer. Cheap if there is nothing. */
+  releaseLog(): void
 }
 
 interface HostParts {
@@ -47,6 +49,7 @@ export class HostedGroup implements GroupHandle {
   readonly id: GroupId
   readonly #group: Group
   readonly #host: HostParts
+  #durable: SnapshotMeta | undefined
   #releasedIndex = 0
 
   constructor(group: Group, host: HostParts) {
@@ -128,6 +131,18 @@ export class HostedGroup implements GroupHandle {
   }
 
   flushed(durable: SnapshotMeta): void {
+    this.#durable = durable
+    this.#release(durable)
+  }
+
+  releaseLog(): void {
+    const durable = this.#durable
+    if (durable === undefined || this.#group.installing || this.#group.isClosed) return
+    // A snapshot may have replaced the log since the flush.
+    if (durable.index >= Math.max(this.firstIndex, this.#releasedIndex + 1)) this.#release(durable)
+  }
+
+  #release(durable: SnapshotMeta): void {
     const group = this.#group
     const kept = this.#host.keptAfter(group.id)
     if (kept < Math.max(this.firstIndex, this.#releasedIndex)) return

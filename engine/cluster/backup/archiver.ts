@@ -124,12 +124,14 @@ export class Archiver {
   /** Called every fraction of a second. */
   maintain(): void {
     const { clock, config, onFatal } = this.o
-    if (!config().continuous) return
     const nowMs = clock.monotonicMs()
     if (nowMs >= this.nextBoundMs) {
       this.nextBoundMs = nowMs + boundEveryMs
-      this.enforceBound()
+      if (config().continuous) this.enforceBound()
+      // No flush would do it for a group that is idle, or whose log is too full to take a write.
+      for (const { handle } of this.o.replicas()) handle.releaseLog()
     }
+    if (!config().continuous) return
     if (nowMs >= this.nextSaveMs) {
       this.nextSaveMs = nowMs + archiveLimits.roundMs
       this.saving.run(() => this.progress.save().catch(onFatal))
@@ -147,18 +149,29 @@ export class Archiver {
   }
 
   private enforceBound(): void {
-    const { replicas, warn, nodeBytesMax = archiveLimits.nodeBytesMax } = this.o
-    const kept = replicas().map(({ handle }) => {
-      const after = Math.max(this.keptAfter(handle.id), this.progress.spanOf(handle.id)?.last ?? 0)
-      const entries = handle.appliedEntries(after, Infinity)
-      return { group: handle.id, last: entries.at(-1)?.index, bytes: bytesOf(entries) }
-    })
-    const bytes = kept.reduce((sum, one) => sum + one.bytes, 0)
-    if (bytes <= nodeBytesMax && kept.every((one) => one.bytes <= archiveLimits.groupBytesMax)) {
-      return
-    }
-    for (const { group, last } of kept) if (last !== undefined) this.givenUp.set(group, last)
+    const { replicas, warn } = this.o
+    if (this.excess() === undefined) return
+    // What is archived goes first: it is kept only until that fact is saved.
+    for (const { handle } of replicas()) this.giveUp(handle, this.progress.spanOf(handle.id)?.last)
+    const bytes = this.excess()
+    if (bytes === undefined) return
+    for (const { handle } of replicas()) this.giveUp(handle, handle.appliedMeta()?.index)
     warn('the archive is too far behind: this node keeps its log for it no longer', { bytes })
+  }
+
+  /** The bytes that this node keeps for the archive, if they pass a bound. */
+  private excess(): number | undefined {
+    const { replicas, nodeBytesMax = archiveLimits.nodeBytesMax } = this.o
+    const kept = replicas().map(({ handle }) =>
+      bytesOf(handle.appliedEntries(this.keptAfter(handle.id), Infinity)),
+    )
+    const bytes = kept.reduce((sum, one) => sum + one, 0)
+    const fits = bytes <= nodeBytesMax && kept.every((one) => one <= archiveLimits.groupBytesMax)
+    return fits ? undefined : bytes
+  }
+
+  private giveUp({ id }: GroupHandle, index = 0): void {
+    this.givenUp.set(id, Math.max(index, this.givenUp.get(id) ?? 0))
   }
 
   /** Never rejects. */

@@ -37,6 +37,7 @@ export interface TrioOptions {
   /** Reads under a lease, by the same clock. */
   readonly lease?: Partial<Pick<RaftConfig, 'leaseMs' | 'leaseDriftMs'>>
   readonly followsLazily?: boolean
+  readonly keptAfter?: () => number
 }
 
 export function startNode(
@@ -66,6 +67,7 @@ export function startNode(
     tickMs: 1,
     electionTicks,
     heartbeatTicks: defaultRaftConfig.heartbeatTicks,
+    keptAfter: options.keptAfter ?? (() => Infinity),
     onFatal: (error) => fatal.push(error),
   })
   const handle = host.addGroup({ id: group1, core, machine, followsLazily, onLeadership: () => {} })

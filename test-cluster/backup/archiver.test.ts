@@ -1,0 +1,84 @@
+// If this breaks: a log that was kept for the archive stays in memory, and its shard refuses writes.
+// Run: slow
+// Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/group.ts
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { defined } from '#base/assert'
+import type { NodeId } from '#base/brand'
+import { systemClock } from '#base/clock'
+import { createPrng } from '#base/prng'
+import { Archiver } from '#engine/cluster/backup/archiver'
+import { backupSchema } from '#engine/kernel/backup-config'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import { group1, until } from '../../raft/host/testing/memory-ports.ts'
+import { Trio } from '../../raft/host/testing/trio.ts'
+
+const payload = Buffer.alloc(8 << 20)
+
+/** A group that has applied and flushed `count` large entries, and an archiver that writes none. */
+async function keptLog(t: TestContext, count: number) {
+  const settings = { location: '/unused', every: '1d', continuous: true }
+  const node = { config: backupSchema.parse(settings), nowMs: 0, warnings: [] as string[] }
+  const archiver: Archiver = new Archiver({
+    self: 1 as NodeId,
+    clock: Object.assign(Object.create(systemClock), { monotonicMs: () => node.nowMs }),
+    random: createPrng(1).range,
+    store: await temporaryStore(t),
+    config: () => node.config,
+    schedule: () => undefined,
+    replicas: () => [{ handle }],
+    peers: () => [],
+    exchange: async () => undefined,
+    openStore: () => assert.fail('there is no schedule'),
+    warn: (message) => void node.warnings.push(message),
+    onFatal: assert.ifError,
+  })
+  const trio = new Trio({ seed: 1, keptAfter: () => archiver.keptAfter(group1) })
+  t.after(() => trio.stop())
+  trio.node(1).handle.campaign()
+  const { handle } = await trio.leading()
+  for (let i = 0; i < count; i += 1) {
+    await new Promise((resolve) => handle.propose(payload, Number.MAX_VALUE, resolve))
+  }
+  const durable = defined(handle.appliedMeta(), 'nothing is installed')
+  await until(() => handle.status().peers.every(({ match }) => match >= durable.index))
+  handle.flushed(durable)
+  assert.equal(handle.firstIndex, 1)
+  const secondPasses = (): void => {
+    node.nowMs += 1_000
+    archiver.maintain()
+  }
+  const hearOfArchive = (last: number): void =>
+    void archiver.hear({ archive: '', spans: [[group1, { after: 0, last, completeMs: 0 }]] })
+  return { node, archiver, handle, last: durable.index, secondPasses, hearOfArchive }
+}
+
+test('what is archived leaves the log without another flush (ARCHIVE-4)', async (t) => {
+  const { archiver, handle, last, secondPasses, hearOfArchive } = await keptLog(t, 2)
+  hearOfArchive(last - 1)
+  secondPasses()
+  await until(() => archiver.keptAfter(group1) > 0)
+  secondPasses()
+  assert.equal(handle.firstIndex, last)
+})
+
+test('so does what is no longer wanted after a reload', async (t) => {
+  const { node, handle, last, secondPasses } = await keptLog(t, 1)
+  node.config = { ...node.config, continuous: false }
+  secondPasses()
+  assert.equal(handle.firstIndex, last + 1)
+})
+
+test('so does what is given up at the bound', async (t) => {
+  const { node, handle, last, secondPasses } = await keptLog(t, 8)
+  secondPasses()
+  assert.deepEqual([handle.firstIndex, node.warnings.length], [last + 1, 1])
+})
+
+test('at the bound, archived entries go before that is saved, and the chain holds', async (t) => {
+  const { node, handle, last, secondPasses, hearOfArchive } = await keptLog(t, 8)
+  hearOfArchive(last - 1)
+  secondPasses()
+  assert.deepEqual([handle.firstIndex, node.warnings], [last, []])
+})
