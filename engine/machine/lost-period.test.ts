@@ -3,12 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
-import type { Command } from './command.ts'
+import type { Command, Outcome } from './command.ts'
 import { createMachine } from './create-machine.ts'
 import type { Machine } from './machine.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { TaskDefinition } from './records.ts'
+import { freshLife, type SchedulePolicy } from './schedule-records.ts'
 import { MemoryRecords } from './testing/memory-records.ts'
 import { createPlainSchedule, fireOccurrence } from './testing/plain-schedule.ts'
 import { randomDefinition } from './testing/random-definition.ts'
@@ -32,10 +34,13 @@ const advance = (clockMs: number): Command => ({
   sparesSessions: false,
 })
 
-function apply(machine: Machine, ...commands: Command[]): void {
+function tryApply(machine: Machine, ...commands: Command[]): Outcome[] {
   const atMs = machine.clockMs
-  const outcomes = machine.apply({ index: machine.appliedIndex + 1, term: 1 }, { atMs, commands })
-  assert.ok(outcomes.every(({ ok }) => ok))
+  return machine.apply({ index: machine.appliedIndex + 1, term: 1 }, { atMs, commands })
+}
+
+function apply(machine: Machine, ...commands: Command[]): void {
+  assert.ok(tryApply(machine, ...commands).every(({ ok }) => ok))
 }
 
 function opened(records: MemoryRecords, meta = records.meta): Machine {
@@ -54,6 +59,7 @@ function restoredAfter(commands: Command[], untilMs = 0): Machine {
   records.write(old.takeChanges())
   const lostPeriod = { belowNumber: records.meta.nextNumber, untilMs }
   const first = opened(records, { ...records.meta, lostPeriod })
+  for (const { key } of old.leases()) first.restoreHolder(defined(records.readTask(key), key))
   apply(first, advance(1_000), advance(5_000))
   records.write(first.takeChanges())
   const machine = opened(records)
@@ -98,4 +104,81 @@ test('runs that a restored schedule catches up on are in doubt too', () => {
     return granted(machine, occurrenceKey(key, nominalMs))
   })
   assert.deepEqual(ends, ['OUTCOME_UNKNOWN', 'runs'])
+})
+
+/** The schedule `n/s`, with a backfill of the times 100, 200 and 300 whose runs wait in turn. */
+function backfilled(more: Partial<SchedulePolicy> = {}): Command[] {
+  const fields = { key: 'n/s', spec: new Uint8Array(0), template: once, nextNominalMs: 99_000 }
+  const policy = { ...freshLife.policy, concurrentRunsMax: 1, bufferMax: 9, ...more }
+  return [
+    { ...createPlainSchedule({ ...fields, requestHash: 0 }), policy },
+    backfill([100, 200, 300], 1_000),
+  ]
+}
+
+function backfill(times: number[], fireAtMs: number): Command {
+  const runs = times.map((nominalMs) => ({ nominalMs, fireAtMs }))
+  const how = { source: 'BACKFILL', overlap: 'BUFFER_ALL', isExact: true } as const
+  return { type: 'TriggerSchedule', key: 'n/s', runs, ...how, ...asked }
+}
+
+const grantedRuns = (machine: Machine, ...times: number[]): string[] =>
+  times.flatMap((nominalMs) => granted(machine, occurrenceKey('n/s', nominalMs)))
+
+test('runs that waited in a restored buffer are in doubt, and later ones are not', () => {
+  const machine = restoredAfter(backfilled())
+  apply(machine, backfill([400], 9_000))
+  const ends = grantedRuns(machine, 100, 200, 300, 400)
+  assert.deepEqual(ends, ['OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN', 'runs'])
+})
+
+test('runs in doubt, also one that was under way, are no failures in a row', () => {
+  const events = ['CONSECUTIVE_FAILURES'] as const
+  const callbacks = [{ events, failures: 1, definition: once, includesPayload: false }]
+  const machine = restoredAfter([
+    ...backfilled({ pauseAfterFailures: 1, callbacks }),
+    { type: 'OpenSession', sessionId: 2, nodeId: 1, ttlMs: 1_000 },
+    { type: 'GrantLeases', sessionId: 2, start: true, keys: [occurrenceKey('n/s', 100)] },
+  ])
+  grantedRuns(machine, 200, 300)
+  const life = { failuresInRow: 0, toldFailures: false, counts: { failed: 3 } }
+  assert.partialDeepStrictEqual(machine.readSchedule('n/s'), { paused: false, life })
+})
+
+test('an edit does not clear the doubt', () => {
+  const later = { ...once, fireAtMs: 8_000 }
+  const claiming = (key: string, onConflict: 'REPLACE' | 'DEBOUNCE', definition = once): Command => {
+    const claim = { key: `n/q/${onConflict}`, windowMs: 0, onConflict, maxWaitMs: 0 }
+    return { type: 'CreateTask', key, definition, claim, requestHash: 0 }
+  }
+  const machine = restoredAfter([
+    create('n/a', { fireAtMs: 2_000 }),
+    create('n/b', { fireAtMs: 2_000 }),
+    claiming('n/c', 'REPLACE', { ...once, fireAtMs: 2_000 }),
+    claiming('n/d', 'DEBOUNCE', { ...once, fireAtMs: 2_000 }),
+    create('n/sure', { fireAtMs: 6_000 }),
+  ])
+  const answers = tryApply(
+    machine,
+    { type: 'RescheduleTask', key: 'n/a', fireAtMs: 8_000, ...asked },
+    { type: 'UpdateTask', key: 'n/b', definition: later, ...asked },
+    claiming('n/c2', 'REPLACE', later),
+    claiming('n/d2', 'DEBOUNCE', later),
+    claiming('n/d3', 'DEBOUNCE', later),
+    { type: 'RescheduleTask', key: 'n/sure', fireAtMs: 8_000, ...asked },
+  ).map((outcome) => (outcome.ok ? (outcome.existingTask ?? 'ok') : outcome.code))
+  assert.deepEqual(answers, ['TASK_ENDED', 'TASK_ENDED', 'DEDUPE_KEY_HELD', 'ok', 'n/d2', 'ok'])
+  const ends = new Set(granted(machine, 'n/a', 'n/b', 'n/c', 'n/d'))
+  assert.deepEqual([...ends], ['OUTCOME_UNKNOWN'])
+  assert.deepEqual(granted(machine, 'n/d2', 'n/sure'), ['runs', 'runs'])
+})
+
+test("an edit before the clock's first move spares a task whose time has not come", () => {
+  const records = new MemoryRecords()
+  const old = opened(records)
+  apply(old, advance(1_000), create('n/a', { fireAtMs: 7_000 }))
+  records.write(old.takeChanges())
+  const lostPeriod = { belowNumber: records.meta.nextNumber, untilMs: 0 }
+  const machine = opened(records, { ...records.meta, lostPeriod })
+  apply(machine, { type: 'RescheduleTask', key: 'n/a', fireAtMs: 8_000, ...asked })
 })

@@ -1,9 +1,11 @@
 // The lost period of a restored shard: what the old cluster did in it is unknown.
 //   RESTORED-1. An AT_MOST_ONCE task that the old cluster may have started is not started. It fails
-//       with an unknown outcome, and only a redrive runs it.
+//       with an unknown outcome, and only a redrive runs it. An edit ends it likewise, since another
+//       time would hide the doubt.
 
-import type { LostPeriod, TaskRecord } from './records.ts'
-import { addExtra, changeTask, markEnded, type State } from './state.ts'
+import type { TaskDefinition, TaskRecord } from './records.ts'
+import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
+import { addExtra, changeTask, markEnded, nowMs, type State } from './state.ts'
 import { isWaiting } from './tasks.ts'
 
 const endNote = 'it may have run in the cluster that this one was restored from'
@@ -16,7 +18,7 @@ export function closeLostPeriod(state: State): void {
 
 /** Returns whether it ended the task (RESTORED-1). */
 export function failIfInDoubt(state: State, task: TaskRecord): boolean {
-  if (state.lostPeriod === undefined || !isInDoubt(task, state.lostPeriod)) return false
+  if (state.lostPeriod === undefined || !isInDoubt(state, task)) return false
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, 'OUTCOME_UNKNOWN')
     addExtra(t, { endNote })
@@ -24,13 +26,39 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
   return true
 }
 
-function isInDoubt(task: TaskRecord, { belowNumber, untilMs }: LostPeriod): boolean {
+/** Whether it failed only because its outcome was lost with the old cluster. */
+export function hasFailedInDoubt(state: State, task: TaskRecord): boolean {
+  if (task.endReason !== 'OUTCOME_UNKNOWN') return false
+  if (task.extra?.endNote === endNote) return true
+  return isRestored(state, task.number) && isLost(state, task.attempts.at(-1)?.startedAtMs ?? 0)
+}
+
+/** Such a run must keep its time when it starts: the doubt is told by that. */
+export function isRunInDoubt(
+  state: State,
+  schedule: ScheduleRecord,
+  { guarantee }: TaskDefinition,
+  { fireAtMs }: BufferedRun,
+): boolean {
+  if (guarantee !== 'AT_MOST_ONCE') return false
+  return isRestored(state, schedule.number) && isLost(state, fireAtMs)
+}
+
+function isInDoubt(state: State, task: TaskRecord): boolean {
   const { definition, origin } = task
   if (definition.guarantee !== 'AT_MOST_ONCE' || !isWaiting(task)) return false
-  const isLost = (ms: number): boolean => untilMs === 0 || ms <= untilMs
-  if (task.number < belowNumber) return isLost(task.nextAttemptAtMs)
+  if (isRestored(state, task.number)) return isLost(state, task.nextAttemptAtMs)
   // A restored schedule makes the runs of the lost period once more.
-  if (origin?.run === undefined || origin.run.scheduleNumber >= belowNumber) return false
+  if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
   if ((task.extra?.redriveCount ?? 0) > 0) return false
-  return isLost(origin.run.source === 'BACKFILL' ? definition.fireAtMs : origin.nominalMs)
+  return isLost(state, origin.run.source === 'BACKFILL' ? definition.fireAtMs : origin.nominalMs)
+}
+
+function isRestored({ lostPeriod }: State, number: number): boolean {
+  return number < (lostPeriod?.belowNumber ?? 0)
+}
+
+/** While the period is open, it reaches until now. */
+function isLost(state: State, ms: number): boolean {
+  return ms <= (state.lostPeriod?.untilMs || nowMs(state))
 }

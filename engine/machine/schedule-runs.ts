@@ -13,6 +13,7 @@ import type { RunAnswer, StepItem } from './command.ts'
 import { withRequest } from './idempotency.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
+import { hasFailedInDoubt, isRunInDoubt } from './lost-period.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import {
   type RunOrigin,
@@ -156,9 +157,11 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
   const key = occurrenceKey(schedule.key, nominalMs)
   const skipped = state.tasks.read(key)
   if (skipped !== undefined) removeTask(state, skipped)
+  const isInDoubt = isRunInDoubt(state, schedule, definition, run)
+  const fireAtMs = isInDoubt ? run.fireAtMs : startTime(state, definition, run)
   insertTask(state, {
     key,
-    definition: { ...definition, fireAtMs: startTime(state, definition, run) },
+    definition: { ...definition, fireAtMs },
     requests: [],
     origin: originOf(schedule, nominalMs, { source, missedCount, firstMissedMs }),
   })
@@ -313,8 +316,10 @@ export function runEnded(state: State, task: TaskRecord, run: RunOrigin): void {
   const schedule = state.schedules.read(origin.scheduleKey)
   if (schedule?.number !== run.scheduleNumber) return
   changeLife(state, schedule, endedLife(state, lifeOf(schedule), task))
-  notifyScheduleEvents(state, schedule, task)
-  pauseAfterFailures(state, schedule, task)
+  if (!hasFailedInDoubt(state, task)) {
+    notifyScheduleEvents(state, schedule, task)
+    pauseAfterFailures(state, schedule, task)
+  }
   drain(state, schedule)
   settleEnd(state, schedule)
 }
@@ -335,7 +340,7 @@ function endedLife(state: State, life: ScheduleLife, task: TaskRecord): Partial<
       failed: counts.failed + (failed ? 1 : 0),
       cancelled: counts.cancelled + (done || failed ? 0 : 1),
     },
-    ...(failed ? { failuresInRow: life.failuresInRow + 1 } : {}),
+    ...(failed && !hasFailedInDoubt(state, task) ? { failuresInRow: life.failuresInRow + 1 } : {}),
     ...(done ? { failuresInRow: 0, failuresForgiven: 0 } : {}),
   }
 }

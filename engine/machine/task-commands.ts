@@ -27,6 +27,7 @@ import {
   withRequest,
 } from './idempotency.ts'
 import { follows } from './level.ts'
+import { failIfInDoubt } from './lost-period.ts'
 import type {
   EndReason,
   Reservation,
@@ -113,6 +114,9 @@ function resolveConflict(
       return returned(version)
     case 'REPLACE':
     case 'DEBOUNCE': {
+      if (failIfInDoubt(state, task) && !isFollowed(claim)) {
+        return { ...refused, version: task.version }
+      }
       if (isFollowed(claim) && !isWaiting(task)) {
         // A retry of the old content must not arrive after the new task, which takes the key.
         if (!hasEnded(task)) {
@@ -175,7 +179,7 @@ function redefine(
 export function updateTask(state: State, command: UpdateTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const refused = refusal(task, command)
+  const refused = refusal(task, command) ?? doubtRefusal(state, task)
   if (refused !== undefined) return refused
   const { definition, requestHash: hash } = command
   const attempt = task.lease?.attempt ?? 0
@@ -197,7 +201,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
 export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const refused = refusal(task, command)
+  const refused = refusal(task, command) ?? doubtRefusal(state, task)
   if (refused !== undefined) return refused
   const attempt = task.lease?.attempt ?? 0
   const { fireAtMs, requestHash: hash } = command
@@ -339,6 +343,12 @@ function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefin
   if (repeated !== undefined) return repeated
   if (hasEnded(task)) return { ok: false, code: 'TASK_ENDED', version: task.version }
   return versionRefusal(task, command.expectedVersion)
+}
+
+/** Ends a task in doubt, which an edit must not make runnable (RESTORED-1). */
+function doubtRefusal(state: State, task: TaskRecord): Outcome | undefined {
+  if (!failIfInDoubt(state, task)) return undefined
+  return { ok: false, code: 'TASK_ENDED', version: task.version }
 }
 
 export function previousOutcome(record: Versioned, hash: number): Outcome | undefined {
