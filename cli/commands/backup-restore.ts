@@ -88,13 +88,21 @@ function restore(backupId: string | undefined, options: RestoreOptions): Promise
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
 const timeText = (ms: number): string => new Date(ms).toISOString()
 
-function printPoint({ manifest, archive, completeMs, endMs }: Restored['point']): void {
+function printPoint(point: Restored['point']): void {
+  const { manifest, archive, completeMs, endMs, passedOver } = point
   const what = archive === undefined ? 'without an archive' : 'and its archive'
   print(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
   print(`  kept:       all that was acknowledged before ${timeText(completeMs)}`)
   const partly = endMs > completeMs ? ', and perhaps some before' : ''
   print(`  lost:       all after ${timeText(endMs)}${partly}`)
   for (const problem of archive?.problems ?? []) print(`  warning:    ${problem}`)
+  if (passedOver === undefined) return
+  print(
+    `  warning:    the archive of backup ${passedOver.manifest.backupId} is not used: it reaches ` +
+      `${timeText(passedOver.endMs)}, but is complete only until ` +
+      `${timeText(passedOver.completeMs)}; to restore it instead, give that id`,
+  )
+  for (const problem of passedOver.archive?.problems ?? []) print(`  warning:    ${problem}`)
 }
 
 function printResult(restored: Restored, { dryRun, paused, expireOverdue }: RestoreOptions): void {
@@ -106,6 +114,7 @@ function printResult(restored: Restored, { dryRun, paused, expireOverdue }: Rest
   print(`  overdue:    ${tasks.overdue} tasks${where}${fate}`)
   print(`  may repeat: ${tasks.mayRepeat} tasks${where}`)
   print(`  in doubt:   ${tasks.inDoubt} at-most-once tasks${where}; they fail as OUTCOME_UNKNOWN`)
+  print('              (runs that schedules have yet to create are in none of these counts)')
   for (const id of lackedKeys) print(`  warning:    secrets under the key ${id} can not be opened`)
   if (dryRun) return print('dry run: nothing was restored')
   const start = paused ? 'paused' : 'delivering at once'

@@ -127,7 +127,7 @@ export const backupSchema = z
       .min(1)
       .max(10_000)
       .default(7)
-      .describe('This many of the newest scheduled backups are kept.'),
+      .describe('The scheduled backups of this many of the newest due times are kept.'),
     keepDays: z
       .int()
       .min(0)

@@ -28,7 +28,8 @@ export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise
   throw new DataLossError(
     `this node was restored from ${own}, but node ${peer} ` +
       `${theirs === '' ? 'was not restored' : `from ${theirs}`}. Empty the data directory of the ` +
-      'one that is wrong, and restore it with the same arguments and the same list of nodes',
+      'one that is wrong, and restore it with the same arguments and the same list of nodes. If ' +
+      'a node has started unrestored, see docs/operate/backup.md, "Restore", step 5',
     { isFinal: true },
   )
 }

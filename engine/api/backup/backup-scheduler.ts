@@ -170,7 +170,8 @@ export class BackupScheduler {
     this.prunedAfterId = schedule.endedId
     try {
       const { keepLast, keepDays } = this.config
-      await pruneBackups(this.context.openStore(location), { ...schedule, keepLast, keepDays })
+      const order = { ...schedule, ...this.times, keepLast, keepDays }
+      await pruneBackups(this.context.openStore(location), order)
     } catch (error) {
       this.context.warn('old backups were not deleted', { error: messageOf(error) })
       // After a failed backup the cause is usually the same, and has been counted.

@@ -12,6 +12,7 @@ import { partName } from './part-file.ts'
 import { expiredOf, pruneBackups } from './retention.ts'
 
 const hourMs = 3_600_000
+const hourly = { everyMs: hourMs, offsetMs: 0 }
 const scheduleId = '0a0b0c0d'
 
 function locationFor(t: TestContext) {
@@ -39,7 +40,7 @@ function locationFor(t: TestContext) {
     return backupId
   }
   const prune = (succeededId: string, endedId = succeededId) =>
-    pruneBackups(store, { scheduleId, endedId, succeededId, keepLast: 1, keepDays: 0 })
+    pruneBackups(store, { scheduleId, endedId, succeededId, keepLast: 1, keepDays: 0, ...hourly })
   const path = (...names: string[]): string => join(store.location, ...names)
   return { add, prune, path, names: (...names: string[]) => readdirSync(path(...names)).sort() }
 }
@@ -105,11 +106,20 @@ test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => 
       const day = Math.floor(newest.hour / 24) - back
       kept.add(Math.max(...past.filter((hour) => Math.floor(hour / 24) === day)))
     }
-    const expired = expiredOf(backups, newest, { keepLast, keepDays }).map(({ hour }) => hour)
+    const expired = expiredOf(backups, newest, { keepLast, keepDays, ...hourly }).map(({ hour }) => hour)
     assert.deepEqual(
       expired,
       past.filter((hour) => !kept.has(hour)),
     )
   })
   fc.assert(property, { seed: 7, numRuns: 500 })
+})
+
+test('backups that begin new chains count as one with that of their due time', () => {
+  const backups = [17, 16, 15, 13, 12, 7, 6, 1].map((hour) => ({ hour, createdMs: hour * hourMs }))
+  const [newest] = backups
+  assert.ok(newest)
+  const rule = { keepLast: 2, keepDays: 0, everyMs: 6 * hourMs, offsetMs: hourMs }
+  const expired = expiredOf(backups, newest, rule).map(({ hour }) => hour)
+  assert.deepEqual(expired, [6, 1])
 })

@@ -25,6 +25,9 @@ const removalsMax = 8
 export interface Retention {
   readonly keepLast: number
   readonly keepDays: number
+  /** The schedule's times. */
+  readonly everyMs: number
+  readonly offsetMs: number
 }
 
 export interface PruneOrder extends Retention {
@@ -70,16 +73,19 @@ async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: nu
 /**
  * `backups` are newest first. Days count back from `newest`, not from now, so that an outage
  * expires nothing. Backups dated after it, by a wrong clock, are kept and take nobody's place.
+ * `keepLast` counts due times: a location that comes and goes begins many chains within one.
  */
 export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
   backups: readonly B[],
   newest: B,
-  { keepLast, keepDays }: Retention,
+  { keepLast, keepDays, everyMs, offsetMs }: Retention,
 ): B[] {
   const dayOf = (backup: B | undefined): number => Math.floor((backup?.createdMs ?? 0) / dayMs)
   const older = backups.slice(backups.indexOf(newest))
+  const dueOf = ({ createdMs }: B): number => Math.floor((createdMs - offsetMs) / everyMs)
+  const lastDue = new Set([...new Set(older.map(dueOf))].slice(0, keepLast))
   return older.filter((backup, at) => {
-    if (at < keepLast) return false
+    if (lastDue.has(dueOf(backup))) return false
     const isLastOfDay = dayOf(backup) !== dayOf(older[at - 1])
     return !isLastOfDay || dayOf(newest) - dayOf(backup) > keepDays
   })

@@ -10,12 +10,14 @@ import { ArchiveReader, surveyArchive } from '#engine/cluster/backup/archive-rea
 import { encodeSegment, type Run, segmentPlace } from '#engine/cluster/backup/archive-segment'
 import { backupIdOf, beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
+import { partName } from '#engine/cluster/backup/part-file'
 import { pruneBackups } from '#engine/cluster/backup/retention'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { anyDefinition, temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
 import { keys } from '#storage'
 import { replayArchive } from './replay-archive.ts'
+import { choosePoint } from './restore-point.ts'
 
 const shard = 1 as GroupId
 const scheduleId = '1a2b3c4d'
@@ -62,7 +64,7 @@ async function archiveOf(t: TestContext, runs: readonly Written[]) {
     const { taskCount } = decodeMeta(store.get(keys.metaKey(shard)) ?? Buffer.of()).shard
     return { taskCount, ...survey.groups[shard], problems: survey.problems.join() }
   }
-  return { paths, restore }
+  return { source, paths, restore }
 }
 
 const span = (after: number, last: number): Written => ({ after, last })
@@ -83,6 +85,21 @@ test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)',
   const { problems, ...reach } = await restore()
   assert.deepEqual(reach, { taskCount: 3, last: 3, highest: 9, completeMs: 3_000 })
   assert.match(problems, /fails its checksum,the archive of shard 1 has a gap after entry 3/)
+})
+
+test('an archive that gives way to a newer backup made by hand is named', async (t) => {
+  const { source } = await archiveOf(t, [span(0, 3), span(5, 9)])
+  const scheduled = manifestAt(0)
+  const { scheduleId: _, ...manual } = manifestAt(4_000)
+  for (const manifest of [scheduled, manual]) {
+    await beginBackup(source, manifest)
+    for (const group of [0, shard]) await source.write(manifest.backupId, partName(group), [])
+    await completeBackup(source, manifest)
+  }
+  const { manifest, passedOver } = await choosePoint(source, {})
+  assert.equal(manifest.backupId, manual.backupId)
+  assert.partialDeepStrictEqual(passedOver, { manifest: scheduled, endMs: 99_000 })
+  assert.match(passedOver?.archive?.problems.join() ?? '', /shard 1 has a gap after entry 3/)
 })
 
 test('another history is found by an overlap or by a digest (ARCHIVE-7)', async (t) => {
@@ -106,7 +123,8 @@ test('retention keeps the archive from the oldest kept backup on (ARCHIVE-10)', 
     await store.write(folder, name, [])
   }
   const id = manifests[2]?.backupId ?? ''
-  await pruneBackups(store, { scheduleId, endedId: id, succeededId: id, keepLast: 2, keepDays: 0 })
+  const rule = { keepLast: 2, keepDays: 0, everyMs: hourMs, offsetMs: 0 }
+  await pruneBackups(store, { scheduleId, endedId: id, succeededId: id, ...rule })
   const left = (await store.folders()).filter((folder) => folder.startsWith('archive-')).sort()
   assert.deepEqual(
     left,

@@ -32,6 +32,8 @@ export interface RestorePoint {
   readonly completeMs: number
   /** Nothing that happened after this time is. */
   readonly endMs: number
+  /** An older backup whose archive is incomplete, but may hold later changes than this point. */
+  readonly passedOver?: RestorePoint
 }
 
 export const timeText = (ms: number): string => new Date(ms).toISOString()
@@ -50,7 +52,10 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
   const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
   const point = await pointOf(source, scheduled, asked)
   const isBest = scheduled === newest || point.completeMs > newest.createdMs
-  return isBest ? point : await pointOf(source, newest, asked)
+  if (isBest) return point
+  const manual = await pointOf(source, newest, asked)
+  const { problems = [], endMs = 0 } = point.archive ?? {}
+  return problems.length > 0 || endMs > newest.createdMs ? { ...manual, passedOver: point } : manual
 }
 
 /** Throws {@link RestoreError} unless the backup is there and complete. */
