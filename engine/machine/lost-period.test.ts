@@ -147,7 +147,11 @@ test('runs in doubt, also one that was under way, are no failures in a row', () 
 
 test('an edit does not clear the doubt', () => {
   const later = { ...once, fireAtMs: 8_000 }
-  const claiming = (key: string, onConflict: 'REPLACE' | 'DEBOUNCE', definition = once): Command => {
+  const claiming = (
+    key: string,
+    onConflict: 'REPLACE' | 'DEBOUNCE',
+    definition = once,
+  ): Command => {
     const claim = { key: `n/q/${onConflict}`, windowMs: 0, onConflict, maxWaitMs: 0 }
     return { type: 'CreateTask', key, definition, claim, requestHash: 0 }
   }

@@ -1,7 +1,7 @@
 // The lost period of a restored shard: what the old cluster did in it is unknown.
 //   RESTORED-1. An AT_MOST_ONCE task that the old cluster may have started is not started. It fails
-//       with an unknown outcome, and only a redrive runs it. An edit ends it likewise, since another
-//       time would hide the doubt.
+//       with an unknown outcome, and only a redrive runs it. An edit ends it likewise, since
+//       another time would hide the doubt.
 
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'

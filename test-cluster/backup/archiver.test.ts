@@ -1,4 +1,4 @@
-// If this breaks: a log that was kept for the archive stays in memory, and its shard refuses writes.
+// If this breaks: a log kept for the archive stays in memory, and its shard refuses writes.
 // Run: slow
 // Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/group.ts
 

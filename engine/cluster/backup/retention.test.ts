@@ -106,7 +106,9 @@ test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => 
       const day = Math.floor(newest.hour / 24) - back
       kept.add(Math.max(...past.filter((hour) => Math.floor(hour / 24) === day)))
     }
-    const expired = expiredOf(backups, newest, { keepLast, keepDays, ...hourly }).map(({ hour }) => hour)
+    const expired = expiredOf(backups, newest, { keepLast, keepDays, ...hourly }).map(
+      ({ hour }) => hour,
+    )
     assert.deepEqual(
       expired,
       past.filter((hour) => !kept.has(hour)),
