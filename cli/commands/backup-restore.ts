@@ -114,7 +114,7 @@ function printResult(restored: Restored, { dryRun, paused, expireOverdue }: Rest
   print(`  overdue:    ${tasks.overdue} tasks${where}${fate}`)
   print(`  may repeat: ${tasks.mayRepeat} tasks${where}`)
   print(`  in doubt:   ${tasks.inDoubt} at-most-once tasks${where}; they fail as OUTCOME_UNKNOWN`)
-  print('              (runs that schedules have yet to create are in none of these counts)')
+  print('              (not counted: tasks due from now on, and runs yet to be created)')
   for (const id of lackedKeys) print(`  warning:    secrets under the key ${id} can not be opened`)
   if (dryRun) return print('dry run: nothing was restored')
   const start = paused ? 'paused' : 'delivering at once'

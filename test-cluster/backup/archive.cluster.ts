@@ -132,6 +132,8 @@ test('all nodes and disks are lost under load', { timeout: 500_000 }, async (t) 
   load.stop()
   rmSync(cluster.directory, { recursive: true })
   const oldFolders = await bucket.folders()
+  // A restore counts the tasks that are due when it runs, and the load's are due within 7 s.
+  await eventually('all tasks are due', async () => Date.now() > killedMs + 8_000 || 'not yet')
 
   const { restored, reader, texts } = await restore('--paused')
   await running
