@@ -130,6 +130,8 @@ const requests: Readonly<Record<string, object | string>> = {
   BulkCancelTasks: { ...ofTeam, ...dryRun },
   BulkDeleteTasks: { ...ofTeam, ...dryRun },
   BulkRunTasks: ofTeam,
+  AcknowledgeProblem: { problemId: 'queue-paused/mail', note: 'database migration' },
+  UnacknowledgeProblem: { problemId: 'queue-paused/mail' },
   BulkUpdateTaskLabels: { ...ofTeam, setLabels: { team: 'b' } },
   BulkPauseSchedules: ofTeam,
   BulkResumeSchedules: ofTeam,
