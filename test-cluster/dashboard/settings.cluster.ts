@@ -183,7 +183,7 @@ async function connections(all: Setting, t: TestContext): Promise<void> {
   if (redis === undefined) return
   // Redis does not know the credential's user.
   await button(page, 'Test connection orders').click()
-  await page.getByText(/^orders fails: ./).waitFor()
+  await page.getByText(/^Test connection orders: orders fails: ./).waitFor()
   await openForm(page, 'Edit connection orders-2', { Credential: '' })
   await submit(page, 'Saved connection orders-2.')
   await button(page, 'Test connection orders-2').click()
