@@ -4,11 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import { backupScheduleOf } from '#engine/catalog/backup-schedule'
+import { backupScheduleOf, putBackupSchedule } from '#engine/catalog/backup-schedule'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { backupSchema } from '#engine/kernel/backup-config'
+import { change } from '../request/resource-calls.ts'
 import { BackupScheduler, dueTimeOf } from './backup-scheduler.ts'
 
 const minuteMs = 60_000
@@ -56,5 +57,22 @@ test('two nodes that both think they lead start one backup (BACKUP-15)', async (
   }
   while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
   assert.equal(store.table.countOf('operation'), 1)
+  assert.ok(backupScheduleOf(store.table)?.running)
+})
+
+test('an archive whose chain has ended gets a backup before the next due time', async () => {
+  const store = new SoloTable()
+  const config = backupSchema.parse({ location: '/unused', every: '1d' })
+  const random = createPrng(1).range
+  const context = { store, view: new ResourceView(store), clock: systemClock, random }
+  const history = { endedId: '', endedMs: 0, succeededId: '', succeededMs: 0, failureCount: 0 }
+  const schedule = { ...done, ...history, scheduleId: 'abcd', version: 0 }
+  const put = putBackupSchedule({ ...schedule, doneDueMs: systemClock.wallMs() })
+  await change(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [put])
+  const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => true }
+  const options = { ...context, ...backups, leads: () => true, warn: () => {} }
+  new BackupScheduler(options, () => config).maintain()
+  // The table is in memory, so the round waits for nothing but turns.
+  for (let turns = 0; turns < 20; turns += 1) await nextTurn(systemClock)
   assert.ok(backupScheduleOf(store.table)?.running)
 })
