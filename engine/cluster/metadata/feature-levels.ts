@@ -9,6 +9,7 @@
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
+import { latestLevel } from '#machine'
 import type { NodeHealth } from './journal.ts'
 import type { MetadataCommand } from './metadata-machine.ts'
 import { drainOf, invitationOf, type Topology } from './topology.ts'
@@ -33,7 +34,7 @@ const shardsSince = {
   /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
   owedRuns: 10,
   /** The machine follows its newest rules (machine/level.ts). */
-  latestRules: 10,
+  latestRules: latestLevel,
 } as const
 
 export type ShardFeature = keyof typeof shardsSince
