@@ -1,9 +1,6 @@
 // If this breaks: two options that are right alone, or an option and an event, break a promise of
 // the manual. Every seed covers all pairs, in other company.
-// Run: slow
-// Covers: engine/machine/ engine/scheduler/ engine/api/tasks/ engine/api/schedules/
-// Covers: engine/api/queues/ engine/api/workers/ engine/api/request/ engine/delivery/retry-rules
-// Covers: engine/catalog/ proto/sched/v1/
+// Run: core
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
