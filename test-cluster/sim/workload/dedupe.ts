@@ -160,6 +160,9 @@ export class Dedupe {
   /** Whether the key is held now, as far as can be known without the cluster's clock. */
   private isHeld({ windowMs, story, heldFromMs }: Holder): 'yes' | 'no' | 'maybe' {
     const { nowMs } = this.book.api
+    // A task that is withdrawn before any attempt gives up its window (DEDUPE-1).
+    const hasRun = story.stateSeen.endsWith('COMPLETED')
+    if (windowMs > 0 && !hasRun && wasAsked(story, ['cancel', 'delete'])) return 'maybe'
     if (windowMs > 0) return nowMs - heldFromMs < windowMs / 2 ? 'yes' : 'maybe'
     if (isEnd(story.stateSeen)) return 'no'
     return this.isWaiting({ story }) ? 'yes' : 'maybe'
