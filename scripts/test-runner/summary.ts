@@ -2,7 +2,9 @@
 
 import { seconds } from '../steps.ts'
 import { count } from './test-process.ts'
-import type { TestRun } from './test-run.ts'
+import type { Failure, TestRun } from './test-run.ts'
+
+const detailLinesMax = 15
 
 export function summaryOf({ results, failures }: TestRun, ms: number): string[] {
   const facts = results.flatMap((result) => result.facts)
@@ -16,7 +18,7 @@ export function summaryOf({ results, failures }: TestRun, ms: number): string[] 
   return [
     '',
     ...new Set(skips),
-    ...failures.map(({ name, again }) => `failed: ${name}\n    again: ${again}`),
+    ...failures.map(failureText),
     // As Node's own runner closes, for the programs that read its lines.
     `# tests ${passed + failed + skipped}`,
     `# pass ${passed}`,
@@ -26,4 +28,10 @@ export function summaryOf({ results, failures }: TestRun, ms: number): string[] 
     `${verdict} after ${seconds(ms)}: ${results.length} files, ` +
       `${passed} tests passed, ${failed} failed, ${skipped} skipped`,
   ]
+}
+
+/** Repeats how the failure began, since a CI service may keep only the end of the output. */
+function failureText({ name, again, details }: Failure): string {
+  const lines = details.split('\n').filter((text) => text.trim() !== '')
+  return [`failed: ${name}`, `    again: ${again}`, ...lines.slice(0, detailLinesMax)].join('\n')
 }

@@ -23,6 +23,8 @@ export interface Failure {
   readonly name: string
   /** The command that repeats it. */
   readonly again: string
+  /** What it said. */
+  readonly details: string
 }
 
 const minute = 60_000
@@ -51,7 +53,7 @@ export class TestRun {
       this.#progress(seconds, line(result.ok ? 'pass' : 'FAIL', name, ms, note))
       if (result.ok) return void (this.measured[name] = ms / 1_000)
       this.#options.print(indent(result.output))
-      this.failures.push({ name, again })
+      this.failures.push({ name, again, details: indent(result.output) })
     }
     return { name, seconds, isAlone: false, isOptional: false, run }
   }
@@ -78,9 +80,11 @@ export class TestRun {
     this.results.push(...files)
     this.#progress(job.seconds, jobLine(job.name, files, ended.ms))
     for (const file of files) {
-      for (const text of detailsOf(file)) print(text)
+      const details = detailsOf(file).join('\n')
+      if (details !== '') print(details)
       const name = job.part === undefined ? file.path : job.name
-      if (!hasPassed(file)) this.failures.push({ name, again: commandOf(env, file, paths) })
+      if (!hasPassed(file))
+        this.failures.push({ name, again: commandOf(env, file, paths), details })
       else if (namePattern === undefined && missingTools(file).length === 0)
         this.measured[name] = file.ms / 1_000
     }
