@@ -205,8 +205,11 @@ async function finish(fed: Fed, { count, leads, dueMs, spent }: Part): Promise<v
     const token = await spent.on('grant', () => fed.entry([grant], dueMs))
     const results = machine.leasesOf(sessionId).map(({ number }) => ({
       ...({ task: number, token, outcome: 'SUCCEEDED', status: 200, error: '' } as const),
-      ...{ response: new Uint8Array(2), retryAfterMs: 0, jitter: 1 },
-      ...{ startedAtMs: dueMs, endedAtMs: dueMs + 3 },
+      response: new Uint8Array(2),
+      retryAfterMs: 0,
+      jitter: 1,
+      startedAtMs: dueMs,
+      endedAtMs: dueMs + 3,
     }))
     const done: Command = { type: 'CompleteAttempts', sessionId, results }
     await spent.on('complete', () => fed.entry([done], dueMs + 3 + from / perEntry))
@@ -255,7 +258,9 @@ class Spent {
     const all = [...this.us.values()].reduce((sum, us) => sum + us, 0)
     const rows = [...this.us, ['all steps', all], ['other threads', this.othersUs]] as const
     return rows.map(([name, us]) => ({
-      ...{ name: `${leads ? 'leader' : 'follower'}: ${name}`, value: us / count, unit: 'µs/task' },
+      name: `${leads ? 'leader' : 'follower'}: ${name}`,
+      value: us / count,
+      unit: 'µs/task',
     }))
   }
 }

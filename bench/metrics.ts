@@ -57,8 +57,12 @@ function lifeOf(
   const lease = { ...holder, grantedAtMs: dueMs + 3, deadlineMs: dueMs + 30_000 }
   const attempt = {
     ...holder,
-    ...{ startedAtMs: dueMs + 4, endedAtMs: dueMs + 40, status: 200, error: '' },
-    ...{ outcome: 'SUCCEEDED' as const, response: new Uint8Array(0) },
+    startedAtMs: dueMs + 4,
+    endedAtMs: dueMs + 40,
+    status: 200,
+    error: '',
+    outcome: 'SUCCEEDED' as const,
+    response: new Uint8Array(0),
   }
   return {
     created,

@@ -29,8 +29,10 @@ async function run(): Promise<Figure[]> {
   const origin = `http://127.0.0.1:${nginx.port}`
   const pool = new Pool(origin, { connections })
   const executor = createWebhookExecutor({
-    ...{ concurrency: 2 * connections, connectionsPerOrigin: connections },
-    ...{ allowNetworks: ['127.0.0.0/8'], clock: systemClock },
+    concurrency: 2 * connections,
+    connectionsPerOrigin: connections,
+    allowNetworks: ['127.0.0.0/8'],
+    clock: systemClock,
   })
   const attempt = attemptOn(`${origin}/hook`, { webhook: { body } })
   const headers = requestHeaders(attempt, Date.now()) as string[]

@@ -56,7 +56,9 @@ export const apiKeyKind: MessageKind = {
 /** An identity that has roles and no other fields. */
 function grantedKind(name: string, idField: string, label: string): Kind {
   return {
-    ...{ name, plural: `${name}s`, idField },
+    name,
+    plural: `${name}s`,
+    idField,
     columns: [
       { header: label.toUpperCase(), cell: (item) => text(item[idField]) },
       { header: 'ROLES', cell: grantsOf },

@@ -88,7 +88,9 @@ async function runAll(runs: readonly Run[]): Promise<string> {
       XDG_CACHE_HOME: home,
       SCHEDCTL_ENDPOINTS: node.address,
     },
-    ...{ stdin: true, stdout: true, stderr: true },
+    stdin: true,
+    stdout: true,
+    stderr: true,
   })
   worker.stdin?.end('0123456789abcdef0123456789abcdef')
   let told = ''

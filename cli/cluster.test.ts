@@ -243,7 +243,8 @@ test('a node that is down is one line, and versions that differ are no trouble',
     { ...alive, nodeId: 2, version: '0.9.0' },
   ]
   const replicas = [1, 2, 3].map((nodeId) => ({
-    ...{ nodeId, alive: nodeId !== 3 },
+    nodeId,
+    alive: nodeId !== 3,
     role: nodeId === 1 ? 'REPLICA_ROLE_LEADER' : 'REPLICA_ROLE_FOLLOWER',
   }))
   const shards = Array.from({ length: 16 }, (_, i) => shard(i + 1, { replicas }))

@@ -30,7 +30,8 @@ test('--on keeps the thresholds of a condition that stays watched', async () => 
 
 test('a rule shows its alerts and errors, and a failed sample fails the command', async () => {
   const alert = {
-    ...{ condition: 'ALERT_CONDITION_DEAD_LETTERS', subjectCount: 1 },
+    condition: 'ALERT_CONDITION_DEAD_LETTERS',
+    subjectCount: 1,
     subjects: [{ id: 'mail', detail: '2 dead letters' }],
     deliveries: [{ channel: 'c', lastError: 'answered 503' }],
   }

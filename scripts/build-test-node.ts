@@ -23,8 +23,14 @@ export async function writeTestNode(): Promise<string> {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: [join(folder, `${thread}.ts`)],
-    ...{ bundle: true, format: 'cjs', platform: 'node', target: 'node20' },
-    ...{ write: false, metafile: true, logLevel: 'error', minifyWhitespace: true },
+    bundle: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    write: false,
+    metafile: true,
+    logLevel: 'error',
+    minifyWhitespace: true,
     lineLimit: 200,
     // Its entry for Node would look for the native addon.
     alias: { msgpackr: './node_modules/msgpackr/index.js' },

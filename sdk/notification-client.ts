@@ -274,8 +274,16 @@ export function wireRuleOf(
   } = settings
   const lateAfter = wireDuration(lateTasks?.lateAfterMs, 'lateTasks.lateAfterMs')
   return {
-    ...{ namespace, ruleId, description, labels, queue, channels: [channels].flat(), disabled },
-    ...{ deadLetters, failingReceivers, pausedSchedules },
+    namespace,
+    ruleId,
+    description,
+    labels,
+    queue,
+    channels: [channels].flat(),
+    disabled,
+    deadLetters,
+    failingReceivers,
+    pausedSchedules,
     missedRuns: settings.missedRuns ?? null,
     lateTasks: lateTasks ? { lateAfter } : null,
     fireAfter: wireDuration(settings.fireAfterMs, 'fireAfterMs'),

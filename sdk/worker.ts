@@ -175,7 +175,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const { namespace = '', queues = ['default'], handlers, labels = {}, leaseTtlMs } = this.options
     const names = Object.keys(handlers)
     return {
-      ...{ namespace, workerId: this.workerId, queues: [...queues], clientVersion, labels },
+      namespace,
+      workerId: this.workerId,
+      queues: [...queues],
+      clientVersion,
+      labels,
       handlers: names.includes('*') ? [] : names,
       leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs'),
       capacity: this.concurrency,

@@ -30,8 +30,13 @@ export function settingsOf(
   const time = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT))
   Atomics.store(time, 0, BigInt(startMs))
   return {
-    ...{ startMs, time, attemptWaitMs, host, allowHosts: hostsOf(allowHosts) },
-    ...{ port: portOf(port, 'port'), restPort: portOf(restPort, 'restPort') },
+    startMs,
+    time,
+    attemptWaitMs,
+    host,
+    allowHosts: hostsOf(allowHosts),
+    port: portOf(port, 'port'),
+    restPort: portOf(restPort, 'restPort'),
   }
 }
 

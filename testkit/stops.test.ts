@@ -41,7 +41,9 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   'the callback of a task that no worker takes': {
     start: (client) =>
       client.createTask({
-        ...{ worker: {}, at: at(3), startDeadlineMs: 7 * minuteMs },
+        worker: {},
+        at: at(3),
+        startDeadlineMs: 7 * minuteMs,
         callbacks: [{ events: ['MISSED'], webhook: app }],
       }),
     minutes: [10],
@@ -49,7 +51,9 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   'a schedule that pauses after a failure': {
     start: (client) =>
       client.schedules.create({
-        ...{ cron: '5-55/10 * * * *', pauseAfterFailures: 1, resumeAfterMs: 25 * minuteMs },
+        cron: '5-55/10 * * * *',
+        pauseAfterFailures: 1,
+        resumeAfterMs: 25 * minuteMs,
         task: { webhook: `${app}?fail`, retry: { maxAttempts: 1 } },
       }),
     minutes: [5, 35],

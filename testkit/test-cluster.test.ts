@@ -31,7 +31,8 @@ describe('webhooks of a test cluster', () => {
     const { secret } = await client.secrets.create()
     const due: unknown[] = []
     const receiver = createReceiver({
-      ...{ secrets: [secret], store: memoryStore() },
+      secrets: [secret],
+      store: memoryStore(),
       handle: ({ scheduledTime }) => void due.push(scheduledTime),
     })
     const server = createServer(receiver.node).listen(0, '127.0.0.1')

@@ -162,8 +162,11 @@ function SignInPage(props: {
   }
   const toProvider = (): void => void leaveForProvider().catch(fail)
   const field = h('input', {
-    ...{ type: 'password', autoComplete: 'current-password', placeholder: 'schedd_…' },
-    ...{ value: key, autofocus: provider === undefined },
+    type: 'password',
+    autoComplete: 'current-password',
+    placeholder: 'schedd_…',
+    value: key,
+    autofocus: provider === undefined,
     onInput: ({ currentTarget }) => setKey(currentTarget.value),
   })
   return alone(

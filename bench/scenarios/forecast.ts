@@ -83,7 +83,9 @@ async function fill(lab: Lab, count: number, dueMs: (position: number) => number
   }
   const { errors } = await register({
     addMany: (tasks, from) => lab.addMany(tasks, (place) => ({ queue: queueOf(from + place) })),
-    ...{ prefix: 'forecast-', count, dueMs },
+    prefix: 'forecast-',
+    count,
+    dueMs,
   })
   // None runs within the next two hours. One in ten has a time of its own.
   const hourOf = (at: number): number => (new Date().getUTCHours() + 3 + ((at >> 6) % 19)) % 24

@@ -120,7 +120,10 @@ function startWorker(command: Commands['startWorker'], session: Session): void {
 
 async function startReceiver({ secrets, waitMs }: Commands['startReceiver'], session: Session) {
   const receiver = createReceiver({
-    ...{ secrets, store: memoryStore(), waitMsMax: waitMs, onError: () => {} },
+    secrets,
+    store: memoryStore(),
+    waitMsMax: waitMs,
+    onError: () => {},
     async handle(delivery) {
       const { id: taskId, attempt, fencingToken } = delivery
       const outcome = await handle(session, {

@@ -11,11 +11,24 @@ const attempt = (
   status = 0,
   kind: FailureKind = 'NONE',
 ): AttemptRecord => ({
-  ...{ attempt: 1, token: 1, sessionId: 1, nodeId: 1, startedAtMs: 1, endedAtMs: 2, error: '' },
-  ...{ outcome, status, response: new Uint8Array(0) },
+  attempt: 1,
+  token: 1,
+  sessionId: 1,
+  nodeId: 1,
+  startedAtMs: 1,
+  endedAtMs: 2,
+  error: '',
+  outcome,
+  status,
+  response: new Uint8Array(0),
   details: {
-    ...{ kind, errorType: '', contentType: '', truncated: false },
-    ...{ grantedAtMs: 0, retryAfterMs: 0, nextAttemptAtMs: 0 },
+    kind,
+    errorType: '',
+    contentType: '',
+    truncated: false,
+    grantedAtMs: 0,
+    retryAfterMs: 0,
+    nextAttemptAtMs: 0,
   },
 })
 
@@ -46,8 +59,11 @@ test('a host answers, asks for less, is silent, or nothing is known of it', () =
 
 function hostOf(target: Spec['target']): string {
   const spec = encodeSpec({
-    ...{ target, payload: Buffer.from('{}'), contentType: 'application/json' },
-    ...{ labels: {}, metadata: {} },
+    target,
+    payload: Buffer.from('{}'),
+    contentType: 'application/json',
+    labels: {},
+    metadata: {},
   })
   return hostOfTask({ key: 'default/t-1', definition: { spec } })
 }

@@ -7,8 +7,10 @@ import type { AttemptReport } from './attempt.ts'
 import { type AttemptRules, judge, type RetryAction } from './retry-rules.ts'
 
 const plain: AttemptRules = {
-  ...{ rules: [], honoursRetryAfter: true },
-  ...{ retryAfterMaxMs: 60_000, snoozeMaxMs: 900_000 },
+  rules: [],
+  honoursRetryAfter: true,
+  retryAfterMaxMs: 60_000,
+  snoozeMaxMs: 900_000,
 }
 
 function report(

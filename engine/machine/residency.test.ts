@@ -22,7 +22,12 @@ function taskDueAt(fireAtMs: number): TaskRecord {
     maxAgeMs: 0,
   }
   const definition = {
-    ...{ fireAtMs, queue: 'q', priority: 0, retry, attemptTimeoutMs: 1, startDeadlineMs: 0 },
+    fireAtMs,
+    queue: 'q',
+    priority: 0,
+    retry,
+    attemptTimeoutMs: 1,
+    startDeadlineMs: 0,
     ...({ guarantee: 'AT_LEAST_ONCE', retentionMs: 1, spec } as const),
     extra: { ...plainDefinition, basicSpec: entry.subarray(0, 0), handler: 'h' },
   }

@@ -158,7 +158,10 @@ test('a part that is whole, but not the one of the manifest, is found', async (t
 
 function configOf(path: string, node: number, more: object = {}) {
   const nodes = [1, 2, 3, 4].map((id) => ({
-    ...{ id, zone: `z${id}`, client: `127.0.0.1:${id}1`, peer: `127.0.0.1:${id}2` },
+    id,
+    zone: `z${id}`,
+    client: `127.0.0.1:${id}1`,
+    peer: `127.0.0.1:${id}2`,
     admin: `127.0.0.1:${id}3`,
   }))
   const cluster = { name: 'new', shards: 2, replicationFactor: 3, nodes, ...more }

@@ -42,11 +42,9 @@ function run(options: {
   const clock: Clock = { monotonicMs: time, wallMs: time, after, soon: (act) => void after(0, act) }
   const wakeups = new WakeupScheduler(clock, (error) => assert.fail(String(error)))
   const pace = new BurstPace({
-    ...{
-      clock,
-      batchSize: () => batchSize,
-      slots: { reserve: (wanted) => wanted, release: () => {} },
-    },
+    clock,
+    batchSize: () => batchSize,
+    slots: { reserve: (wanted) => wanted, release: () => {} },
     callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
     busyMs: () => Math.min(nowMs, options.busyUntilMs ?? 0),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),

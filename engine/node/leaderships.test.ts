@@ -24,7 +24,8 @@ function campaigns(groups: readonly Told[]): readonly number[] {
       leader: isLeader ? 1 : 0,
       status: () => ({ applied, lastIndex: 10, role: role ?? 'follower' }),
       campaign: () => void campaigning.push(id),
-      ...{ isLeader, isOnlyVoter },
+      isLeader,
+      isOnlyVoter,
     } as Partial<GroupHandle> as GroupHandle,
   }))
   leadAlone(replicas)

@@ -32,7 +32,14 @@ export function startMetadataGroup(
 ): Promise<MetadataGroup> {
   const { self, store, host, clock, warn, onFatal, peers } = node
   return MetadataGroup.start({
-    ...{ self, store, host, clock, warn, onFatal, bootstrap, onChange },
+    self,
+    store,
+    host,
+    clock,
+    warn,
+    onFatal,
+    bootstrap,
+    onChange,
     cluster: node.config.cluster,
     raftConfig: { ...node.raftConfig, self: id },
     restore: (durable) => node.restoreGroup(metadataGroupId, durable, bootstrap),
@@ -51,7 +58,12 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   const { router, cluster, clock, warn } = node
   const { client, leads } = group
   const context = {
-    ...{ store: client, leads, router, cluster, clock, warn },
+    store: client,
+    leads,
+    router,
+    cluster,
+    clock,
+    warn,
     view: new ResourceView(client),
     random: node.environment.random,
     allowNetworks: () => node.config.webhook.allowNetworks,

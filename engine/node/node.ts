@@ -157,7 +157,9 @@ export class SchedNode implements NodeParts {
     const transport = connectPeers(this, incarnation, this.incarnations)
     this.transport = transport
     this.checkIn = checkInSender({
-      ...{ transport, node: self, incarnation },
+      transport,
+      node: self,
+      incarnation,
       peers: () => this.peerIds(),
       // Until it has a topology, a joining node knows only some of the nodes.
       onNodes: (nodes) =>
@@ -219,7 +221,10 @@ export class SchedNode implements NodeParts {
 
   readonly restoreGroup: NodeParts['restoreGroup'] = (group, durable, bootstrap) =>
     restoreGroup({
-      ...{ group, durable, bootstrap, store: this.store },
+      group,
+      durable,
+      bootstrap,
+      store: this.store,
       recovered: this.recovered.get(group),
       write: (writes) => this.host.write(writes),
     })

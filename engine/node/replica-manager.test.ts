@@ -47,7 +47,11 @@ async function open(t: TestContext) {
     confirm = resolve
   })
   const replicas = new ReplicaManager({
-    ...{ self, clock: new StandingClock(), store, records, recovered },
+    self,
+    clock: new StandingClock(),
+    store,
+    records,
+    recovered,
     write: async () => {},
     canRebuild: () => true,
     checkIn: async () => undefined,

@@ -217,12 +217,18 @@ export class ShardSet {
     const sources = this.workSourcesOf(handle, replica, { pump, limits: grants, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
-      ...{ handle, replica, proposer, session, clock },
+      handle,
+      replica,
+      proposer,
+      session,
+      clock,
       clocks: o.clocks,
       slots: this.pace,
       currentSession: (node) => o.peers.sessionOf(node),
       holds: this.holds,
-      ...{ limits: grants, hosts, keys },
+      limits: grants,
+      hosts,
+      keys,
       agingMsOf: this.agingMsOf,
       allowsLatestLevel: () => o.allows('latestRules'),
       schedules: this.schedules,
@@ -235,7 +241,12 @@ export class ShardSet {
     this.listenTo(replica, handle, sources.work)
     o.wakeups.add(scheduler)
     const local = new LocalShard({
-      ...{ handle, replica, proposer, store, clock, ...sources },
+      handle,
+      replica,
+      proposer,
+      store,
+      clock,
+      ...sources,
       limits: this.limits,
       timeSources: sourcesOf(() => this.queues, o.environment.random),
       isSlowStart: () => this.slowStart.rate < Infinity,

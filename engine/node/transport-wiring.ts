@@ -27,7 +27,12 @@ export function connectPeers(
     else onFatal(error)
   }
   return node.environment.connectPeers({
-    ...{ self, version, sessionId, incarnation, clock, warn },
+    self,
+    version,
+    sessionId,
+    incarnation,
+    clock,
+    warn,
     clusterId: config.cluster.name,
     listen: node.ownAddress().peer,
     peers: [

@@ -118,14 +118,29 @@ async function start(t: TestContext): Promise<Fixture> {
   const own = new HeldExecutor(0)
   const pump = (): void => void setImmediate(() => scheduler.pump())
   const stealing = new WorkStealingSource({
-    ...{ handle, machine: () => replica.machine, clock, pump },
+    handle,
+    machine: () => replica.machine,
+    clock,
+    pump,
     isFull: () => own.room <= 0,
   })
   const scheduler: LeaderScheduler = new LeaderScheduler({
-    ...{ handle, replica, proposer, clock, stealing, holds: unheld, limits: unlimited },
+    handle,
+    replica,
+    proposer,
+    clock,
+    stealing,
+    holds: unheld,
+    limits: unlimited,
     session: new ExecutorSession({
-      ...{ group: soloGroup, sessionId: leaderSession, nodeId: soloNode, ttlMs, clock },
-      ...{ executor: own, random: () => 0, onResult: () => {} },
+      group: soloGroup,
+      sessionId: leaderSession,
+      nodeId: soloNode,
+      ttlMs,
+      clock,
+      executor: own,
+      random: () => 0,
+      onResult: () => {},
     }),
     clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve: (wanted) => Math.min(wanted, own.room), release: () => {} },
@@ -139,7 +154,10 @@ async function start(t: TestContext): Promise<Fixture> {
   scheduler.lead(replica.appliedTerm)
   const local = new LocalShard({ handle, replica, proposer, store, clock, stealing })
   const router = new Router({
-    ...{ self: other, clock, shards: new Map(), replicasOf: () => [soloNode] },
+    self: other,
+    clock,
+    shards: new Map(),
+    replicasOf: () => [soloNode],
     remote: async (_node, _group, request, timeoutMs) => {
       if (request.name === 'steal') fixture.orders.push(request.request)
       if (request.name === 'write' && fixture.refusals > 0) {
@@ -157,11 +175,19 @@ async function start(t: TestContext): Promise<Fixture> {
   const identity = { nodeId: other, sessionId: otherSession, ttlMs, clock, router: () => router }
   const isLedHere = (): boolean => false
   const executor = new NodeExecutor({
-    ...{ ...identity, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
+    ...identity,
+    executor: elsewhere,
+    isLedHere,
+    random: () => 0,
+    onResult: () => {},
     slowStart: new SlowStart(clock, () => 0),
   })
   const taker = new WorkStealer({
-    ...{ ...identity, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },
+    ...identity,
+    executor,
+    isLedHere,
+    isSettled: () => true,
+    isBusy: () => fixture.isBusy,
     newest: (_group: GroupId, task: TaskRecord) => task,
     onFatal: (error) => shard.fatal.push(error),
   })
@@ -433,7 +459,11 @@ function sourceOf(
   readonly order: (nodeId: number, count: number) => Promise<number | string>
 } {
   const source = new WorkStealingSource({
-    ...{ handle, machine: () => replica.machine, clock, isFull: () => isFull, pump: () => {} },
+    handle,
+    machine: () => replica.machine,
+    clock,
+    isFull: () => isFull,
+    pump: () => {},
   })
   const order = async (nodeId: number, count: number): Promise<number | string> => {
     const session = { sessionId: nodeId + 4, nodeId, ttlMs, isInDoubt: false }

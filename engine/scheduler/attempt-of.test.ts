@@ -70,7 +70,9 @@ test('a message is as the task says it, over the bytes that are stored', () => {
 test('what is in order stays in order: by the ordering key, unless the task names another', () => {
   const kafka = { topic: 't', key: '' }
   assert.deepEqual(taskWith({ kafka }, 'customer 7')?.destination, {
-    ...{ type: 'KAFKA', topic: 't', key: 'customer 7' },
+    type: 'KAFKA',
+    topic: 't',
+    key: 'customer 7',
   })
   const own = taskWith({ kafka: { topic: 't', key: 'own' } }, 'customer 7')?.destination
   assert.deepEqual(own, { type: 'KAFKA', topic: 't', key: 'own' })

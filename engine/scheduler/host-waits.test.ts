@@ -61,9 +61,17 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   const hostQueues = new ResourceQueues({ breakers, ...common })
   const keys = new ResourceQueues({ breakers: free, of: concurrencyKeys, ...common })
   const scheduler = new LeaderScheduler({
-    ...{ handle, replica, proposer, clock },
+    handle,
+    replica,
+    proposer,
+    clock,
     session: new ExecutorSession({
-      ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000, clock, executor },
+      group: soloGroup,
+      sessionId: 5,
+      nodeId: soloNode,
+      ttlMs: 60_000,
+      clock,
+      executor,
       random: () => 0,
       onResult: () => {},
     }),
@@ -97,7 +105,8 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
       roomAt: () => Number.POSITIVE_INFINITY,
       requestAllowances: () => Number.POSITIVE_INFINITY,
     },
-    ...{ hosts: hostQueues, keys },
+    hosts: hostQueues,
+    keys,
     agingMsOf: () => 60_000,
     wakeAt: () => {},
   })
@@ -116,7 +125,10 @@ async function create(
     const url = `http://${id.split('-')[0]}/`
     const spec = encodeSpec({
       target: { webhook: { url, method: 1, headers: {} } },
-      ...{ payload: new Uint8Array(0), contentType: '', labels: {}, metadata: {} },
+      payload: new Uint8Array(0),
+      contentType: '',
+      labels: {},
+      metadata: {},
     })
     const definition = { ...anyDefinition, fireAtMs: clock.wallMs(), spec, ...more }
     return commandToFields({ type: 'CreateTask', key: `default/${id}`, definition, requestHash: 0 })

@@ -44,8 +44,10 @@ function restAfter(tookMs: number): number {
     },
   }
   const filler = new LaneFiller({
-    ...{ machine: () => machine, clock },
-    ...{ isActive: () => true, wakeAt: () => {} },
+    machine: () => machine,
+    clock,
+    isActive: () => true,
+    wakeAt: () => {},
   })
   filler.fill(dueMs)
   assert.equal(rests.length, 1)

@@ -55,7 +55,10 @@ function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undef
   const { machine } = replica
   return new GrantLimits({
     view: {
-      ...{ limitOf, scopesOf, weightOf: () => 0, limitedHosts: () => new Set() },
+      limitOf,
+      scopesOf,
+      weightOf: () => 0,
+      limitedHosts: () => new Set(),
     } as unknown as LimitView,
     clock,
     used: (place) => machine.leasesAt(place),

@@ -96,9 +96,14 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
   const { machine } = replica
   const session = { group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000 }
   return new LeaderScheduler({
-    ...{ handle, replica, proposer, clock },
+    handle,
+    replica,
+    proposer,
+    clock,
     session: new ExecutorSession({
-      ...{ ...session, clock, executor },
+      ...session,
+      clock,
+      executor,
       random: () => 0,
       onResult: () => {},
     }),
@@ -113,7 +118,8 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
       nextEndMs: Number.POSITIVE_INFINITY,
     },
     limits: new GrantLimits({
-      ...{ view, clock },
+      view,
+      clock,
       used: (place) => machine.leasesAt(place),
       waiting: (place) => machine.heldCount(limitWaitList(place)),
       setLeaseScope: (pausedScopeOf) => machine.setLeaseScope(pausedScopeOf),
@@ -130,7 +136,9 @@ async function createAll({ clock, proposer }: SoloShard): Promise<void> {
   const { definition } = taskOfKey('k')
   const commands = Array.from({ length: taskCount }, (_, i) =>
     commandToFields({
-      ...{ type: 'CreateTask', key: `default/${i}`, requestHash: 0 },
+      type: 'CreateTask',
+      key: `default/${i}`,
+      requestHash: 0,
       definition: { ...definition, fireAtMs: clock.wallMs() },
     }),
   )

@@ -31,11 +31,20 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
   const limitView = { ...none, limitedHosts: () => new Set() }
   let isWoken = true
   const scheduler = new LeaderScheduler({
-    ...{ handle, replica, proposer, clock, clocks: new ClockQuorum(soloNode, clock) },
+    handle,
+    replica,
+    proposer,
+    clock,
+    clocks: new ClockQuorum(soloNode, clock),
     session: new ExecutorSession({
-      ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
+      group: soloGroup,
+      sessionId: 5,
+      nodeId: soloNode,
+      ttlMs: 3_000,
+      clock,
       executor: { start: () => assert.fail('nothing was to start') },
-      ...{ random: () => 0, onResult: () => {} },
+      random: () => 0,
+      onResult: () => {},
     }),
     slots: { reserve: () => 0, release: () => {} },
     currentSession: () => 5,
@@ -47,8 +56,13 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
       nextEndMs: Number.POSITIVE_INFINITY,
     },
     limits: new GrantLimits({
-      ...{ view: limitView as unknown as LimitView, clock, used: () => 0, waiting: () => 0 },
-      ...{ homeOf: () => soloGroup, request: async () => assert.fail(), onAllowance: () => {} },
+      view: limitView as unknown as LimitView,
+      clock,
+      used: () => 0,
+      waiting: () => 0,
+      homeOf: () => soloGroup,
+      request: async () => assert.fail(),
+      onAllowance: () => {},
     }),
     agingMsOf: () => 60_000,
     wakeAt: () => {

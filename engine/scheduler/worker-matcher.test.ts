@@ -15,8 +15,12 @@ import { workerSessionsFrom } from './work-calls.ts'
 
 const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]
 const order = {
-  ...{ sessionId: workerSessionsFrom, nodeId: 1, ttlMs: 10_000, worker: 'w' },
-  ...{ interests, count: 10 },
+  sessionId: workerSessionsFrom,
+  nodeId: 1,
+  ttlMs: 10_000,
+  worker: 'w',
+  interests,
+  count: 10,
 }
 
 test('webhooks that fill the executor of the node hold up no worker', async (t) => {

@@ -22,7 +22,10 @@ const failure = {
     error: '',
     response: new Uint8Array(0),
   } as const),
-  ...{ startedAtMs: 0, endedAtMs: 0, retryAfterMs: 0, jitter: 0 },
+  startedAtMs: 0,
+  endedAtMs: 0,
+  retryAfterMs: 0,
+  jitter: 0,
 }
 
 interface Dead {

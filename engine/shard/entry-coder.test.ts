@@ -39,13 +39,26 @@ const create = (changes: Partial<TaskDefinition> = {}): Command => {
   return { type: 'CreateTask', key: 'shop/a', definition: own, requestHash: 977 }
 }
 const success: AttemptResult = {
-  ...{ task: 42, token: 7, outcome: 'SUCCEEDED', status: 200, error: '' },
-  ...{ response: Buffer.from('ok'), startedAtMs: 5, endedAtMs: 6, retryAfterMs: 0, jitter: 9 },
+  task: 42,
+  token: 7,
+  outcome: 'SUCCEEDED',
+  status: 200,
+  error: '',
+  response: Buffer.from('ok'),
+  startedAtMs: 5,
+  endedAtMs: 6,
+  retryAfterMs: 0,
+  jitter: 9,
 }
 const details = { kind: 'WORKER', errorType: 'Busy', contentType: 'a/b', truncated: true } as const
 const snooze: AttemptResult = {
-  ...{ ...success, outcome: 'SNOOZED', error: 'später', details },
-  ...{ backoffMs: 1_000, resetsAttempts: true, agesAnew: true },
+  ...success,
+  outcome: 'SNOOZED',
+  error: 'später',
+  details,
+  backoffMs: 1_000,
+  resetsAttempts: true,
+  agesAnew: true,
 }
 const everyForm: Command[] = [
   { type: 'AdvanceClock', clockMs: 3, sparesSessions: false },

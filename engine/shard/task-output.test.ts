@@ -23,9 +23,21 @@ function taskWith(target: object): TaskRecord {
   const definition = definitionOf(wire, { violations, path: '', nowMs: 0 })
   violations.check()
   return {
-    ...{ key: 'default/a', number: 1, state: 'COMPLETED', version: 1, definition },
-    ...{ createdAtMs: 1, updatedAtMs: 1, nextAttemptAtMs: 1, attemptCount: 0, lease: undefined },
-    ...{ attempts: [], endedAtMs: 1, endReason: 'NONE', requests: [], origin: undefined },
+    key: 'default/a',
+    number: 1,
+    state: 'COMPLETED',
+    version: 1,
+    definition,
+    createdAtMs: 1,
+    updatedAtMs: 1,
+    nextAttemptAtMs: 1,
+    attemptCount: 0,
+    lease: undefined,
+    attempts: [],
+    endedAtMs: 1,
+    endReason: 'NONE',
+    requests: [],
+    origin: undefined,
   }
 }
 
@@ -62,8 +74,17 @@ test('a failed attempt says where it happened, in the full view', () => {
   assert.ok(details !== undefined)
   const more = { grantedAtMs: 1, retryAfterMs: 0, nextAttemptAtMs: 0 }
   const attempt: AttemptRecord = {
-    ...{ attempt: 1, token: 1, sessionId: 1, nodeId: 1, outcome, status, error, response },
-    ...{ startedAtMs, endedAtMs, details: { ...details, ...more } },
+    attempt: 1,
+    token: 1,
+    sessionId: 1,
+    nodeId: 1,
+    outcome,
+    status,
+    error,
+    response,
+    startedAtMs,
+    endedAtMs,
+    details: { ...details, ...more },
   }
   const task = { ...taskWith({ worker: { handler: 'x' } }), attempts: [attempt] }
   const stackOf = (full: boolean): unknown =>

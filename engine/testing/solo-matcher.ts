@@ -47,13 +47,22 @@ export async function startSoloMatcher(
   const machine = (): typeof replica.machine => replica.machine
   const pump = (): void => void setImmediate(() => scheduler.pump())
   const matcher = new WorkerMatcher({
-    ...{ handle, machine, clock, holds: unheld, limits: unlimited, pump },
+    handle,
+    machine,
+    clock,
+    holds: unheld,
+    limits: unlimited,
+    pump,
     random: () => 0,
     wakeAt: () => {},
     agingMsOf: () => 60_000,
   })
   const session = new ExecutorSession({
-    ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
+    group: soloGroup,
+    sessionId: 5,
+    nodeId: soloNode,
+    ttlMs: 3_000,
+    clock,
     executor: { start: () => ({ cut: () => {} }) },
     random: () => 0,
     onResult: () => {},
@@ -70,16 +79,14 @@ export async function startSoloMatcher(
     },
   }
   const scheduler: LeaderScheduler = new LeaderScheduler({
-    ...{
-      handle,
-      replica,
-      proposer,
-      session,
-      clock,
-      work: matcher,
-      holds: unheld,
-      limits: unlimited,
-    },
+    handle,
+    replica,
+    proposer,
+    session,
+    clock,
+    work: matcher,
+    holds: unheld,
+    limits: unlimited,
     clocks: new ClockQuorum(soloNode, clock),
     slots,
     currentSession: () => 5,
@@ -110,8 +117,11 @@ export async function createWork(
 /** Of a task for any worker. */
 export function workDefinition(fireAtMs: number): TaskDefinition {
   const spec = encodeSpec({
-    ...{ target: { worker: { handler: '' } }, payload: new Uint8Array(0), contentType: '' },
-    ...{ labels: {}, metadata: {} },
+    target: { worker: { handler: '' } },
+    payload: new Uint8Array(0),
+    contentType: '',
+    labels: {},
+    metadata: {},
   })
   const extra = { ...plainDefinition, handler: '' }
   return { ...anyDefinition, fireAtMs, spec, extra }

@@ -52,8 +52,14 @@ export function deliveryTo(
       token += 1
       const content = { headers, body: body ?? Buffer.from('hello'), contentType: '' }
       const attempt: MessageAttempt = {
-        ...{ namespace, taskId, attempt: 1, maxAttempts: 9, token },
-        ...{ scheduledMs: 1_790_000_000_123, scheduleId: '', timeoutMs: 30_000 },
+        namespace,
+        taskId,
+        attempt: 1,
+        maxAttempts: 9,
+        token,
+        scheduledMs: 1_790_000_000_123,
+        scheduleId: '',
+        timeoutMs: 30_000,
         message: { connection: 'a', destination, ...content },
       }
       return new Promise((resolve) => {

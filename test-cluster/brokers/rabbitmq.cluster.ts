@@ -51,8 +51,12 @@ function definitions() {
     queues: [{ name: 'orders', ...kept }],
     exchanges: exchanges.map((exchange) => ({ ...exchange, ...kept, internal: false })),
     bindings: exchanges.map(({ name }) => ({
-      ...{ source: name, vhost, destination: 'orders', destination_type: 'queue' },
-      ...{ routing_key: '#', arguments: {} },
+      source: name,
+      vhost,
+      destination: 'orders',
+      destination_type: 'queue',
+      routing_key: '#',
+      arguments: {},
     })),
   }
 }

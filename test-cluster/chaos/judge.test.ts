@@ -47,7 +47,8 @@ function evidenceOf(sim: Simulation): Evidence {
     if (record !== undefined) records.set(key, structuredClone(record))
   }
   return {
-    ...{ history, untilMs },
+    history,
+    untilMs,
     arrivals: receivers.arrivals.filter(({ key }) => !key.includes('/work-')),
     stored: [1, 2].map((node) => ({
       node,

@@ -124,7 +124,13 @@ async function runHere(network: NetworkParts | undefined): Promise<number> {
   }
   const batchMax = Number(values.batch)
   const result = await runScenario({
-    ...{ scenario, seed, directory, network, old, batchMax, onSay },
+    scenario,
+    seed,
+    directory,
+    network,
+    old,
+    batchMax,
+    onSay,
   })
   for (const line of linesOf(result)) console.log(line)
   const page = join(directory, 'report.html')

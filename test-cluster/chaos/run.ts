@@ -78,7 +78,13 @@ export async function runScenario(options: RunOptions): Promise<RunResult> {
   await build(join(import.meta.dirname, 'machine.c'), machineLibrary, ['-shared', '-fPIC'])
   const mayLosePower = steps.some(({ fault }) => fault.type === 'power')
   const rig = await Rig.open({
-    ...{ scenario, prng, recorder, directory, network, machineLibrary, mayLosePower },
+    scenario,
+    prng,
+    recorder,
+    directory,
+    network,
+    machineLibrary,
+    mayLosePower,
     old: options.old,
   })
   const manners = scenario.manners ?? ['answers']
@@ -188,8 +194,15 @@ class Run {
     const settledMs = recorder.nowMs() - healedMs
     const digestsCompared = watch.replicas.compared
     return {
-      ...{ scenario, seed, recorder, history, target, violations, digestsCompared },
-      ...{ healedMs, settledMs },
+      scenario,
+      seed,
+      recorder,
+      history,
+      target,
+      violations,
+      digestsCompared,
+      healedMs,
+      settledMs,
     }
   }
 
@@ -249,7 +262,10 @@ class Run {
     const { scenario } = this.options
     const isCalm = recorder.faults.length === 0 && scenario.manners === undefined
     const evidence: Evidence = {
-      ...{ history, stored, untilMs, isCalm },
+      history,
+      stored,
+      untilMs,
+      isCalm,
       arrivals: target.arrivals,
       beganMs: Math.floor(recorder.beganMs / 1_000) * 1_000,
       slackMs: slackMsOf(this.steps),

@@ -46,8 +46,11 @@ test('a Go project', async (t) => {
     GIT_CONFIG_GLOBAL: join(scratch, 'gitconfig'),
     SCHEDD_REPOSITORY: `file://${scratch}/repository`,
     SCHEDD_ENDPOINTS: cluster.nodes.map(({ admin }) => `http://${admin}`).join(),
-    ...{ SCHEDD_API_KEY: '', WEBHOOK_SECRET: secret, SCHEDD_WEBHOOK_SECRET: secret },
-    ...{ SCHEDCTL_ENDPOINTS: cluster.endpoints.join(), XDG_CONFIG_HOME: scratch },
+    SCHEDD_API_KEY: '',
+    WEBHOOK_SECRET: secret,
+    SCHEDD_WEBHOOK_SECRET: secret,
+    SCHEDCTL_ENDPOINTS: cluster.endpoints.join(),
+    XDG_CONFIG_HOME: scratch,
   })
   const project = { go: toolchain, folder: join(scratch, 'app'), cluster, client }
 

@@ -58,7 +58,9 @@ const checks: Readonly<Record<string, (client: SchedulerClient) => Promise<void>
       { ...changed, etag: '', updateTime: 0 },
       {
         ...made,
-        ...{ maxTasks: 5, etag: '', updateTime: 0 },
+        maxTasks: 5,
+        etag: '',
+        updateTime: 0,
       },
     )
     const stale = queues.update('mail', { maxTasks: 6 }, { etag: made.etag })

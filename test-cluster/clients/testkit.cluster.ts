@@ -59,7 +59,9 @@ async function recordsAfter(
   letTimePass: () => Promise<unknown>,
 ): Promise<string[]> {
   await using worker = new Worker<{ double: number; refuse: unknown }>({
-    ...{ client, workerId: 'w', leaseTtlMs: 600_000 },
+    client,
+    workerId: 'w',
+    leaseTtlMs: 600_000,
     handlers: {
       double: ({ payload }) => ({ doubled: 2 * payload }),
       refuse: () => Promise.reject(new NonRetryableError('no such customer')),
@@ -100,8 +102,11 @@ async function createScenario(client: SchedulerClient, origin: string): Promise<
   await client.cancelTask('cancelled', { reason: 'not needed' })
   await client.updateTask('moved', { delayMs: 200 })
   await client.schedules.create({
-    ...{ scheduleId: 'thrice', intervals: [{ everyMs: 1_000 }], maxRuns: 3 },
-    ...{ overlap: 'ALLOW_ALL', task: answering('200') },
+    scheduleId: 'thrice',
+    intervals: [{ everyMs: 1_000 }],
+    maxRuns: 3,
+    overlap: 'ALLOW_ALL',
+    task: answering('200'),
   })
 }
 

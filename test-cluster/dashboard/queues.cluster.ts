@@ -37,7 +37,9 @@ const queueOf = async ({ client }: Guarded) =>
 async function createAndPause(all: Setting): Promise<void> {
   const { page, client, receiver } = all
   const form = await openForm(page, 'New queue', {
-    ...{ Name: 'reports', Description: 'Monthly PDFs', 'Starts per second': '5' },
+    Name: 'reports',
+    Description: 'Monthly PDFs',
+    'Starts per second': '5',
     'First wait': 'soon',
   })
   await button(form, 'Create').click()

@@ -148,7 +148,8 @@ async function secrets(all: Setting): Promise<void> {
   assert.notEqual(first, second)
   await row(page, /default HMAC.*ends in 23 h/)
   await createTwins(all, {
-    ...{ noun: 'credential', collection: 'namespaces/default/credentials' },
+    noun: 'credential',
+    collection: 'namespaces/default/credentials',
     entries: {
       Name: 'broker',
       Kind: 'basic',
@@ -230,14 +231,16 @@ async function notifications(all: Setting): Promise<void> {
   await openTab(page, 'Notifications')
   const url = `${receiver.url}alerts`
   await createTwins(all, {
-    ...{ noun: 'channel', collection: 'namespaces/default/notificationChannels' },
+    noun: 'channel',
+    collection: 'namespaces/default/notificationChannels',
     entries: { Name: 'ops', Kind: 'webhook', URL: url, Credential: 'broker' },
     files: { 'url.txt': url },
   })
   await button(page, 'Test channel ops').click()
   await page.getByText('ops accepted a sample').waitFor()
   await createTwins(all, {
-    ...{ noun: 'rule', collection: 'namespaces/default/notificationRules' },
+    noun: 'rule',
+    collection: 'namespaces/default/notificationRules',
     entries: {
       Name: 'billing',
       Channels: 'ops',

@@ -179,7 +179,9 @@ async function startSending(t: TestContext) {
   })
   const sender = { isSending: true }
   const leaderships = new Leaderships({
-    ...{ self: leader.id, clock, slowWriteMs: 100 },
+    self: leader.id,
+    clock,
+    slowWriteMs: 100,
     clockHealth: { isWrong: () => false, aheadMs: 0 },
     replicas: () =>
       sender.isSending ? [{ handle: sending, nodes: [others[0] as NodeId] }] : replicas(others[0]),

@@ -114,7 +114,9 @@ async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK)
   const stdout = openSync(pipe, constants.O_WRONLY)
   const cluster = await clusterFor(t, {
-    ...{ nodes: 1, directory, stdout },
+    nodes: 1,
+    directory,
+    stdout,
     tls: () => ({ ...own, authorityFile }),
     access: { rootKeyFile: writeRootKey(directory) },
   })
@@ -195,7 +197,8 @@ async function alertsOfQueues(monitor: Monitor, { client, receiver }: Fixture): 
   const cutOff = { queue: 'cut-off', webhook: `http://127.0.0.1:${closedPort}/` }
   await client.batchCreateTasks(Array.from({ length: 300 }, () => cutOff))
   await client.createSchedule({
-    ...{ intervals: [{ everyMs: 1_000 }], overlap: 'BUFFER_ONE' },
+    intervals: [{ everyMs: 1_000 }],
+    overlap: 'BUFFER_ONE',
     task: { queue: 'planned', worker: {} },
   })
 

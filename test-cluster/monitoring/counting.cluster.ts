@@ -81,9 +81,15 @@ async function countsResults({ cluster, client, receiver }: Fixture): Promise<vo
   })
   await Promise.all(['overdue', 'broken'].map((id) => client.waitTask(id)))
   assert.deepEqual(countsOf(await clusterSamples(cluster), queue), {
-    ...{ tasks_created: 2, 'tasks_finished COMPLETED': 1, 'tasks_finished FAILED': 1 },
-    ...{ 'attempts SUCCEEDED': 1, 'attempts FAILED_RETRYABLE': 3, retries: 2, dead_letters: 1 },
-    ...{ dispatch_delay_count: 4, attempt_duration_count: 4 },
+    tasks_created: 2,
+    'tasks_finished COMPLETED': 1,
+    'tasks_finished FAILED': 1,
+    'attempts SUCCEEDED': 1,
+    'attempts FAILED_RETRYABLE': 3,
+    retries: 2,
+    dead_letters: 1,
+    dispatch_delay_count: 4,
+    attempt_duration_count: 4,
   })
   const samples = await clusterSamples(cluster)
   const of = (name: string, more = ''): number =>
@@ -108,8 +114,12 @@ async function countsOtherEnds({ cluster, client, receiver }: Fixture): Promise<
   await client.createTask({ taskId: 'late', queue, webhook: receiver.url, ...late })
   await client.waitTask('late')
   assert.deepEqual(countsOf(await clusterSamples(cluster), queue), {
-    ...{ tasks_created: 2, 'tasks_finished CANCELLED': 1, 'tasks_finished EXPIRED': 1 },
-    ...{ 'attempts CANCELLED': 1, dispatch_delay_count: 1, attempt_duration_count: 1 },
+    tasks_created: 2,
+    'tasks_finished CANCELLED': 1,
+    'tasks_finished EXPIRED': 1,
+    'attempts CANCELLED': 1,
+    dispatch_delay_count: 1,
+    attempt_duration_count: 1,
   })
 }
 
@@ -128,9 +138,12 @@ async function countsSnoozes({ cluster, client }: Fixture): Promise<void> {
     await worker.stop()
   }
   assert.deepEqual(countsOf(await clusterSamples(cluster), 'pulled'), {
-    ...{ tasks_created: 1, 'tasks_finished COMPLETED': 1 },
-    ...{ 'attempts SNOOZED': 1, 'attempts SUCCEEDED': 1 },
-    ...{ dispatch_delay_count: 2, attempt_duration_count: 1 },
+    tasks_created: 1,
+    'tasks_finished COMPLETED': 1,
+    'attempts SNOOZED': 1,
+    'attempts SUCCEEDED': 1,
+    dispatch_delay_count: 2,
+    attempt_duration_count: 1,
   })
 }
 

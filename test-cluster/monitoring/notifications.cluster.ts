@@ -48,8 +48,12 @@ test('alerts fire once, outlive the node that evaluated them, and are resolved',
   await client.createTask({ taskId: 'dead', webhook, retry: { maxAttempts: 1 } })
   await client.waitTask('dead', { timeoutMs: slowly.timeoutMs })
   await client.rules.create({
-    ...{ ruleId: 'r', channels: ['hook', 'pager'], fireAfterMs: 0, resolveAfterMs: 0 },
-    ...{ deadLetters: {}, lateTasks: { lateAfterMs: 1_000 } },
+    ruleId: 'r',
+    channels: ['hook', 'pager'],
+    fireAfterMs: 0,
+    resolveAfterMs: 0,
+    deadLetters: {},
+    lateTasks: { lateAfterMs: 1_000 },
   })
   await deliveriesAre(client, /^hook true,pager .* 503,hook true,pager .* 503$/)
 

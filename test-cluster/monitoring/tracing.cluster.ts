@@ -72,7 +72,11 @@ async function webhookWithRetry({ client, collector, receiver, requests, sent }:
     client.createTask({
       taskId: 'flaky',
       webhook: { url: `${receiver.url}hush?key=hush`, headers: { authorization: 'hush' } },
-      ...{ payload: 'hush', labels: { a: 'hush' }, metadata: { a: 'hush' }, retry, delayMs: 300 },
+      payload: 'hush',
+      labels: { a: 'hush' },
+      metadata: { a: 'hush' },
+      retry,
+      delayMs: 300,
       callbacks: [{ events: ['SUCCESS'], webhook: `${receiver.url}callback` }],
     }),
   )
@@ -91,8 +95,10 @@ async function webhookWithRetry({ client, collector, receiver, requests, sent }:
   const traceparents = named(spans, 'attempt').map(({ traceparent }) => traceparent)
   assert.deepEqual(sent('flaky'), traceparents)
   assert.partialDeepStrictEqual(failed.attributes, {
-    ...{ 'service.name': 'billing-scheduler', 'schedd.queue': 'default' },
-    ...{ 'server.port': receiver.port, 'http.response.status_code': 500 },
+    'service.name': 'billing-scheduler',
+    'schedd.queue': 'default',
+    'server.port': receiver.port,
+    'http.response.status_code': 500,
   })
   await receiver.wait(() => requests.some(({ path }) => path === '/callback'))
   const callbackId = requests.find(({ path }) => path === '/callback')?.taskId ?? ''

@@ -16,8 +16,13 @@ const packages = [
 ]
 
 const compilerOptions = {
-  ...{ strict: true, skipLibCheck: true, target: 'es2022', module: 'nodenext', types: ['node'] },
-  ...{ experimentalDecorators: true, emitDecoratorMetadata: true },
+  strict: true,
+  skipLibCheck: true,
+  target: 'es2022',
+  module: 'nodenext',
+  types: ['node'],
+  experimentalDecorators: true,
+  emitDecoratorMetadata: true,
 }
 
 function changed(name: string, from: string, to: string): string {

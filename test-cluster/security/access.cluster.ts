@@ -38,7 +38,8 @@ async function startGuarded(t: TestContext) {
       ...compileCache,
       PATH: process.env['PATH'],
       XDG_CONFIG_HOME: directory,
-      ...{ SCHEDCTL_ENDPOINTS: cluster.endpoints.join(','), SCHEDCTL_API_KEY: root },
+      SCHEDCTL_ENDPOINTS: cluster.endpoints.join(','),
+      SCHEDCTL_API_KEY: root,
     }
     const ran = promisify(execFile)(process.execPath, [schedctl, ...args], { env })
     return (await ran).stdout
@@ -75,7 +76,9 @@ test('three nodes that want to know who asks', async (t) => {
     const { promise: refused, resolve: refuse } = Promise.withResolvers<SchedulerError>()
     const { promise: ran, resolve: run } = Promise.withResolvers<string>()
     const worker = new Worker({
-      ...{ endpoints: cluster.endpoints, apiKey: key, queues: ['default'] },
+      endpoints: cluster.endpoints,
+      apiKey: key,
+      queues: ['default'],
       handlers: { '*': async ({ taskId }) => run(taskId) },
       onError: (error) => {
         if (error instanceof SchedulerError && error.code === 'UNAUTHENTICATED') refuse(error)
@@ -134,7 +137,8 @@ async function editAndView(t: TestContext, guarded: Made): Promise<void> {
   const headers = { authorization: `Bearer ${viewer}` }
   assert.equal((await fetch(url, { headers })).status, 200)
   const cancelled = await fetch(`${url}:cancel`, {
-    ...{ method: 'POST', body: '{}' },
+    method: 'POST',
+    body: '{}',
     headers: { ...headers, 'content-type': 'application/json' },
   })
   assert.equal(cancelled.status, 403)

@@ -26,7 +26,8 @@ function certificates(t: TestContext) {
   const hosts = ['127.0.0.1', 'localhost']
   const ofNode = (clients: string) => (node: number) => ({
     ...makeNodeCertificate(directory, { cluster, node, hosts, days }),
-    ...{ authorityFile, clients },
+    authorityFile,
+    clients,
   })
   return { directory, authorityFile, authority: readFileSync(authorityFile, 'utf8'), ofNode }
 }

@@ -28,10 +28,16 @@ export async function goFor(t: TestContext): Promise<Go | undefined> {
     ...process.env,
     PATH: `${programs}:${process.env['PATH']}`,
     GOROOT: join(programs, '../go'),
-    ...{ GOENV: 'off', GOTOOLCHAIN: 'local', GOPROXY: 'off', GOSUMDB: 'off', GOWORK: 'off' },
+    GOENV: 'off',
+    GOTOOLCHAIN: 'local',
+    GOPROXY: 'off',
+    GOSUMDB: 'off',
+    GOWORK: 'off',
     // One set of flags for every command, so that the standard library is compiled once.
     GOFLAGS: `-buildvcs=false -modcacherw${hasCompiler ? ' -race' : ''}`,
-    ...{ CGO_ENABLED: hasCompiler ? '1' : '0', CC: 'gcc', GORACE: 'atexit_sleep_ms=0' },
+    CGO_ENABLED: hasCompiler ? '1' : '0',
+    CC: 'gcc',
+    GORACE: 'atexit_sleep_ms=0',
   }
   const run: Go['run'] = (script, cwd, more) =>
     new Promise((resolve, reject) => {

@@ -37,8 +37,12 @@ export async function startIdentityProvider(
   // Another site than the dashboard's 127.0.0.1, as it is in real life.
   const issuer = `http://localhost:${(server.address() as AddressInfo).port}`
   const state: IdentityProvider = {
-    ...{ issuer, removed: new Set(), tokenSeconds: 3_600 },
-    ...{ givesRefreshTokens: true, isDown: false, renewalCount: 0 },
+    issuer,
+    removed: new Set(),
+    tokenSeconds: 3_600,
+    givesRefreshTokens: true,
+    isDown: false,
+    renewalCount: 0,
   }
   const provider = new Provider(issuer, configurationOf(state, redirectUri))
   provider.on('grant.success', ({ oidc }) => {
@@ -59,7 +63,8 @@ function configurationOf(state: IdentityProvider, redirectUri: string): Configur
   return {
     clients: [
       {
-        ...{ client_id: providerClient.id, client_secret: providerClient.secret },
+        client_id: providerClient.id,
+        client_secret: providerClient.secret,
         redirect_uris: [redirectUri],
         grant_types: ['authorization_code', 'refresh_token'],
       },
@@ -73,7 +78,11 @@ function configurationOf(state: IdentityProvider, redirectUri: string): Configur
     // A refresh token that is used twice revokes the whole grant.
     rotateRefreshToken: true,
     ttl: {
-      ...{ AccessToken: hour, RefreshToken: hour, Grant: hour, Interaction: hour, Session: hour },
+      AccessToken: hour,
+      RefreshToken: hour,
+      Grant: hour,
+      Interaction: hour,
+      Session: hour,
       IdToken: () => state.tokenSeconds,
     },
     renderError: (context, { error }) => void (context.body = error),

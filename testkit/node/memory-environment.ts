@@ -52,11 +52,20 @@ export function memoryEnvironment(parts: {
   const { clock, log, createExecutor } = parts
   const prng = createPrng(seed)
   return {
-    ...{ clock, jitter, createExecutor },
+    clock,
+    jitter,
+    createExecutor,
     random: (from, until) => prng.range(from, until),
     openDirectory: ({ path, clusterId, nodeId, nowMs }) => ({
-      ...{ path, clusterId, nodeId, wal: path, state: path, metadataCopyFile: path },
-      ...{ createdMs: nowMs, isNew: true, release: () => {} },
+      path,
+      clusterId,
+      nodeId,
+      wal: path,
+      state: path,
+      metadataCopyFile: path,
+      createdMs: nowMs,
+      isNew: true,
+      release: () => {},
     }),
     openState: async () => new MemoryStore(),
     openLog: async () => log,

@@ -27,7 +27,9 @@ export interface RestPortOptions {
 /** Rejects when the port is taken. */
 export function openRestPort(options: RestPortOptions): Promise<HttpPort> {
   const names = new OwnNames({
-    ...{ names: [options.address.host], isInCertificate: () => false, reverse: async () => [] },
+    names: [options.address.host],
+    isInCertificate: () => false,
+    reverse: async () => [],
     monotonicMs: () => systemClock.monotonicMs(),
   })
   const route = async (request: IncomingMessage): Promise<HttpAnswer> => {

@@ -109,8 +109,13 @@ export class SerialExecutor implements Executor {
     const { clock } = this.o
     const nowMs = clock.wallMs()
     const report: AttemptReport = {
-      ...{ outcome, status: 0, error: `never sent: ${why}`, response: new Uint8Array(0) },
-      ...{ startedAtMs: nowMs, endedAtMs: nowMs, retryAfterMs: 0 },
+      outcome,
+      status: 0,
+      error: `never sent: ${why}`,
+      response: new Uint8Array(0),
+      startedAtMs: nowMs,
+      endedAtMs: nowMs,
+      retryAfterMs: 0,
     }
     clock.soon(() => turn.done(report))
   }

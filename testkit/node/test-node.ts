@@ -104,7 +104,9 @@ export class TestNode {
     const { attemptWaitMs, time } = this.settings
     const workers = new WorkerWatch({ gateway: api.gateway, machine, attemptWaitMs })
     this.driver = new TimeDriver({
-      ...{ clock, machine, workers },
+      clock,
+      machine,
+      workers,
       executor: defined(this.executor, 'the node has created its executor'),
       pump: () => node.wakeups.soon(scheduler),
       writeCount: () => log.writeCount,
@@ -124,7 +126,8 @@ export class TestNode {
     this.closers.push(() => calls.close())
     calls.setServing(true)
     const rest = await openRestPort({
-      ...{ advance, nowMs: clock.wallMs },
+      advance,
+      nowMs: clock.wallMs,
       address: { host: settings.host, port: settings.restPort },
       api: new RestGateway({
         routes: new Routes(serviceNames),
@@ -137,7 +140,10 @@ export class TestNode {
 
   private readonly createExecutor: NodeEnvironment['createExecutor'] = (config, clock, secrets) => {
     const webhooks = createWebhookExecutor({
-      ...{ ...config.webhook, clock, secrets, reportTokens: secrets.reportTokens },
+      ...config.webhook,
+      clock,
+      secrets,
+      reportTokens: secrets.reportTokens,
       timestampClock: { wallMs: () => systemClock.wallMs() + this.dateOffsetMs },
       route: this.routes.route,
     })

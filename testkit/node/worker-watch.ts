@@ -83,7 +83,9 @@ export class WorkerWatch {
     const name = JSON.stringify([namespace, workerId, queues, handlers])
     const poller = this.pollers.get(name) ?? {
       interests: queues.map((queue) => ({ namespace: namespace || 'default', queue, handlers })),
-      ...{ leases: new Map<string, number>(), openCount: 0, seenMs: 0 },
+      leases: new Map<string, number>(),
+      openCount: 0,
+      seenMs: 0,
     }
     this.pollers.set(name, poller)
     return poller

@@ -81,7 +81,9 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
       doneCount !== undefined && meter(doneCount, ids?.length ?? 0, 'Schedules changed'),
     ],
     button: mayApply ? `Apply to ${all}` : 'Done',
-    ...{ fields, close, send },
+    fields,
+    close,
+    send,
     initial: { jitter: suggestedJitter(props) },
     preview: (values) => [
       h(Comparison, { ...props, values, fields, isWide }),
@@ -94,11 +96,15 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
 function fieldsFor(members: readonly Schedule[]): Field[] {
   return [
     {
-      ...{ name: 'jitter', label: 'Spread over', hint: '15m' },
+      name: 'jitter',
+      label: 'Spread over',
+      hint: '15m',
       help: 'A jitter: each schedule starts later by its own fixed share of this time.',
     },
     {
-      ...{ name: 'cron', label: 'Run at another time', hint: '20 3 * * *' },
+      name: 'cron',
+      label: 'Run at another time',
+      hint: '20 3 * * *',
       help: 'A cron expression. With H as the minute, each schedule gets a minute of its own.',
       isFor: () => members.every(({ spec }) => (spec?.cron ?? []).length > 0),
     },

@@ -13,8 +13,17 @@ import { listedPages } from './pages.ts'
 
 /** By page: the key that follows `g`. */
 const pageKeys: Readonly<Record<string, string>> = {
-  ...{ overview: 'o', tasks: 't', schedules: 's', forecast: 'n', queues: 'q' },
-  ...{ failures: 'f', receivers: 'r', workers: 'w', alerts: 'a', events: 'e', cluster: 'c' },
+  overview: 'o',
+  tasks: 't',
+  schedules: 's',
+  forecast: 'n',
+  queues: 'q',
+  failures: 'f',
+  receivers: 'r',
+  workers: 'w',
+  alerts: 'a',
+  events: 'e',
+  cluster: 'c',
 }
 
 const find = (selector: string) => document.querySelector<HTMLElement>(selector)

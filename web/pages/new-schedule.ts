@@ -52,7 +52,10 @@ export function NewSchedule(props: {
   const uncopied = like === undefined ? [] : uncopiedOf(like)
   return h(Form, {
     title: like === undefined ? 'New schedule' : `Duplicate schedule ${like.scheduleId}`,
-    ...{ button: 'Create', fields, close, send },
+    button: 'Create',
+    fields,
+    close,
+    send,
     intro: uncopied.length > 0 && `Not copied: ${uncopied.join(', ')}.`,
     // Most users mean their own time zone.
     initial: valuesOf(like ?? { spec: { timeZone: displayZone() } }),

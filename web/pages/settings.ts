@@ -37,42 +37,57 @@ const noAccessControl = empty(
 
 const sections: readonly Section[] = [
   {
-    ...{ id: 'namespaces', label: 'Namespaces', needs: 'NamespaceService/GetNamespace' },
+    id: 'namespaces',
+    label: 'Namespaces',
+    needs: 'NamespaceService/GetNamespace',
     content: (props) => [
       h(ThisNamespace, props),
       props.session.mayCall('NamespaceService/ListNamespaces') && h(AllNamespaces, props),
     ],
   },
   {
-    ...{ id: 'access', label: 'Access', needs: 'AccessService/ListApiKeys' },
+    id: 'access',
+    label: 'Access',
+    needs: 'AccessService/ListApiKeys',
     content: (props) =>
       props.session.actor === 'anonymous'
         ? card('API keys', noAccessControl)
         : [h(ApiKeys, props), h(People, props)],
   },
   {
-    ...{ id: 'secrets', label: 'Secrets', needs: 'SecretService/ListWebhookSecrets' },
+    id: 'secrets',
+    label: 'Secrets',
+    needs: 'SecretService/ListWebhookSecrets',
     content: (props) => [h(Secrets, props), listed(credentials, props)],
   },
   {
-    ...{ id: 'connections', label: 'Connections', needs: 'ConnectionService/ListConnections' },
+    id: 'connections',
+    label: 'Connections',
+    needs: 'ConnectionService/ListConnections',
     content: (props) => listed(connections, props),
   },
   {
-    ...{ id: 'calendars', label: 'Calendars', needs: 'CalendarService/ListCalendars' },
+    id: 'calendars',
+    label: 'Calendars',
+    needs: 'CalendarService/ListCalendars',
     content: (props) => listed(calendars, props),
   },
   {
-    ...{ id: 'notifications', label: 'Notifications' },
+    id: 'notifications',
+    label: 'Notifications',
     needs: 'NotificationService/ListNotificationRules',
     content: (props) => [listed(channels, props), h(Rules, props)],
   },
   {
-    ...{ id: 'backups', label: 'Backups', needs: 'ClusterService/ListBackups' },
+    id: 'backups',
+    label: 'Backups',
+    needs: 'ClusterService/ListBackups',
     content: (props) => h(Backups, props),
   },
   {
-    ...{ id: 'apply', label: 'Export and apply', needs: 'ConfigService/ExportResources' },
+    id: 'apply',
+    label: 'Export and apply',
+    needs: 'ConfigService/ExportResources',
     content: (props) => h(ExportAndApply, props),
   },
 ]
@@ -81,7 +96,9 @@ export function Settings({ route, session }: PageProps): ComponentChildren {
   const here = route.id || 'namespaces'
   const shown = sections.filter(({ needs }) => session.mayCall(needs, route.namespace))
   const links = shown.map(({ id, label }) => ({
-    ...{ label, href: linkTo(route, { id }), isCurrent: id === here },
+    label,
+    href: linkTo(route, { id }),
+    isCurrent: id === here,
   }))
   const isKnown = sections.some(({ id }) => id === here)
   const refusal = isKnown

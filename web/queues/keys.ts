@@ -79,8 +79,11 @@ function buttons(queue: Queue, key: Key): ComponentChildren {
   return [
     h(EditButton<Key>, { of: editingKey(queue, key), isQuiet: true }),
     pauseButton({
-      ...{ name: `key ${name}`, at: `${pathOf(queueKind, queue)}/keys`, request: { key: name } },
-      ...{ isPaused: key.pause !== undefined, isQuiet: true },
+      name: `key ${name}`,
+      at: `${pathOf(queueKind, queue)}/keys`,
+      request: { key: name },
+      isPaused: key.pause !== undefined,
+      isQuiet: true,
       command: (verb, options) =>
         schedctl(`queue key ${verb}`, [queueId, name], { ...options, namespace }),
     }),
@@ -102,7 +105,9 @@ function limitCommand({ namespace, queueId = '' }: Queue, key: string, values: V
 function editingKey(queue: Queue, resource: Key): Editable<Key> {
   const { key = '' } = resource
   const of: Editable<Key> = {
-    ...{ name: `key ${key}`, settings, resource },
+    name: `key ${key}`,
+    settings,
+    resource,
     valuesOf: (one) => valuesOf(settings, one),
     async reread() {
       const at = `${pathOf(queueKind, queue)}/keys`
@@ -121,7 +126,8 @@ function editingKey(queue: Queue, resource: Key): Editable<Key> {
 /** A key is listed only while it has tasks, but may be limited before. */
 function newLimitButton(queue: Queue): ComponentChildren {
   const form = {
-    ...{ title: 'Limit a key', button: 'Save' },
+    title: 'Limit a key',
+    button: 'Save',
     intro: "These limits replace the key's own, and the queue's limits per key.",
     fields: [{ name: 'key', label: 'Key', isRequired: true }, ...settings],
     command: (values: Values) => limitCommand(queue, values['key'] || 'KEY', values),

@@ -47,7 +47,8 @@ export function pauseButton(of: Pausable): ComponentChildren {
     ['1d', 'after 1 day'] as const,
   ]
   const form: Omit<FormProps, 'close'> = {
-    ...{ title: `Pause ${name}`, button: 'Pause' },
+    title: `Pause ${name}`,
+    button: 'Pause',
     intro: 'No task starts. New tasks are accepted and wait, and running attempts finish.',
     fields: [reason, { name: 'for', label: 'Ends', api: 'until', choices }],
     command: (values) => of.command('pause', values),
@@ -84,7 +85,10 @@ export function drainButton(queue: Queue): ComponentChildren {
     return `${queue.queueId} refuses new tasks.${scheduleIds.length > 0 ? still : ''}`
   }
   const form = {
-    ...{ title: `Drain queue ${queue.queueId}`, button: 'Drain', fields: [reason], send },
+    title: `Drain queue ${queue.queueId}`,
+    button: 'Drain',
+    fields: [reason],
+    send,
     intro: 'New tasks are refused. The tasks in the queue still run, until it is empty.',
     command: (values: Values) => commandOn(queueKind, queue, 'drain', values),
   }

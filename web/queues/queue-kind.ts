@@ -13,28 +13,42 @@ const limit = { ...number, hint: 'no limit' }
 /** What the page of a queue offers to change in place. */
 export const limits = {
   rate: {
-    ...{ name: 'rateLimit.maxDispatchesPerSecond', label: 'Starts per second', option: 'rate' },
+    name: 'rateLimit.maxDispatchesPerSecond',
+    label: 'Starts per second',
+    option: 'rate',
     ...limit,
   },
   concurrency: {
-    ...{ name: 'rateLimit.maxConcurrentDispatches', label: 'Tasks at a time' },
-    ...{ option: 'concurrency', ...limit },
+    name: 'rateLimit.maxConcurrentDispatches',
+    label: 'Tasks at a time',
+    option: 'concurrency',
+    ...limit,
   },
   keyRate: {
-    ...{ name: 'defaultKeyLimit.maxDispatchesPerSecond', label: 'Starts per second and key' },
-    ...{ option: 'key-rate', ...limit },
+    name: 'defaultKeyLimit.maxDispatchesPerSecond',
+    label: 'Starts per second and key',
+    option: 'key-rate',
+    ...limit,
   },
   keyConcurrency: {
-    ...{ name: 'defaultKeyLimit.maxConcurrentDispatches', label: 'Tasks at a time per key' },
-    ...{ option: 'key-concurrency', ...limit },
+    name: 'defaultKeyLimit.maxConcurrentDispatches',
+    label: 'Tasks at a time per key',
+    option: 'key-concurrency',
+    ...limit,
   },
   tasks: {
-    ...{ name: 'maxTasks', label: 'Most waiting tasks', option: 'max-tasks', ...number },
+    name: 'maxTasks',
+    label: 'Most waiting tasks',
+    option: 'max-tasks',
+    ...number,
     hint: "namespace's quota",
   },
   overdue: {
-    ...{ name: 'overdueAfter', label: 'Alert when late by', option: 'overdue-after' },
-    ...{ ...duration, hint: 'never' },
+    name: 'overdueAfter',
+    label: 'Alert when late by',
+    option: 'overdue-after',
+    ...duration,
+    hint: 'never',
   },
 } as const satisfies Readonly<Record<string, Setting>>
 
@@ -42,13 +56,21 @@ type Row = readonly [name: string, label: string, option: string, hint: string, 
 
 function section(title: string, rows: readonly Row[]): Setting[] {
   return rows.map(([name, label, option, hint, look]) => ({
-    ...{ name, label, option, hint, section: title },
+    name,
+    label,
+    option,
+    hint,
+    section: title,
     ...look,
   }))
 }
 
 export const queueKind: Kind<Queue> = {
-  ...{ noun: 'queue', command: 'queue', field: 'queue', idField: 'queueId', collection: 'queues' },
+  noun: 'queue',
+  command: 'queue',
+  field: 'queue',
+  idField: 'queueId',
+  collection: 'queues',
   changedBy: 'QueueService/UpdateQueue',
   settings: [
     { name: 'description', label: 'Description', option: 'description' },

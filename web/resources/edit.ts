@@ -32,7 +32,10 @@ function EditForm<R>(props: { readonly of: Editable<R>; readonly close: () => vo
   return h(Form, {
     // A new form starts from the new state, and finds what was typed in its draft.
     key: round,
-    ...{ title: `Edit ${of.name}`, button: 'Save', intro, close },
+    title: `Edit ${of.name}`,
+    button: 'Save',
+    intro,
+    close,
     fields: of.settings.map(whenEditing),
     initial: of.valuesOf(base),
     send: save,

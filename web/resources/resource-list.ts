@@ -46,7 +46,10 @@ export function useResources<R extends Resource>(kind: Kind<R>, namespace: strin
 }
 
 export const nameField = (idField: string): Field => ({
-  ...{ name: 'id', label: 'Name', api: idField, isRequired: true },
+  name: 'id',
+  label: 'Name',
+  api: idField,
+  isRequired: true,
 })
 
 export function newButton<R extends Resource>(
@@ -69,8 +72,11 @@ export function deleteButton<R extends Resource>(
   consequence: string | (() => Promise<string>),
 ): ComponentChildren {
   return h(Action, {
-    ...{ label: 'Delete', name: `Delete ${kind.noun} ${idOf(kind, resource)}` },
-    ...{ isDangerous: true, isQuiet: true, question: consequence },
+    label: 'Delete',
+    name: `Delete ${kind.noun} ${idOf(kind, resource)}`,
+    isDangerous: true,
+    isQuiet: true,
+    question: consequence,
     command: commandOn(kind, resource, 'delete'),
     act: () => deleteOne(kind, resource),
   })

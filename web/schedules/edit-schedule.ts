@@ -54,8 +54,12 @@ export function EditSchedule(props: {
   }
   const fields = scheduleFields.filter(({ name }) => name !== 'data' || !hasBinaryPayload(opened))
   return h(Form, {
-    ...{ title: `Edit schedule ${scheduleId}`, button: 'Save', fields },
-    ...{ initial, close, send },
+    title: `Edit schedule ${scheduleId}`,
+    button: 'Save',
+    fields,
+    initial,
+    close,
+    send,
     intro: schedule.etag !== opened.etag && callout('warn', otherChangeText(opened, schedule)),
     preview: (values) =>
       h(TimesPreview, { namespace, before: schedule, values: onto(schedule, values) }),

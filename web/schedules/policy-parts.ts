@@ -43,7 +43,10 @@ const jitterPart: Part = {
   fields: [
     { name: 'jitter', label: 'Jitter', hint: '5m', api: 'jitter', section: timing, isHalf: true },
     {
-      ...{ name: 'jitter-mode', label: 'Delay within the jitter', section: timing, isHalf: true },
+      name: 'jitter-mode',
+      label: 'Delay within the jitter',
+      section: timing,
+      isHalf: true,
       choices: [
         ['stable', 'The same every time'],
         ['random', 'New every time'],
@@ -98,8 +101,12 @@ const alarmPart: Part = {
   fields: [
     { name: 'on-failures', label: 'Call after failures in a row', ...alarm, isHalf: true },
     {
-      ...{ name: 'on-failures-count', label: 'After how many', hint: '2', section: failures },
-      ...{ api: 'callbacks.consecutiveFailures', isHalf: true },
+      name: 'on-failures-count',
+      label: 'After how many',
+      hint: '2',
+      section: failures,
+      api: 'callbacks.consecutiveFailures',
+      isHalf: true,
     },
     { name: 'on-recovery', label: 'Call once a run succeeds again', ...alarm },
   ],
@@ -151,8 +158,12 @@ const fairnessPart: Part = {
       isHalf: true,
     },
     {
-      ...{ name: 'fairness-weight', label: 'Fairness weight', api: 'fairness.weight' },
-      ...{ hint: '1 to 100', section: 'Request', isHalf: true },
+      name: 'fairness-weight',
+      label: 'Fairness weight',
+      api: 'fairness.weight',
+      hint: '1 to 100',
+      section: 'Request',
+      isHalf: true,
     },
   ],
   read: ({ taskTemplate }) => ({

@@ -56,7 +56,9 @@ export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
     return 'Schedule paused.'
   }
   const form = {
-    ...{ title: `Pause schedule ${schedule.scheduleId}`, button: 'Pause', send },
+    title: `Pause schedule ${schedule.scheduleId}`,
+    button: 'Pause',
+    send,
     intro: `Runs that fall into the pause are skipped. Times are in ${zoneName()}.`,
     fields: [{ name: 'reason', label: 'Reason' }, end],
     command: (values: Values) => commandOf('pause', schedule, requestOf(values)),
@@ -103,7 +105,8 @@ export function backfill({ schedule, after }: Subject): ComponentChildren {
   const at = `${schedulePath(schedule)}:backfill`
   const nowMs = Date.now()
   const form = {
-    ...{ title: `Backfill schedule ${schedule.scheduleId}`, button: 'Backfill' },
+    title: `Backfill schedule ${schedule.scheduleId}`,
+    button: 'Backfill',
     intro:
       'Runs the times of a period in the past. Those that have run do not run again. ' +
       `Times are in ${zoneName()}.`,

@@ -51,12 +51,10 @@ function intervalText({ every, anchor, phase }: Message<'IntervalSpec'>): string
 const whenPart: Part = {
   fields: [
     {
-      ...{
-        name: 'times',
-        label: 'When',
-        hint: '0 2 * * *',
-        api: ['spec', 'spec.cron', 'spec.intervals'],
-      },
+      name: 'times',
+      label: 'When',
+      hint: '0 2 * * *',
+      api: ['spec', 'spec.cron', 'spec.intervals'],
       help: 'A cron expression, @hourly, or an interval: every 1h30m. Separate several with ";".',
     },
   ],
@@ -93,7 +91,10 @@ const instant = { hint: '2027-01-31 15:00', help: h(InZone, {}) }
 export const timeParts: readonly Part[] = [
   whenPart,
   setting('spec.timeZone', plain, {
-    ...{ name: 'time-zone', label: 'Time zone', hint: 'UTC', isHalf: true },
+    name: 'time-zone',
+    label: 'Time zone',
+    hint: 'UTC',
+    isHalf: true,
     suggestions: Intl.supportedValuesOf('timeZone'),
   }),
   setting('spec.startTime', time, { name: 'start', label: 'Not before', ...instant, ...more }),
@@ -118,18 +119,26 @@ export const timeParts: readonly Part[] = [
     ...list,
   }),
   setting('spec.calendars', calendars, {
-    ...{ name: 'calendar', label: 'Calendars', hint: 'holidays=exclude', ...list, isHalf: false },
+    name: 'calendar',
+    label: 'Calendars',
+    hint: 'holidays=exclude',
+    ...list,
+    isHalf: false,
     help: 'One a line, with exclude, only or next-day.',
   }),
   setting('spec.dstGapPolicy', choice('DST_GAP_POLICY'), {
-    ...{ name: 'dst-gap', label: 'If the clocks skip the time', ...more },
+    name: 'dst-gap',
+    label: 'If the clocks skip the time',
+    ...more,
     choices: [
       ['shift-forward', 'Run after the gap'],
       ['skip', 'Skip the run'],
     ],
   }),
   setting('spec.dstOverlapPolicy', choice('DST_OVERLAP_POLICY'), {
-    ...{ name: 'dst-overlap', label: 'If they repeat it', ...more },
+    name: 'dst-overlap',
+    label: 'If they repeat it',
+    ...more,
     choices: [
       ['first', 'Run the first time'],
       ['last', 'Run the second time'],

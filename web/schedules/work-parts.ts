@@ -13,13 +13,21 @@ const isKind = (kind: string) => (values: Values) => values['kind'] === kind
 const ofWebhook = { section, isFor: isKind('webhook'), isHalf: true }
 const methods = choice('HTTP_METHOD')
 const headersField: Field = {
-  ...{ name: 'header', label: 'Headers', api: 'headers', hint: 'x-team=billing', section },
-  ...{ isLong: true, isFor: (values) => values['kind'] !== 'worker' },
+  name: 'header',
+  label: 'Headers',
+  api: 'headers',
+  hint: 'x-team=billing',
+  section,
+  isLong: true,
+  isFor: (values) => values['kind'] !== 'worker',
 }
 
 const targetFields: readonly Field[] = [
   {
-    ...{ name: 'kind', label: 'Target', api: 'target', isHalf: true },
+    name: 'kind',
+    label: 'Target',
+    api: 'target',
+    isHalf: true,
     choices: [
       ['webhook', 'Webhook'],
       ['worker', 'Worker'],
@@ -27,20 +35,34 @@ const targetFields: readonly Field[] = [
     ],
   },
   {
-    ...{ name: 'url', label: 'URL', api: 'webhook.url', hint: 'https://example.com/hook' },
-    ...{ isRequired: true, isFor: isKind('webhook') },
+    name: 'url',
+    label: 'URL',
+    api: 'webhook.url',
+    hint: 'https://example.com/hook',
+    isRequired: true,
+    isFor: isKind('webhook'),
   },
   {
-    ...{ name: 'worker', label: 'Handler', api: 'worker.handler', isFor: isKind('worker') },
+    name: 'worker',
+    label: 'Handler',
+    api: 'worker.handler',
+    isFor: isKind('worker'),
     hint: 'optional if the worker has only one',
   },
   {
-    ...{ name: 'message', label: 'Destination', api: 'target.queue', hint: 'orders:kafka:jobs' },
+    name: 'message',
+    label: 'Destination',
+    api: 'target.queue',
+    hint: 'orders:kafka:jobs',
     help: 'The connection, then rabbitmq, nats, redis, kafka or sqs, then where to.',
-    ...{ isRequired: true, isFor: isKind('message') },
+    isRequired: true,
+    isFor: isKind('message'),
   },
   {
-    ...{ name: 'method', label: 'Method', api: 'webhook.method', ...ofWebhook },
+    name: 'method',
+    label: 'Method',
+    api: 'webhook.method',
+    ...ofWebhook,
     choices: ['post', 'put', 'patch', 'get', 'delete', 'head'].map((one) => [
       one,
       one.toUpperCase(),

@@ -22,14 +22,22 @@ const endOf = (life: string): string =>
   new Date(Date.now() + Number.parseInt(life, 10) * 86_400_000).toISOString()
 
 export const keyKind: Kind<ApiKey> = {
-  ...{ noun: 'key', command: 'key', field: 'apiKey', idField: 'apiKeyId', collection: 'apiKeys' },
-  ...{ isOfCluster: true, changedBy: 'AccessService/UpdateApiKey' },
+  noun: 'key',
+  command: 'key',
+  field: 'apiKey',
+  idField: 'apiKeyId',
+  collection: 'apiKeys',
+  isOfCluster: true,
+  changedBy: 'AccessService/UpdateApiKey',
   settings: [
     { name: 'description', label: 'Description', option: 'description' },
     grantsSetting,
     {
-      ...{ name: 'expireTime', label: 'Expires', option: 'expires-in' },
-      ...{ choices: [['', 'as before'], ...lives], codec: { show: () => '', read: endOf } },
+      name: 'expireTime',
+      label: 'Expires',
+      option: 'expires-in',
+      choices: [['', 'as before'], ...lives],
+      codec: { show: () => '', read: endOf },
     },
   ],
 }
@@ -80,7 +88,10 @@ function revokeButton(key: ApiKey, isOwn: boolean): ComponentChildren {
     : 'was never used'
   const effect = isOwn ? 'You are signed in with it, and will be signed out.' : `It ${use}.`
   return h(Action, {
-    ...{ label: 'Revoke', name: `Revoke key ${apiKeyId}`, isDangerous: true, isQuiet: true },
+    label: 'Revoke',
+    name: `Revoke key ${apiKeyId}`,
+    isDangerous: true,
+    isQuiet: true,
     question: `"${description}" stops working within a second. ${effect}`,
     command: commandOn(keyKind, key, 'delete'),
     async act() {
@@ -96,7 +107,8 @@ function creation(
   show: (shown: ShownOnce) => void,
 ): Omit<FormProps, 'close'> {
   return {
-    ...{ title: 'New key', button: 'Create' },
+    title: 'New key',
+    button: 'Create',
     initial: { role: 'editor', namespace: props.route.namespace, life: '90d' },
     fields: [
       { name: 'description', label: 'Description', hint: 'shop backend' },
@@ -105,7 +117,8 @@ function creation(
     ],
     command: (values) =>
       schedctl('key create', [], {
-        ...{ grant: grantIn(values), description: values['description'] },
+        grant: grantIn(values),
+        description: values['description'],
         expiresIn: values['life'],
       }),
     async send(values, requestId) {

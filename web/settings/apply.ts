@@ -70,7 +70,8 @@ function inputsOf({ input, write, run, button }: Editor, at: string): ComponentC
     if (chosen.length > 0) run(async () => write({ text: await (await files()).textOf(chosen) }))
   }
   const bound = (name: keyof Input) => ({
-    ...{ value: input[name], spellcheck: false },
+    value: input[name],
+    spellcheck: false,
     onInput: ({ currentTarget }: Event) =>
       write({ [name]: (currentTarget as HTMLInputElement).value }),
   })
@@ -82,7 +83,9 @@ function inputsOf({ input, write, run, button }: Editor, at: string): ComponentC
     { class: 'stack' },
     h('input', { ...picker, 'aria-label': 'Open files', onChange: open }),
     h('textarea', {
-      ...{ class: 'resource-file', 'aria-label': 'Resources as YAML or JSON', ...bound('text') },
+      class: 'resource-file',
+      'aria-label': 'Resources as YAML or JSON',
+      ...bound('text'),
       placeholder: 'resources:\n  - queue:\n      queueId: mail',
     }),
     h(

@@ -96,7 +96,9 @@ async function hasSucceeded({ operationId = '' }: Message<'Operation'> = {}): Pr
 
 function creation(route: Route, shown: string): Omit<FormProps, 'close'> {
   return {
-    ...{ title: 'Back up now', button: 'Back up', initial: { location: shown } },
+    title: 'Back up now',
+    button: 'Back up',
+    initial: { location: shown },
     intro: 'Every shard is backed up while the cluster goes on working.',
     fields: [{ name: 'location', label: 'Location', hint: 'backup.location', help: places }],
     command: ({ location }) => schedctl('backup create', [], { location, wait: true }),

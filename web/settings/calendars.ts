@@ -45,11 +45,18 @@ const weekdays: Codec = {
 }
 
 const kind: Kind<Calendar> = {
-  ...{ noun: 'calendar', command: 'calendar', field: 'calendar', idField: 'calendarId' },
-  ...{ collection: 'calendars', changedBy: 'CalendarService/UpdateCalendar' },
+  noun: 'calendar',
+  command: 'calendar',
+  field: 'calendar',
+  idField: 'calendarId',
+  collection: 'calendars',
+  changedBy: 'CalendarService/UpdateCalendar',
   settings: [
     {
-      ...{ name: 'ics', label: 'Import an .ics file', option: 'ics', type: 'file' },
+      name: 'ics',
+      label: 'Import an .ics file',
+      option: 'ics',
+      type: 'file',
       codec: fromFile('calendar.ics'),
       help: 'Its all-day events replace the days that the calendar has.',
     },
@@ -68,20 +75,35 @@ const kind: Kind<Calendar> = {
       isHalf: true,
     },
     {
-      ...{ name: 'days', label: 'Days', option: 'day', codec: days, isLong: true },
+      name: 'days',
+      label: 'Days',
+      option: 'day',
+      codec: days,
+      isLong: true,
       hint: '2027-03-26 Good Friday',
     },
     {
-      ...{ name: 'annualDays', label: 'Every year', option: 'every-year', codec: codecs.list },
-      ...{ hint: '01-01, 12-25', isHalf: true },
+      name: 'annualDays',
+      label: 'Every year',
+      option: 'every-year',
+      codec: codecs.list,
+      hint: '01-01, 12-25',
+      isHalf: true,
     },
     {
-      ...{ name: 'weekdays', label: 'Every week', option: 'weekday', codec: weekdays },
-      ...{ hint: 'sat, sun', isHalf: true },
+      name: 'weekdays',
+      label: 'Every week',
+      option: 'weekday',
+      codec: weekdays,
+      hint: 'sat, sun',
+      isHalf: true,
     },
     {
-      ...{ name: 'icsUrl', label: 'Subscribe to', option: 'ics-url' },
-      ...{ hint: 'https://example.com/holidays.ics', help: 'The cluster reads it every day.' },
+      name: 'icsUrl',
+      label: 'Subscribe to',
+      option: 'ics-url',
+      hint: 'https://example.com/holidays.ics',
+      help: 'The cluster reads it every day.',
     },
     { name: 'description', label: 'Description', option: 'description' },
   ],
@@ -115,7 +137,8 @@ function subscriptionOf(calendar: Calendar): ComponentChildren {
 }
 
 export const calendars: Listing<Calendar> = {
-  ...{ kind, title: 'Calendars' },
+  kind,
+  title: 'Calendars',
   purpose: 'Days such as public holidays, which schedules leave out or keep to.',
   columns: [
     { title: 'Days', isLong: true, cell: contentOf },

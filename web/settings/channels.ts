@@ -24,8 +24,12 @@ const half = { isHalf: true }
 const needed = { isHalf: true, isRequired: true }
 
 export const channelKind: Kind<Channel> = {
-  ...{ noun: 'channel', command: 'channel', field: 'channel', idField: 'channelId' },
-  ...{ collection: 'notificationChannels', listField: 'channels' },
+  noun: 'channel',
+  command: 'channel',
+  field: 'channel',
+  idField: 'channelId',
+  collection: 'notificationChannels',
+  listField: 'channels',
   changedBy: 'NotificationService/UpdateNotificationChannel',
   virtualValues: (one) => ({
     kind: kindOf(one)[0],
@@ -43,16 +47,24 @@ export const channelKind: Kind<Channel> = {
         ...needed,
       },
       {
-        ...{ name: 'security', label: 'Encryption', option: 'security', choices: securities },
-        ...{ codec: enumOf('SMTP_SECURITY'), ...half },
+        name: 'security',
+        label: 'Encryption',
+        option: 'security',
+        choices: securities,
+        codec: enumOf('SMTP_SECURITY'),
+        ...half,
       },
       { name: 'from', label: 'From', option: 'from', ...needed },
       { name: 'to', label: 'To', option: 'to', codec: codecs.list, ...needed },
       { name: 'username', label: 'User', option: 'username', ...half },
       { ...secretSetting('password', 'Password', 'password.txt'), isRequired: false, ...half },
       {
-        ...{ name: 'caPem', label: 'CA to trust (PEM)', option: 'ca', codec: fromFile('ca.pem') },
-        ...{ isLong: true, section: 'A private CA' },
+        name: 'caPem',
+        label: 'CA to trust (PEM)',
+        option: 'ca',
+        codec: fromFile('ca.pem'),
+        isLong: true,
+        section: 'A private CA',
       },
     ]),
     ...ofKind('pagerduty', [
@@ -75,7 +87,8 @@ export const channelKind: Kind<Channel> = {
 }
 
 export const channels: Listing<Channel> = {
-  ...{ kind: channelKind, title: 'Channels' },
+  kind: channelKind,
+  title: 'Channels',
   initial: { kind: 'slack', 'email.security': 'starttls' },
   purpose: 'A channel is where alerts go: Slack, email, PagerDuty or a webhook. Create one first.',
   columns: [

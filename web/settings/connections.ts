@@ -28,23 +28,40 @@ const pairs: Codec = {
 }
 
 const kind: Kind<Connection> = {
-  ...{ noun: 'connection', command: 'connection', field: 'connection', idField: 'connectionId' },
-  ...{ collection: 'connections', changedBy: 'ConnectionService/UpdateConnection' },
+  noun: 'connection',
+  command: 'connection',
+  field: 'connection',
+  idField: 'connectionId',
+  collection: 'connections',
+  changedBy: 'ConnectionService/UpdateConnection',
   settings: [
     {
-      ...{ name: 'kind', label: 'Broker', option: 'kind', codec: enumOf('CONNECTION_KIND') },
-      ...{ choices: Object.entries(brokers), isFixed: true },
+      name: 'kind',
+      label: 'Broker',
+      option: 'kind',
+      codec: enumOf('CONNECTION_KIND'),
+      choices: Object.entries(brokers),
+      isFixed: true,
     },
     {
-      ...{ name: 'addresses', label: 'Addresses', option: 'address', codec: codecs.list },
-      ...{ hint: 'mq.internal:5672', isRequired: true },
+      name: 'addresses',
+      label: 'Addresses',
+      option: 'address',
+      codec: codecs.list,
+      hint: 'mq.internal:5672',
+      isRequired: true,
     },
     { name: 'credential', label: 'Credential', option: 'credential', hint: 'none' },
     { name: 'tls', label: 'Connect with TLS', option: 'tls', type: 'checkbox', codec: codecs.flag },
     { name: 'description', label: 'Description', option: 'description' },
     {
-      ...{ name: 'options', label: 'Options', option: 'option', codec: pairs, isLong: true },
-      ...{ hint: 'vhost=/billing', section: 'Options of the broker' },
+      name: 'options',
+      label: 'Options',
+      option: 'option',
+      codec: pairs,
+      isLong: true,
+      hint: 'vhost=/billing',
+      section: 'Options of the broker',
       help: 'One a line: vhost (RabbitMQ), domain (NATS), db (Redis), mechanism (Kafka), ca.',
     },
   ],
@@ -56,7 +73,9 @@ function brokerOf(one: Connection): string {
 }
 
 export const connections: Listing<Connection> = {
-  ...{ kind, title: 'Connections', initial: { kind: 'rabbitmq' } },
+  kind,
+  title: 'Connections',
+  initial: { kind: 'rabbitmq' },
   purpose: 'With a connection, tasks are published to RabbitMQ, NATS, Redis, Kafka or SQS.',
   columns: [
     { title: 'Broker', cell: brokerOf },

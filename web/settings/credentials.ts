@@ -23,7 +23,10 @@ const kinds = [
 
 const kindOf = (one: Credential) => kinds.find(([name]) => one[name] !== undefined) ?? kinds[0]
 const needed = (name: string, label: string, option: string): Setting => ({
-  ...{ name, label, option, isRequired: true },
+  name,
+  label,
+  option,
+  isRequired: true,
 })
 const pem = (file: string) => ({ isLong: true, codec: fromFile(file) })
 
@@ -76,14 +79,22 @@ function options(changed: readonly Setting[], values: Values): CommandOptions {
 }
 
 const kind: Kind<Credential> = {
-  ...{ noun: 'credential', command: 'credential', field: 'credential', idField: 'credentialId' },
-  ...{ collection: 'credentials', changedBy: 'SecretService/UpdateCredential', options },
+  noun: 'credential',
+  command: 'credential',
+  field: 'credential',
+  idField: 'credentialId',
+  collection: 'credentials',
+  changedBy: 'SecretService/UpdateCredential',
+  options,
   virtualValues: (one) => ({ kind: kindOf(one)[0] }),
   settings: [
     { name: 'kind', label: 'Kind', choices: kinds, isVirtual: true, isFixed: true },
     ...material,
     {
-      ...{ name: 'allowedHosts', label: 'Send only to', option: 'allow-host', codec: codecs.list },
+      name: 'allowedHosts',
+      label: 'Send only to',
+      option: 'allow-host',
+      codec: codecs.list,
       hint: 'api.example.com, *.example.org',
       help: 'Without hosts, any editor can have it sent to their own server and read it there.',
     },
@@ -92,7 +103,9 @@ const kind: Kind<Credential> = {
 }
 
 export const credentials: Listing<Credential> = {
-  ...{ kind, title: 'Credentials', initial: { kind: 'bearer' } },
+  kind,
+  title: 'Credentials',
+  initial: { kind: 'bearer' },
   purpose: 'A token, password or certificate that tasks and connections name, and nobody reads.',
   columns: [
     {

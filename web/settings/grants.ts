@@ -22,7 +22,11 @@ export const grantsCodec = {
 } satisfies Codec
 
 export const grantsSetting: Setting = {
-  ...{ name: 'grants', label: 'Roles', option: 'grant', codec: grantsCodec, isRequired: true },
+  name: 'grants',
+  label: 'Roles',
+  option: 'grant',
+  codec: grantsCodec,
+  isRequired: true,
   help: 'Such as shop=editor, crm=viewer. A role without a namespace applies to all.',
 }
 

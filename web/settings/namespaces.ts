@@ -29,25 +29,46 @@ const quotas = [
 const warnedShare = 0.8
 
 const flag = (name: string, label: string, option: string): Setting => ({
-  ...{ name, label, option, type: 'checkbox', codec: codecs.flag },
+  name,
+  label,
+  option,
+  type: 'checkbox',
+  codec: codecs.flag,
 })
 
 const kind: Kind<Namespace> = {
-  ...{ noun: 'namespace', command: 'ns', field: 'namespace', idField: 'namespace' },
-  ...{ collection: 'namespaces', isOfCluster: true, changedBy: 'NamespaceService/UpdateNamespace' },
+  noun: 'namespace',
+  command: 'ns',
+  field: 'namespace',
+  idField: 'namespace',
+  collection: 'namespaces',
+  isOfCluster: true,
+  changedBy: 'NamespaceService/UpdateNamespace',
   settings: [
     { name: 'description', label: 'Description', option: 'description' },
     {
-      ...{ name: 'allowedHosts', label: 'Webhooks go only to', option: 'allow-host' },
-      ...{ codec: codecs.list, hint: 'any host', isHalf: true },
+      name: 'allowedHosts',
+      label: 'Webhooks go only to',
+      option: 'allow-host',
+      codec: codecs.list,
+      hint: 'any host',
+      isHalf: true,
     },
     {
-      ...{ name: 'retention.maxAge', label: 'Delete finished tasks after', option: 'retention' },
-      ...{ codec: codecs.duration, hint: '7d', isHalf: true },
+      name: 'retention.maxAge',
+      label: 'Delete finished tasks after',
+      option: 'retention',
+      codec: codecs.duration,
+      hint: '7d',
+      isHalf: true,
     },
     ...quotas.map(([name, , label, option]) => ({
-      ...{ name: `quotas.${name}`, label, option },
-      ...{ codec: codecs.number, hint: 'no quota', isHalf: true },
+      name: `quotas.${name}`,
+      label,
+      option,
+      codec: codecs.number,
+      hint: 'no quota',
+      isHalf: true,
     })),
     flag('createQueuesOnUse', 'Create a queue with its first task', 'create-queues-on-use'),
     flag('paused', 'Paused: no task starts', 'paused'),

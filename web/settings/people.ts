@@ -54,7 +54,9 @@ function editingPerson(resource: Person): Editable<Person> {
   const { subject = '' } = resource
   const settings = [grantsSetting]
   const of: Editable<Person> = {
-    ...{ name: subject, settings, resource },
+    name: subject,
+    settings,
+    resource,
     valuesOf: (one) => valuesOf(settings, one),
     reread: async () => (await readPeople()).find((one) => one.subject === subject) ?? { subject },
     async save(change, requestId) {
@@ -68,7 +70,10 @@ function editingPerson(resource: Person): Editable<Person> {
 
 function removeButton({ subject = '', grants }: Person): ComponentChildren {
   return h(Action, {
-    ...{ label: 'Remove', name: `Remove ${subject}`, isDangerous: true, isQuiet: true },
+    label: 'Remove',
+    name: `Remove ${subject}`,
+    isDangerous: true,
+    isQuiet: true,
     question: `${subject} loses these roles at once: ${grantsText(grants)}.`,
     command: commandOf(subject, ''),
     act: () => setGrants(subject, '', newRequestId()).then(() => `Removed ${subject}.`),
@@ -88,7 +93,8 @@ function addition(
   }
   const help = 'As the provider or the certificate names them. They see it after signing in.'
   return {
-    ...{ title: 'Give a role', button: 'Save' },
+    title: 'Give a role',
+    button: 'Save',
     initial: { role: 'viewer', namespace: props.route.namespace },
     fields: [
       { name: 'subject', label: 'Subject', help, isRequired: true },

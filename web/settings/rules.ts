@@ -51,8 +51,13 @@ function kindOf(channels: readonly string[]): Kind<Rule> {
     channels.length === 0 ? 'Create a channel first.' : `One or more of: ${channels.join(', ')}.`
   const settings: Setting[] = [
     {
-      ...{ name: 'channels', label: 'Channels', option: 'channel', codec: codecs.list },
-      ...{ isRequired: true, suggestions: channels, help: known },
+      name: 'channels',
+      label: 'Channels',
+      option: 'channel',
+      codec: codecs.list,
+      isRequired: true,
+      suggestions: channels,
+      help: known,
     },
     ...conditions.map(([name, label]) => ({
       name,
@@ -63,8 +68,12 @@ function kindOf(channels: readonly string[]): Kind<Rule> {
     })),
     { name: 'queue', label: 'Queue', option: 'queue', hint: 'every queue', isHalf: true },
     {
-      ...{ name: 'severity', label: 'Severity', option: 'severity', isHalf: true },
-      ...{ codec: enumOf('ALERT_SEVERITY'), choices: ['info', 'warning', 'error', 'critical'] },
+      name: 'severity',
+      label: 'Severity',
+      option: 'severity',
+      isHalf: true,
+      codec: enumOf('ALERT_SEVERITY'),
+      choices: ['info', 'warning', 'error', 'critical'],
     },
     {
       name: 'description',
@@ -98,8 +107,14 @@ function kindOf(channels: readonly string[]): Kind<Rule> {
     })),
   ]
   return {
-    ...{ noun: 'rule', command: 'rule', field: 'rule', idField: 'ruleId', settings, options },
-    ...{ collection: 'notificationRules', listField: 'rules' },
+    noun: 'rule',
+    command: 'rule',
+    field: 'rule',
+    idField: 'ruleId',
+    settings,
+    options,
+    collection: 'notificationRules',
+    listField: 'rules',
     changedBy: 'NotificationService/UpdateNotificationRule',
     virtualValues: ({ severity }) => (severity === undefined ? { severity: 'error' } : {}),
   }
@@ -123,7 +138,8 @@ export function Rules(props: PageProps): ComponentChildren {
   const channels = value.map(({ channelId = '' }) => channelId)
   const everything = Object.fromEntries(conditions.map(([name]) => [name, 'true']))
   const listing: Listing<Rule> = {
-    ...{ kind: kindOf(channels), title: 'Rules' },
+    kind: kindOf(channels),
+    title: 'Rules',
     initial: {
       ...everything,
       severity: 'error',

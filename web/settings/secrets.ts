@@ -15,8 +15,13 @@ type Secret = Message<'WebhookSecret'>
 type Show = (shown: ShownOnce) => void
 
 const secretKind: Kind<Secret> = {
-  ...{ noun: 'secret', command: 'secret', field: 'webhookSecret', idField: 'secretId' },
-  ...{ collection: 'webhookSecrets', changedBy: 'SecretService/CreateWebhookSecret', settings: [] },
+  noun: 'secret',
+  command: 'secret',
+  field: 'webhookSecret',
+  idField: 'secretId',
+  collection: 'webhookSecrets',
+  changedBy: 'SecretService/CreateWebhookSecret',
+  settings: [],
 }
 
 export function Secrets({ route: { namespace } }: PageProps): ComponentChildren {
@@ -28,7 +33,9 @@ export function Secrets({ route: { namespace } }: PageProps): ComponentChildren 
   )
   const buttons = (secret: Secret): ComponentChildren => [
     h(FormButton, {
-      ...{ label: 'Rotate', name: `Rotate secret ${secret.secretId}`, isQuiet: true },
+      label: 'Rotate',
+      name: `Rotate secret ${secret.secretId}`,
+      isQuiet: true,
       form: rotation(secret, show),
     }),
     deleteButton(secretKind, secret, () => consequenceOf(secret)),
@@ -84,7 +91,8 @@ function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
   const help = 'The secret "default" signs all webhooks that name no other.'
   const secretOf = ({ id = '' }: Values): Secret => ({ namespace, secretId: id.trim() || 'NAME' })
   return {
-    ...{ title: 'New secret', button: 'Create' },
+    title: 'New secret',
+    button: 'Create',
     fields: [
       { ...nameField('secretId'), help },
       { name: 'algorithm', label: 'Algorithm', choices },
@@ -105,7 +113,9 @@ function creation(namespace: string, show: Show): Omit<FormProps, 'close'> {
 function rotation(secret: Secret, show: Show): Omit<FormProps, 'close'> {
   const help = 'Both sign meanwhile, so that receivers can change over. 0s ends it at once.'
   return {
-    ...{ title: `Rotate secret ${secret.secretId}`, button: 'Rotate', initial: { overlap: '1d' } },
+    title: `Rotate secret ${secret.secretId}`,
+    button: 'Rotate',
+    initial: { overlap: '1d' },
     fields: [{ name: 'overlap', label: 'The old secret ends after', help, isRequired: true }],
     command: (values) => commandOn(secretKind, secret, 'rotate', values),
     send: async (values, requestId) =>

@@ -336,7 +336,9 @@ test('what was given in a namespace goes with it', async () => {
   const grants = [{ namespace: 'default', role: admin }]
   const { apiKey } = await keyFor([...grants, { namespace: '', role: viewer }])
   await context.store.change({
-    ...{ changes: grantRemovals(store.table, 'default'), requestHash: 0, atMs: 0 },
+    changes: grantRemovals(store.table, 'default'),
+    requestHash: 0,
+    atMs: 0,
   })
   const record = store.table.get('apiKey', apiKey?.apiKeyId ?? '')
   const left = decodeKey(record?.value ?? new Uint8Array(0)).shown.grants
@@ -348,7 +350,8 @@ test('a viewer hears of events without results, until its key is revoked', async
   const { key, apiKey } = await keyFor([{ namespace: 'default', role: viewer }])
   const told: object[] = []
   const call = Object.assign(new EventEmitter(), {
-    ...{ cancelled: false, request: { namespace: '' } },
+    cancelled: false,
+    request: { namespace: '' },
     write: (message: object) => told.push(message),
     getPeer: () => '10.0.0.9:4000',
   })

@@ -19,7 +19,9 @@ const attemptFields = {
 const content = { headers: {}, body: new Uint8Array(0), contentType: '' }
 
 const attemptTo = (url: string, namespace: string): StoredWebhookAttempt => ({
-  ...{ ...attemptFields, namespace, timeoutMs: 1_000 },
+  ...attemptFields,
+  namespace,
+  timeoutMs: 1_000,
   webhook: { ...content, url, method: 'POST', responseBytesMax: 0, encodedTarget: content.body },
 })
 
@@ -27,7 +29,9 @@ test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no oth
   const store = new SoloTable()
   const sent: string[] = []
   const all: Executor = {
-    ...{ inFlight: 0, room: 1, stop: () => Promise.resolve() },
+    inFlight: 0,
+    room: 1,
+    stop: () => Promise.resolve(),
     start: ({ webhook }, done) => {
       sent.push(webhook?.url ?? 'a message')
       done({ outcome: 'SUCCEEDED' } as AttemptReport)

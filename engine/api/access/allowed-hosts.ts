@@ -63,8 +63,13 @@ export function disallowedHost(
 /** Retryable, so that an operator can add a forgotten host while the task waits. */
 function blocked(error: string, atMs: number): AttemptReport {
   return {
-    ...{ outcome: 'FAILED_RETRYABLE', status: 0, error, response: noBytes, retryAfterMs: 0 },
-    ...{ startedAtMs: atMs, endedAtMs: atMs },
+    outcome: 'FAILED_RETRYABLE',
+    status: 0,
+    error,
+    response: noBytes,
+    retryAfterMs: 0,
+    startedAtMs: atMs,
+    endedAtMs: atMs,
     details: { kind: 'BLOCKED', errorType: '', contentType: '', truncated: false },
   }
 }

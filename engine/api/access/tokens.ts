@@ -100,7 +100,10 @@ export class Tokens {
   async #verify(token: string): Promise<TokenSubject> {
     const { issuer, audience, subjectClaim } = this.#rules
     const { payload } = await jwtVerify(token, this.#keys, {
-      ...{ issuer, audience, algorithms, clockTolerance: toleranceSeconds },
+      issuer,
+      audience,
+      algorithms,
+      clockTolerance: toleranceSeconds,
       requiredClaims: ['exp', subjectClaim],
       currentDate: new Date(this.#o.clock.wallMs()),
     })

@@ -27,7 +27,9 @@ async function recordOf(
 ): Promise<AuditRecord> {
   const records: AuditRecord[] = []
   const audited = withAudit(handlers, {
-    ...{ clock, random, keepsFields: () => keepsFields },
+    clock,
+    random,
+    keepsFields: () => keepsFields,
     write: (record) => void records.push(record),
     warn: (message) => assert.fail(message),
   })

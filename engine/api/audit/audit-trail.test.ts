@@ -34,7 +34,10 @@ async function recordsOf(
   const warn = (message: string): void => assert.fail(message)
   // As a node draws: it refuses what is out of its range.
   const context = {
-    ...{ clock: new StandingClock(), random: randomInt, write, warn },
+    clock: new StandingClock(),
+    random: randomInt,
+    write,
+    warn,
     table: () => table,
   }
   const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)

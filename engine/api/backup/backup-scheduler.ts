@@ -124,8 +124,14 @@ export class BackupScheduler {
     const createdMs = context.clock.wallMs()
     const backupId = backupIdOf(createdMs, scheduleId)
     const details = {
-      ...{ location, backupId, bytesPerSecond, createdMs, scheduleId, recipients },
-      ...{ verifies: false, namesStandIns: true },
+      location,
+      backupId,
+      bytesPerSecond,
+      createdMs,
+      scheduleId,
+      recipients,
+      verifies: false,
+      namesStandIns: true,
     } satisfies BackupDetails
     const what = `makes scheduled backup ${backupId} at ${location}`
     const alongside = () => [

@@ -52,7 +52,12 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const createdMs = context.clock.wallMs()
     const backupId = backupIdOf(createdMs, drawHex(context.random, 4))
     const details = {
-      ...{ location, backupId, bytesPerSecond, createdMs, recipients, verifies: false },
+      location,
+      backupId,
+      bytesPerSecond,
+      createdMs,
+      recipients,
+      verifies: false,
       namesStandIns: context.node.metadata.allowsNewFields,
     } satisfies BackupDetails
     const what = `makes backup ${backupId} at ${location}`

@@ -196,7 +196,8 @@ export class CalendarChanges {
     const write = {
       commands: steps.map((one) => commandToFields({ type: 'StepSchedule', ...one })),
       bytes: steps.length * stepBytes + items * itemBytes,
-      ...{ returnTasks: [], returnSchedules: [] },
+      returnTasks: [],
+      returnSchedules: [],
     }
     const { outcomes } = await this.o.router.call(shard, 'write', write, this.deadlineMs)
     for (const [at, { key }] of steps.entries()) if (!outcomes[at]?.ok) this.waiting.add(key)

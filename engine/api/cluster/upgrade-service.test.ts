@@ -77,7 +77,8 @@ test('two concurrent first finalizations agree', async () => {
   store.before = () => {
     store.table.apply({
       changes: [putClusterVersion(store.table, { version: '0.2.0', level: 7 })],
-      ...{ requestHash: 0, atMs: 1 },
+      requestHash: 0,
+      atMs: 1,
     })
   }
   await finalize()

@@ -45,8 +45,12 @@ export const configKinds: readonly ConfigKind[] = [
   kindOf('Connection', connectionFields),
   { ...kindOf('Namespace', namespaceFields), idField: 'namespace' },
   {
-    ...{ name: 'RESOURCE_KIND_RULE', field: 'rule', idField: 'ruleId', fields: ruleFields },
-    ...{ message: 'NotificationRule', service: 'NotificationService' },
+    name: 'RESOURCE_KIND_RULE',
+    field: 'rule',
+    idField: 'ruleId',
+    fields: ruleFields,
+    message: 'NotificationRule',
+    service: 'NotificationService',
   },
 ]
 

@@ -100,7 +100,10 @@ export class Capacities {
     const pause = clusterPauseInForce(this.#context.store.table, this.#nowMs)
     return {
       ...(measured.rate < capacityLimits.clusterRateMin ? unknown : measured),
-      ...{ scope: '', slowStartMs: 0, overdueMs: undefined, lacksDuration: false },
+      scope: '',
+      slowStartMs: 0,
+      overdueMs: undefined,
+      lacksDuration: false,
       pausedUntilMs: pause === null ? 0 : (timestampMs(pause.until) ?? Infinity),
     }
   }

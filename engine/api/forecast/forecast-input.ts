@@ -71,8 +71,16 @@ export function checkForecast(
     v.add('peak_time', 'must lie between now and the horizon')
   }
   return {
-    ...{ namespace: namespace === '-' ? '' : namespace, queue, whatIf, focus: undefined },
-    ...{ nowMs, fromMs, untilMs, stepMs, peakMs, lateMs: durationMs(lateAfter) },
+    namespace: namespace === '-' ? '' : namespace,
+    queue,
+    whatIf,
+    focus: undefined,
+    nowMs,
+    fromMs,
+    untilMs,
+    stepMs,
+    peakMs,
+    lateMs: durationMs(lateAfter),
     peakLengthMs,
     lanesMax,
   }

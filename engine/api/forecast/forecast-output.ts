@@ -72,7 +72,10 @@ export function sourcesToWire(sources: readonly RunSource[]): object[] {
     .toSorted((a, b) => b.count - a.count || a.firstMs - b.firstMs)
     .slice(0, forecastLimits.listedMax)
     .map(({ queue, times, timeZone, jitterMs, count, scheduleCount, scheduleIds, firstMs }) => ({
-      ...{ ...namesOf(queue), times, timesSummary: timesWords(times), timeZone },
+      ...namesOf(queue),
+      times,
+      timesSummary: timesWords(times),
+      timeZone,
       jitter: jitterMs === 0 ? null : toDuration(jitterMs),
       count: String(count),
       scheduleCount: String(scheduleCount),

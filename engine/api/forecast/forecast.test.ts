@@ -57,9 +57,15 @@ test('it says where it will be late, by how much, and which schedules make the p
   assert.deepEqual(found.waitingCounts.slice(179, 185), [0, 240, 180, 120, 60, 0])
   assert.deepEqual(found.latePeriods, [
     {
-      ...{ namespace: 'default', queue: 'mail', cause: 'FORECAST_BASIS_RATE_LIMIT', rate: 1 },
-      ...{ startTime: at(3 * hourMs), peakTime: at(3 * hourMs), endTime: at(3 * hourMs + 300_000) },
-      ...{ maxDelay: toDuration(300_000), taskCount: '300' },
+      namespace: 'default',
+      queue: 'mail',
+      cause: 'FORECAST_BASIS_RATE_LIMIT',
+      rate: 1,
+      startTime: at(3 * hourMs),
+      peakTime: at(3 * hourMs),
+      endTime: at(3 * hourMs + 300_000),
+      maxDelay: toDuration(300_000),
+      taskCount: '300',
     },
   ])
   // 09:00 is busier, but fits.

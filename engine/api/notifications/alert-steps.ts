@@ -70,8 +70,13 @@ export function pruned(alert: Alert, exists: (channel: string) => boolean): Aler
 function fired(before: Alert | undefined, step: Step): Alert {
   const { condition, policy, nowMs } = step
   return {
-    ...{ condition, queue: policy.queue, status: 'firing', ...contentOf(step) },
-    ...{ startedMs: nowMs, revision: (before?.revision ?? 0) + 1, revisedMs: nowMs },
+    condition,
+    queue: policy.queue,
+    status: 'firing',
+    ...contentOf(step),
+    startedMs: nowMs,
+    revision: (before?.revision ?? 0) + 1,
+    revisedMs: nowMs,
     deliveries: deliveriesFor(policy.channels, before?.deliveries ?? []),
   }
 }

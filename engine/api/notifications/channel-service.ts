@@ -97,10 +97,19 @@ function sampleOf(
 ): Notification {
   const id = `schedd-test-${random(1, 2 ** 48).toString(36)}`
   return {
-    ...{ id, alertKey: id, status: 'firing', condition: 'test', severity: 'info' },
-    ...{ cluster: sender.cluster, namespace: channel.namespace, rule: '', queue: '' },
+    id,
+    alertKey: id,
+    status: 'firing',
+    condition: 'test',
+    severity: 'info',
+    cluster: sender.cluster,
+    namespace: channel.namespace,
+    rule: '',
+    queue: '',
     description: `Somebody tested the channel ${channel.channelId}. Nothing is wrong.`,
-    ...{ startTime: new Date(clock.wallMs()).toISOString(), subjectCount: 0, subjects: [] },
+    startTime: new Date(clock.wallMs()).toISOString(),
+    subjectCount: 0,
+    subjects: [],
   }
 }
 

@@ -52,8 +52,12 @@ async function startRelay(t: TestContext, { secure = false, hasTls = true }: Rel
   /** `busy` addresses get a 451. `onScan` runs before a mail is confirmed. */
   const behaviour = { busy: new Set<string>(), onScan: (): void => {} }
   const smtp = new SMTPServer({
-    ...{ secure, key: readFileSync(files.keyFile), cert: readFileSync(files.certificateFile) },
-    ...{ authOptional: true, allowInsecureAuth: true, disableReverseLookup: true },
+    secure,
+    key: readFileSync(files.keyFile),
+    cert: readFileSync(files.certificateFile),
+    authOptional: true,
+    allowInsecureAuth: true,
+    disableReverseLookup: true,
     disabledCommands: hasTls ? [] : ['STARTTLS'],
     onAuth({ username, password }, _, done) {
       logins.push(username)

@@ -190,9 +190,15 @@ export class Dispatcher {
         ? { status: 'firing' }
         : { status: 'resolved', resolution, endTime }),
       condition: alert.condition.toLowerCase() as Notification['condition'],
-      ...{ severity, cluster, namespace: namespaceOf(key), rule: idOf(key), queue },
+      severity,
+      cluster,
+      namespace: namespaceOf(key),
+      rule: idOf(key),
+      queue,
       description: record === undefined ? '' : ruleOf(record).description,
-      ...{ startTime: new Date(startedMs).toISOString(), subjectCount, subjects },
+      startTime: new Date(startedMs).toISOString(),
+      subjectCount,
+      subjects,
     }
   }
 }

@@ -205,8 +205,12 @@ async function compare(w: World): Promise<void> {
 async function play(t: TestContext, seed: number): Promise<void> {
   const fixture = await ScheduleFixture.start(t)
   const model: Model = {
-    ...{ state: 'none', isDraining: false, maxTasks: 0, maxCount: 0 },
-    ...{ tasks: new Map(), keys: new Map() },
+    state: 'none',
+    isDraining: false,
+    maxTasks: 0,
+    maxCount: 0,
+    tasks: new Map(),
+    keys: new Map(),
   }
   const world: World = { prng: createPrng(seed), model, fixture, made: 0 }
   await setQueue(world)

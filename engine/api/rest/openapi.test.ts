@@ -69,8 +69,15 @@ function sampleOf(schema: Parameter['schema']): JsonValue {
   if ('additionalProperties' in whole) return { key: 'x' }
   if (kind === 'int64' && schema.type === 'integer') return 7
   const samples: Readonly<Record<string, JsonValue>> = {
-    ...{ int32: 7, int64: '7', uint64: '7', double: 1.5, boolean: true, object: {} },
-    ...{ string: 'x', byte: 'AQID', 'date-time': '2027-03-01T10:00:00Z' },
+    int32: 7,
+    int64: '7',
+    uint64: '7',
+    double: 1.5,
+    boolean: true,
+    object: {},
+    string: 'x',
+    byte: 'AQID',
+    'date-time': '2027-03-01T10:00:00Z',
   }
   return whole['enum']?.at(-1) ?? whole['examples']?.[0] ?? samples[kind] ?? null
 }

@@ -24,7 +24,12 @@ async function storeUnchecked(fixture: ScheduleFixture, changes: object): Promis
   const { policy, settledMs } = lifeOf(schedule)
   await fixture.apply({
     type: 'DefineSchedule',
-    ...{ key, expectedVersion, template, nextNominalMs, policy, settledMs },
+    key,
+    expectedVersion,
+    template,
+    nextNominalMs,
+    policy,
+    settledMs,
     spec: encodeSchedule({ ...stored, message }),
     skippedSpec: new Uint8Array(0),
     awaitsEnd: false,

@@ -138,7 +138,10 @@ async function backfill({ prng, model, fixture }: World): Promise<void> {
   const untilMs = fixture.nowMs - prng.pick([0, 100_000, 5_000_000])
   const fromMs = untilMs - model.everyMs * prng.range(1, 12)
   const request = {
-    ...{ scheduleId, startTime: at(fromMs), endTime: at(untilMs), maxPerSecond: 1_000 },
+    scheduleId,
+    startTime: at(fromMs),
+    endTime: at(untilMs),
+    maxPerSecond: 1_000,
     overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
   }
   type Answer = { readonly operation: { readonly operationId: string } }

@@ -97,12 +97,17 @@ export class NotificationFixture {
       readonly store: ResourceStore
     }
     const router = new Router({
-      ...{ self: 1 as NodeId, clock, shards: new Map([[local.group, local]]) },
+      self: 1 as NodeId,
+      clock,
+      shards: new Map([[local.group, local]]),
       replicasOf: () => [2 as NodeId],
       remote: () => Promise.reject(overloaded('pendingReadsMax', 'node 2 is busy', 50)),
     })
     this.context = {
-      ...{ ...options, router, random, shardCount: (): number => (this.isShardDown ? 2 : 1) },
+      ...options,
+      router,
+      random,
+      shardCount: (): number => (this.isShardDown ? 2 : 1),
       workers: async () => {
         this.workerListCount += 1
         return this.workers

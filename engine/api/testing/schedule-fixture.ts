@@ -86,7 +86,12 @@ export class ScheduleFixture {
     const view = new ResourceView(store)
     const shardCount = (): number => 1
     const context: ResourceServicesContext = {
-      ...{ store, view, clock, random, router, shardCount },
+      store,
+      view,
+      clock,
+      random,
+      router,
+      shardCount,
       workers: async () => [],
       testConnection: () => Promise.reject(new Error('this process connects to no brokers')),
     }

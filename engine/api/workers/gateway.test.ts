@@ -47,12 +47,17 @@ async function start(t: TestContext, ttlMs: number): Promise<Fixture> {
   const shard = await startSoloMatcher(t)
   const { clock, replica, local } = shard
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
   const gateway = new WorkerGateway({
-    ...{ nodeId: soloNode, router, random: createPrng(1).range, shardCount: () => 1 },
+    nodeId: soloNode,
+    router,
+    random: createPrng(1).range,
+    shardCount: () => 1,
     clock: {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs() + fixture.skewMs,
@@ -95,13 +100,28 @@ async function assigned(fixture: Fixture): Promise<void> {
 /** A schedule for workers whose runs make room for the next. */
 const replacing = (nowMs: number): Command => ({
   type: 'DefineSchedule',
-  ...{ key, expectedVersion: 0, requestHash: 0, updatesRuns: false, awaitsEnd: false },
-  ...{ spec: new Uint8Array(0), skippedSpec: new Uint8Array(0), step: undefined },
+  key,
+  expectedVersion: 0,
+  requestHash: 0,
+  updatesRuns: false,
+  awaitsEnd: false,
+  spec: new Uint8Array(0),
+  skippedSpec: new Uint8Array(0),
+  step: undefined,
   template: workDefinition(0),
   policy: {
-    ...{ overlap: 'CANCEL_OTHER', concurrentRunsMax: 1, bufferMax: 1, followsRuns: false },
-    ...{ catchup: 'ALL', catchupWindowMs: 60_000, catchupRunsMax: 1, graceMs: 60_000 },
-    ...{ runsMax: 0, pauseAfterFailures: 0, resumeAfterMs: 0, deleteAfterMs: undefined },
+    overlap: 'CANCEL_OTHER',
+    concurrentRunsMax: 1,
+    bufferMax: 1,
+    followsRuns: false,
+    catchup: 'ALL',
+    catchupWindowMs: 60_000,
+    catchupRunsMax: 1,
+    graceMs: 60_000,
+    runsMax: 0,
+    pauseAfterFailures: 0,
+    resumeAfterMs: 0,
+    deleteAfterMs: undefined,
     callbacks: [],
   },
   settledMs: nowMs - 1,
@@ -110,8 +130,13 @@ const replacing = (nowMs: number): Command => ({
 
 const occurrence = (nominalMs: number): Command => ({
   type: 'TriggerSchedule',
-  ...{ key, expectedVersion: 0, source: 'MANUAL', isExact: true, requestHash: 0 },
-  ...{ overlap: 'CANCEL_OTHER', runs: [{ nominalMs, fireAtMs: nominalMs }] },
+  key,
+  expectedVersion: 0,
+  source: 'MANUAL',
+  isExact: true,
+  requestHash: 0,
+  overlap: 'CANCEL_OTHER',
+  runs: [{ nominalMs, fireAtMs: nominalMs }],
 })
 
 const looked = async (fixture: Fixture, times: number): Promise<void> => {

@@ -182,8 +182,12 @@ export class WorkerGateway {
       const { sessionId, workerId, ttlMs } = worker.info
       const count = Math.min(worker.room, linkLimits.orderMax)
       const order = {
-        ...{ sessionId, nodeId: this.o.nodeId, ttlMs: sessionLifeMs(ttlMs) },
-        ...{ worker: workerId, interests, count },
+        sessionId,
+        nodeId: this.o.nodeId,
+        ttlMs: sessionLifeMs(ttlMs),
+        worker: workerId,
+        interests,
+        count,
       }
       orders.push({ worker, order, names: interests.map(nameOf) })
     }

@@ -21,7 +21,9 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
   await createWork(solo, 'a')
   const ordered: unknown[] = []
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: (group) => [group === soloGroup ? soloNode : otherNode],
     remote: async () => {
       // By now the first shard has given its task.
@@ -45,7 +47,9 @@ test('a worker that lost its rights while it waited is given nothing', async (t)
   const solo = await startSoloMatcher(t)
   const { clock, local } = solo
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
@@ -75,13 +79,17 @@ test('a repeated call is not given the lease that another worker got meanwhile',
   const { machine } = local.replica
   await createWork(solo, 'a')
   const atLeader = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
   let beforeRead = async (): Promise<void> => {}
   const router = new Router({
-    ...{ self: otherNode, clock, shards: new Map() },
+    self: otherNode,
+    clock,
+    shards: new Map(),
     replicasOf: () => [soloNode],
     remote: async (_, group, { name, request }, timeoutMs) => {
       if (name === 'read') await beforeRead()
@@ -114,7 +122,9 @@ test('WORKER-7: big tasks are leased as far as an answer holds them; the others 
   const spec = encodeSpec({ ...words, payload: Buffer.alloc(250_000, 'x') })
   for (let at = 0; at < 20; at += 1) await createWork(solo, `t${at}`, { spec })
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

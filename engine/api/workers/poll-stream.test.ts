@@ -21,7 +21,9 @@ interface Endpoint {
 
 async function openEndpoint(t: TestContext, { clock, local }: SoloMatcher): Promise<Endpoint> {
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

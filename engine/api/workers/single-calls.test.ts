@@ -17,7 +17,9 @@ test('a heartbeat says how long the lease lasts, which is never beyond its attem
   const solo = await startSoloMatcher(t)
   const { clock, local } = solo
   const router = new Router({
-    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })

@@ -48,7 +48,13 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     token: Number(leaseToken),
   }))
   const info: WorkerInfo = {
-    ...{ namespace, workerId, queues, handlers, ttlMs, capacity, labels },
+    namespace,
+    workerId,
+    queues,
+    handlers,
+    ttlMs,
+    capacity,
+    labels,
     clientVersion: clientVersion.slice(0, clientVersionCharsMax),
     sessionId: sessionOf(`${namespace}/${workerId}`),
     address,

@@ -112,19 +112,29 @@ export class MetadataGroup {
     })
     machine.bind(this.handle)
     this.client = new MetadataClient({
-      ...{ machine, handle: this.handle, clock, askLeader },
+      machine,
+      handle: this.handle,
+      clock,
+      askLeader,
       assertKnown: (type) => assertKnown(this.levels, type),
     })
     const { client, leads } = this
     this.journal = new JournalWriter({ client, clock, warn })
     const failureDetector = new FailureDetector({
-      ...{ client, clock, leads, isAlive, levelOf },
+      client,
+      clock,
+      leads,
+      isAlive,
+      levelOf,
       signs: () => machine.signs,
       nodes: () => machine.state.nodes.map((node) => node.id),
       offsetMs: options.clockOffsetMs,
     })
     const replacer = new Replacer({
-      ...{ clock, leads, state: () => machine.state, isAlive },
+      clock,
+      leads,
+      state: () => machine.state,
+      isAlive,
       afterMs: options.cluster.replaceAfterMs,
       isFit: (node) => isFitIn(machine.state, options.isAlive)(node),
       status: options.reportedGroupStatus,

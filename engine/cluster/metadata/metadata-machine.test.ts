@@ -87,7 +87,9 @@ test('queue and node events are recorded and survive a restart', async (t) => {
     const { clock, machine, client } = stand
     const reader = new MetadataReader(() => ({ machine, client }), clock)
     const service = new EventService({
-      ...{ router: undefined as never, clock, shardCount: () => 0 },
+      router: undefined as never,
+      clock,
+      shardCount: () => 0,
       metadata: reader,
     })
     const answer = await service.list(codec.decode(codec.encode(request)), call)
@@ -115,7 +117,10 @@ test('queue and node events are recorded and survive a restart', async (t) => {
   const alive = new Set([1, 2])
   const { clock, machine } = stand
   const watch = new FailureDetector({
-    ...{ client, clock, leads: () => true, signs: () => machine.signs },
+    client,
+    clock,
+    leads: () => true,
+    signs: () => machine.signs,
     nodes: () => [1, 2],
     isAlive: (node) => alive.has(node),
     levelOf: () => undefined,
@@ -208,7 +213,9 @@ test('AUDIT-2: values of credentials that older versions wrote down are taken ou
   }
   const changes = async (): Promise<string[]> => {
     const { records } = await stand.machine.audits.list({
-      ...{ before: undefined, matches: () => true, limit: 10 },
+      before: undefined,
+      matches: () => true,
+      limit: 10,
     })
     return records.map(({ change }) => change)
   }
@@ -242,7 +249,10 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
     [2, 1],
   ])
   const watch = new FailureDetector({
-    ...{ client, clock, leads: () => true, signs: () => machine.signs },
+    client,
+    clock,
+    leads: () => true,
+    signs: () => machine.signs,
     nodes: () => nodes,
     isAlive: () => true,
     levelOf: (node) => heard.get(node),

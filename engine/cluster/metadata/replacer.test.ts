@@ -21,7 +21,10 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   })
   let state: Topology = {
     ...emptyTopology,
-    ...{ clusterName: 'test', nodes, shards, replicationFactor: 3 },
+    clusterName: 'test',
+    nodes,
+    shards,
+    replicationFactor: 3,
     placement: placeShards(nodes, shards, 3),
   }
   const clock = new StandingClock()
@@ -38,7 +41,13 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   }
   settle()
   const reportOf = (group: number): GroupReport => ({
-    ...{ group, leads: true, leader: 1, term: 1, last: 1, commit: 1, applied: 1 },
+    group,
+    leads: true,
+    leader: 1,
+    term: 1,
+    last: 1,
+    commit: 1,
+    applied: 1,
     isChanging: false,
     members: (voters[group - 1] ?? []).map((member) => {
       const heard = alive.has(member.node) || heardByOthers.has(member.node)
@@ -47,7 +56,12 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   })
   const isAlive = (node: number): boolean => alive.has(node)
   const them = {
-    ...{ clock, alive, heardByOthers, told, settle, leads: true },
+    clock,
+    alive,
+    heardByOthers,
+    told,
+    settle,
+    leads: true,
     get state(): Topology {
       return state
     },
@@ -67,7 +81,11 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     },
   }
   const replacer = new Replacer({
-    ...{ clock, afterMs, leads: () => them.leads, state: () => state, isAlive },
+    clock,
+    afterMs,
+    leads: () => them.leads,
+    state: () => state,
+    isAlive,
     isFit: (node) => isFitIn(state, isAlive)(node),
     status: async () => new Map(state.placement.map((_, i) => [i + 1, reportOf(i + 1)])),
     propose: async (command) => them.apply(command),

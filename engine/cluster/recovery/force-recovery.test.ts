@@ -42,7 +42,9 @@ async function survivor(t: TestContext) {
 }
 
 const orderOf = (more: Partial<RecoveryOrder> = {}): RecoveryOrder => ({
-  ...{ keep: [{ group, number: 1 }], leave: [], lost },
+  keep: [{ group, number: 1 }],
+  leave: [],
+  lost,
   ...more,
 })
 

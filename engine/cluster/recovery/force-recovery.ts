@@ -149,7 +149,10 @@ async function openMachine(
   }
   if (group === metadataGroupId) {
     const machine = await MetadataMachine.open({
-      ...{ store, bootstrap: membership, onFatal, wallMs: () => clock.wallMs() },
+      store,
+      bootstrap: membership,
+      onFatal,
+      wallMs: () => clock.wallMs(),
       // Old audit rows are removed later, by the running node.
       auditKeptDays: 3_660,
       onChange: () => {},

@@ -12,7 +12,9 @@ import { planRecovery } from './recovery-plan.ts'
 
 const state: Topology = {
   ...emptyTopology,
-  ...{ clusterName: 'test', shards: 3, replicationFactor: 3 },
+  clusterName: 'test',
+  shards: 3,
+  replicationFactor: 3,
   nodes: [1, 2, 3, 4, 5].map((id) => ({ id, zone: `z${id}`, client: '', peer: '', admin: '' })),
   placement: [
     [1, 2, 3],
@@ -35,7 +37,14 @@ interface Told {
 
 function reportOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeReport> {
   const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupReport => ({
-    ...{ group, last, lastTerm, leads, leader: 0, term: lastTerm, commit: 1, applied: 1 },
+    group,
+    last,
+    lastTerm,
+    leads,
+    leader: 0,
+    term: lastTerm,
+    commit: 1,
+    applied: 1,
     isChanging: false,
     members: (state.placement[group - 1] ?? [1, 2, 3, 4, 5]).map((node) => {
       const number = state.members?.find((m) => m.group === group && m.node === node)?.number ?? 0

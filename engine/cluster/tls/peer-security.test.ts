@@ -81,20 +81,23 @@ async function talk(
   const made = [first, second].map(
     (security, i) =>
       new PeerTransport({
-        ...{
-          self: (i === 0 ? claims : 2) as NodeId,
-          clusterId: cluster,
-          version: 'test',
-          security,
-        },
-        ...{ isDraining: () => false, backlogged: () => [], sessionId: i, incarnation: i },
+        self: (i === 0 ? claims : 2) as NodeId,
+        clusterId: cluster,
+        version: 'test',
+        security,
+        isDraining: () => false,
+        backlogged: () => [],
+        sessionId: i,
+        incarnation: i,
         listen: `127.0.0.1:${ports[i]}`,
         peers: [{ node: (i === 0 ? 2 : claims) as NodeId, address: `127.0.0.1:${ports[1 - i]}` }],
         clock: systemClock,
         onCall: async () => ({ body: Buffer.from('answer') }),
         admit: async () => undefined,
         tombstoneFor: () => undefined,
-        ...{ onTombstone: () => {}, onPong: () => {}, warn: () => {} },
+        onTombstone: () => {},
+        onPong: () => {},
+        warn: () => {},
       }),
   )
   for (const transport of made) {

@@ -127,7 +127,11 @@ test('addresses with names, numbers and brackets', () => {
 
 function linkTo(t: TestContext, port: number, clock = systemClock): PeerLink {
   const link = new PeerLink({
-    ...{ incarnation: 1, self: 1 as NodeId, node: 2 as NodeId, clusterId: 'c', clock },
+    incarnation: 1,
+    self: 1 as NodeId,
+    node: 2 as NodeId,
+    clusterId: 'c',
+    clock,
     security: openPeers,
     address: `127.0.0.1:${port}`,
     onLost: () => {},

@@ -89,7 +89,10 @@ test('a link says when nobody listens at its address', { timeout: 20_000 }, asyn
   const heard: boolean[] = []
   await new Promise<void>((resolve) => {
     const link = new PeerLink({
-      ...{ incarnation: 1, self: 1 as NodeId, node: 2 as NodeId, clusterId: 'test' },
+      incarnation: 1,
+      self: 1 as NodeId,
+      node: 2 as NodeId,
+      clusterId: 'test',
       address: `127.0.0.1:${address.port}`,
       clock: systemClock,
       security: openPeers,

@@ -81,7 +81,10 @@ async function sendEverything({ from }: Pair): Promise<{ call: string; snapshot:
   from.send(2 as NodeId, 1 as GroupId, heartbeat)
   from.flush()
   const membership = {
-    ...{ voters: [1 as NodeId], votersOutgoing: [], learners: [], learnersNext: [] },
+    voters: [1 as NodeId],
+    votersOutgoing: [],
+    learners: [],
+    learnersNext: [],
     autoLeave: false,
   }
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -90,7 +93,10 @@ async function sendEverything({ from }: Pair): Promise<{ call: string; snapshot:
   const snapshot = await from.sendSnapshot(
     { group: 1 as GroupId, from: 1 as NodeId, to: 2 as NodeId },
     {
-      ...{ meta: { index: 1 as LogIndex, term, membership }, term, name: 's', first: 0 },
+      meta: { index: 1 as LogIndex, term, membership },
+      term,
+      name: 's',
+      first: 0,
       chunks: chunks(),
     },
   )

@@ -28,7 +28,10 @@ function attemptOn(...given: Parameters<typeof plainAttemptOn>): StoredWebhookAt
   const { webhook } = attempt
   const spec = encodeSpec({
     target: { webhook: { ...webhook, method: 1 } },
-    ...{ payload: webhook.body, contentType: '', labels: {}, metadata: {} },
+    payload: webhook.body,
+    contentType: '',
+    labels: {},
+    metadata: {},
   })
   const encodedTarget = defined(splitSpec(spec).webhook, 'it is a webhook')
   return { ...attempt, webhook: { ...webhook, encodedTarget } }

@@ -174,7 +174,8 @@ function randomGrant(prng: Prng, leader: Machine): Command {
 function randomTouch(prng: Prng, leader: Machine): Command {
   const sessionId = prng.pick(sessionIds)
   const items = leader.leasesOf(sessionId).map(({ number, token }) => ({
-    ...{ task: number, started: prng.chance({ numerator: 1, denominator: 2 }) },
+    task: number,
+    started: prng.chance({ numerator: 1, denominator: 2 }),
     token: token - (prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0),
     progress: prng.pick([undefined, 'half', 'whole']),
   }))

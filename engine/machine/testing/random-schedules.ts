@@ -38,7 +38,10 @@ export function randomScheduleCommand(prng: Prng, leader: Machine, key: string):
     }
     case 2:
       return {
-        ...{ type: 'RemoveSchedule', ...change, cancelsRuns: prng.range(0, 2) === 0, memoryMs: 9 },
+        type: 'RemoveSchedule',
+        ...change,
+        cancelsRuns: prng.range(0, 2) === 0,
+        memoryMs: 9,
         ...(prng.range(0, 2) === 0 ? {} : { creationMemoryMs: 9_000 }),
       }
     case 3:

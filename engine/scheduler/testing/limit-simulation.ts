@@ -37,7 +37,10 @@ type PlayedTask = Pick<TaskRecord, 'key' | 'definition'>
 
 const spec = encodeSpec({
   target: { webhook: { url: targetUrl, method: 1, headers: {} } },
-  ...{ payload: new Uint8Array(0), contentType: '', labels: {}, metadata: {} },
+  payload: new Uint8Array(0),
+  contentType: '',
+  labels: {},
+  metadata: {},
 })
 
 export function taskOfKey(concurrencyKey: string): PlayedTask {

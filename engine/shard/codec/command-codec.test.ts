@@ -45,7 +45,11 @@ test('fields that a newer build added at the end are ignored', () => {
       const whole = [...commandToFields(drawn)]
       // What came to a command later and is not there holds its place with 0.
       const least: Partial<Record<Command['type'], number>> = {
-        ...{ CreateTask: 6, CancelTask: 5, GrantLeases: 5, DeleteTask: 7, RemoveSchedule: 7 },
+        CreateTask: 6,
+        CancelTask: 5,
+        GrantLeases: 5,
+        DeleteTask: 7,
+        RemoveSchedule: 7,
       }
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)

@@ -89,7 +89,9 @@ const keyed: TaskDefinition = {
 const kept: TaskDefinition = {
   ...definition,
   extra: {
-    ...{ jitterMs: 0, callbacks: [], basicSpec: bytesOf('') },
+    jitterMs: 0,
+    callbacks: [],
+    basicSpec: bytesOf(''),
     retentions: [
       { state: 'FAILED', ms: 1_209_600_000 },
       { state: 'COMPLETED', ms: 60_000 },
@@ -119,8 +121,11 @@ const details = {
 
 const removal = {
   type: 'DeleteTask',
-  ...{ key: 'default/a', expectedVersion: 3 },
-  ...{ force: false, requestHash: 0, memoryMs: 0 },
+  key: 'default/a',
+  expectedVersion: 3,
+  force: false,
+  requestHash: 0,
+  memoryMs: 0,
 } as const
 const commands: { readonly [T in Command['type']]: readonly Extract<Command, { type: T }>[] } = {
   AdvanceClock: [
@@ -139,13 +144,21 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     { type: 'CreateTask', key: 'default/a', definition: keyed, requestHash: 0 },
     { type: 'CreateTask', key: 'default/a', definition: kept, requestHash: 0 },
     {
-      ...{ type: 'CreateTask', key: 'default/a', definition, requestHash: hash },
-      ...{ claim: { ...claim, onConflict: 'REPLACE' }, memoryMs: 86_400_000 },
+      type: 'CreateTask',
+      key: 'default/a',
+      definition,
+      requestHash: hash,
+      claim: { ...claim, onConflict: 'REPLACE' },
+      memoryMs: 86_400_000,
     },
     ...workers.pulledTasks(definition),
     {
-      ...{ type: 'CreateTask', key: 'default/a', definition, requestHash: hash },
-      ...{ claim: { ...claim, onConflict: 'DEBOUNCE', maxWaitMs: 60_000 }, memoryMs: 9 },
+      type: 'CreateTask',
+      key: 'default/a',
+      definition,
+      requestHash: hash,
+      claim: { ...claim, onConflict: 'DEBOUNCE', maxWaitMs: 60_000 },
+      memoryMs: 9,
     },
   ],
   UpdateTask: [

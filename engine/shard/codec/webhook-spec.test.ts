@@ -10,13 +10,21 @@ const seed = 55
 const text = fc.string({ unit: 'grapheme', maxLength: 150 })
 const texts = fc.dictionary(fc.stringMatching(/^[a-z-]{1,9}$/), text, { maxKeys: 3 })
 const webhook = fc.record({
-  ...{ url: text, method: fc.nat(6), headers: texts, signingSecret: text, credential: text },
-  ...{ templatePayload: fc.boolean(), responseBytesMax: fc.integer(), unsigned: fc.boolean() },
+  url: text,
+  method: fc.nat(6),
+  headers: texts,
+  signingSecret: text,
+  credential: text,
+  templatePayload: fc.boolean(),
+  responseBytesMax: fc.integer(),
+  unsigned: fc.boolean(),
 })
 const spec = fc.record({
   target: fc.oneof(fc.record({ webhook }), fc.record({ worker: fc.record({ handler: text }) })),
-  ...{ payload: fc.uint8Array({ maxLength: 200 }), contentType: text },
-  ...{ labels: texts, metadata: texts },
+  payload: fc.uint8Array({ maxLength: 200 }),
+  contentType: text,
+  labels: texts,
+  metadata: texts,
   traceContext: fc.option(fc.record({ traceparent: text, tracestate: text })),
   retryPolicy: fc.option(fc.constant({ ignoreRetryAfter: true, maxRetryAfter: null, rules: [] })),
 })

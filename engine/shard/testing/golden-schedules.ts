@@ -162,7 +162,10 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
     RemoveSchedule: [
       { type: 'RemoveSchedule', ...changed, cancelsRuns: true, memoryMs: 60_000 },
       {
-        ...{ type: 'RemoveSchedule', ...changed, cancelsRuns: true, memoryMs: 60_000 },
+        type: 'RemoveSchedule',
+        ...changed,
+        cancelsRuns: true,
+        memoryMs: 60_000,
         creationMemoryMs: 600_000,
       },
     ],

@@ -29,22 +29,34 @@ export function pulledTasks(
     { ...extra, concurrencyKey: 'k', handler: '', fairness: { key: 'tenant 7', weight: 1 } },
     { ...extra, orderingKey: 'account 7' },
   ].map((more) => ({
-    ...{ type: 'CreateTask', key: 'default/a', requestHash: 0 },
+    type: 'CreateTask',
+    key: 'default/a',
+    requestHash: 0,
     definition: { ...definition, extra: more },
   }))
 }
 
 /** The row of a task that shares its queue. */
 const sharedDue: DueRow = {
-  ...{ dueMs: 1, number: 2, kind: 'FIRE', priority: 9, key: 'default/a' },
+  dueMs: 1,
+  number: 2,
+  kind: 'FIRE',
+  priority: 9,
+  key: 'default/a',
   extra: { queue: 'mail', fairnessKey: 'tenant 7', weight: 5 },
 }
 
 /** The row of a task that holds up others of its ordering key. */
 const orderedDue: DueRow = {
-  ...{ dueMs: 9, number: 2, kind: 'FIRE', priority: 9, key: 'default/a' },
+  dueMs: 9,
+  number: 2,
+  kind: 'FIRE',
+  priority: 9,
+  key: 'default/a',
   extra: {
-    ...{ queue: 'mail', fairnessKey: '', weight: 1 },
+    queue: 'mail',
+    fairnessKey: '',
+    weight: 1,
     turn: { among: 'default/mail\naccount 7', atMs: 1, isBetween: true },
   },
 }

@@ -215,7 +215,11 @@ const commands: Commands = {
       claim,
     ),
     record({
-      ...{ type: typed('CreateTask'), key: text, definition, requestHash: natural, claim },
+      type: typed('CreateTask'),
+      key: text,
+      definition,
+      requestHash: natural,
+      claim,
       memoryMs: fc.integer({ min: 1, max: 2 ** 40 }),
     }),
   ),

@@ -233,7 +233,9 @@ export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
       .tuple(
         record({
           type: typed('RemoveSchedule'),
-          ...{ ...changed, cancelsRuns: flag, memoryMs: natural },
+          ...changed,
+          cancelsRuns: flag,
+          memoryMs: natural,
         }),
         optional(fc.integer({ min: 1, max: 2 ** 40 })),
       )

@@ -90,7 +90,10 @@ export class Workers {
       const dueMs = isOfBatch ? Math.ceil(someMs / batchEveryMs) * batchEveryMs : someMs
       this.dueMs.set(key, dueMs)
       const task = {
-        ...{ taskId, queue, target: { worker: {} }, scheduleTime: timestamp(dueMs) },
+        taskId,
+        queue,
+        target: { worker: {} },
+        scheduleTime: timestamp(dueMs),
         attemptTimeout: duration(120_000),
         retryPolicy: { minBackoff: duration(100), maxBackoff: duration(500), maxAttempts: 100 },
         retention: duration(3_600_000),
@@ -117,8 +120,11 @@ export class Workers {
     const { api } = this
     this.serial += 1
     const request = {
-      ...{ workerId: worker, queues: [queue], requestId: `${worker}-${this.serial}` },
-      ...{ maxTasks: api.prng.range(1, 4), wait: duration(api.prng.pick([0, 1_000])) },
+      workerId: worker,
+      queues: [queue],
+      requestId: `${worker}-${this.serial}`,
+      maxTasks: api.prng.range(1, 4),
+      wait: duration(api.prng.pick([0, 1_000])),
       leaseTtl: duration(ttlMs),
     }
     for (let tries = 0; tries < 3; tries += 1) {
@@ -138,8 +144,13 @@ export class Workers {
     const { api, sim } = this
     const key = `default/${task.taskId}`
     const lease: WorkLease = {
-      ...{ key, worker, token: Number(attempt.leaseToken), attempt: attempt.attemptNumber },
-      ...{ givenMs: api.nowMs, trustedMs: sentMs + ttlMs, stoppedMs: Number.POSITIVE_INFINITY },
+      key,
+      worker,
+      token: Number(attempt.leaseToken),
+      attempt: attempt.attemptNumber,
+      givenMs: api.nowMs,
+      trustedMs: sentMs + ttlMs,
+      stoppedMs: Number.POSITIVE_INFINITY,
     }
     api.sim.history.saw('work given')
     if (attempt.attemptNumber > 1) api.sim.history.saw('work given again')
