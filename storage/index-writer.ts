@@ -43,7 +43,7 @@ interface Block {
 const noHead = new Uint8Array(0)
 
 export class IndexWriter {
-  private readonly o: IndexWriterOptions
+  private readonly options: IndexWriterOptions
   private readonly blocks: Block[] = []
   /** By first number, then by prefix. */
   private readonly blocksAt = new Map<number, Map<number, Block>>()
@@ -52,7 +52,7 @@ export class IndexWriter {
   private pageBytes = 0
 
   constructor(options: IndexWriterOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Removals take effect before additions. An entry that exists is replaced by calling both. */
@@ -119,10 +119,10 @@ export class IndexWriter {
 
   private writeBlock(batch: StateBatch, block: Block): void {
     const { removed, added } = block
-    const isDense = this.o.makesPages && added.length >= pageEntriesMin
+    const isDense = this.options.makesPages && added.length >= pageEntriesMin
     if (!isDense && removed === 0) return this.writeRows(batch, block)
     const pageKey = pageKeyOf(this.keyOf(block, 0))
-    const stored = this.o.store.get(pageKey) ?? noPage
+    const stored = this.options.store.get(pageKey) ?? noPage
     if (stored === noPage && !isDense) return this.writeRows(batch, block)
     const gone = removed & placesOf(stored)
     // PAGE-1: what is not in the page is a row.
@@ -136,7 +136,7 @@ export class IndexWriter {
   private moveRemovedToRows(batch: StateBatch, block: Block): void {
     if (block.removed === 0) return
     const pageKey = pageKeyOf(this.keyOf(block, 0))
-    const stored = this.o.store.get(pageKey) ?? noPage
+    const stored = this.options.store.get(pageKey) ?? noPage
     const moved = block.removed & placesOf(stored)
     if (moved === 0) return
     for (const [place, value] of decodePage(stored).entries()) {
@@ -159,7 +159,7 @@ export class IndexWriter {
   }
 
   private keyOf({ prefix, firstNumber }: Block, place: number): Uint8Array {
-    return this.o.keyOf(prefix, firstNumber + place)
+    return this.options.keyOf(prefix, firstNumber + place)
   }
 }
 

@@ -33,7 +33,7 @@ export interface NodeProcessOptions {
 export class NodeProcess {
   readonly id: number
   readonly directory: string
-  private readonly o: NodeProcessOptions
+  private readonly options: NodeProcessOptions
   private child: ChildProcess | undefined
   private exited: Promise<number | string> = Promise.resolve(0)
   private output: WriteStream | undefined
@@ -44,7 +44,7 @@ export class NodeProcess {
   starts = 0
 
   constructor(options: NodeProcessOptions) {
-    this.o = options
+    this.options = options
     this.id = options.id
     this.directory = options.directory
     mkdirSync(options.directory, { recursive: true })
@@ -75,15 +75,20 @@ export class NodeProcess {
     const output = createWriteStream(this.logPath, { flags: 'a' })
     this.output = output
     // Sources and what is built of them lie alike, but for the end of the name.
-    const folder = this.o.program?.() ?? root
+    const folder = this.options.program?.() ?? root
     const main = join(folder, 'cli', `main${extname(import.meta.filename)}`)
-    const args = [...(this.o.execArguments ?? []), main, 'serve', '--config', this.configPath]
-    const [program = '', ...rest] = [...(this.o.launcher ?? []), process.execPath, ...args]
+    const args = [...(this.options.execArguments ?? []), main, 'serve', '--config', this.configPath]
+    const [program = '', ...rest] = [...(this.options.launcher ?? []), process.execPath, ...args]
     const child = spawn(program, rest, {
       cwd: this.directory,
-      env: { ...process.env, NODE_ENV: 'production', SCHEDD_STOP_ON_STDIN_END: '1', ...this.o.env },
+      env: {
+        ...process.env,
+        NODE_ENV: 'production',
+        SCHEDD_STOP_ON_STDIN_END: '1',
+        ...this.options.env,
+      },
       // The pipe ends with this process, whatever ends it: no node is left behind.
-      stdio: ['pipe', this.o.stdout ?? 'pipe', 'pipe'],
+      stdio: ['pipe', this.options.stdout ?? 'pipe', 'pipe'],
     })
     child.stdin?.on('error', () => {})
     this.child = child
@@ -112,7 +117,7 @@ export class NodeProcess {
     }
     if (line.event === undefined) return
     this.seen.push(line)
-    this.o.onLine?.(line)
+    this.options.onLine?.(line)
     const settled = this.waiters.filter((waiter) => waiter.matches(line))
     this.waiters = this.waiters.filter((waiter) => !settled.includes(waiter))
     for (const waiter of settled) waiter.resolve(line)

@@ -55,13 +55,13 @@ export class ScriptedNode {
   readonly id: number
   readonly grpc: string
   readonly rest: string
-  private readonly o: NodeOptions
+  private readonly options: NodeOptions
   private readonly grpcServer = new Server({ 'grpc.enable_channelz': 0 })
   private readonly listeners: readonly (readonly [Listener, port: number])[]
   private readonly sockets = new Set<Socket>()
 
   constructor(options: NodeOptions) {
-    this.o = options
+    this.options = options
     this.id = options.id
     this.grpc = `127.0.0.1:${options.grpcPort}`
     this.rest = `http://127.0.0.1:${options.restPort}`
@@ -95,7 +95,7 @@ export class ScriptedNode {
   }
 
   private async answer(name: string, request: object, caller: Caller): Promise<object> {
-    const { script, real, shardMap } = this.o
+    const { script, real, shardMap } = this.options
     if (name === 'GetShardMap') return script.isPartitioned ? await never() : shardMap()
     const forward = (): Promise<object> =>
       real.call(methods.get(name) as Method, request, caller.authorization).catch((error) => {
@@ -140,7 +140,7 @@ export class ScriptedNode {
   }
 
   private grpcHandler(name: string): unknown {
-    const { script, real, id: node } = this.o
+    const { script, real, id: node } = this.options
     const method = methods.get(name) as Method
     if (name === 'PollTasks') {
       return serverStream((call) => {

@@ -38,7 +38,7 @@ export function plainUrl(url: string): string {
 }
 
 export class DisabledTargets {
-  private readonly o: {
+  private readonly options: {
     /** A function, because the metadata group starts after this object is created. */
     readonly store: () => ResourceStore
     readonly clock: Clock
@@ -46,13 +46,13 @@ export class DisabledTargets {
   }
   private readonly disabling = new Set<string>()
 
-  constructor(options: DisabledTargets['o']) {
-    this.o = options
+  constructor(options: DisabledTargets['options']) {
+    this.options = options
   }
 
   /** Why nothing is sent to a target; undefined: it is enabled. */
   refusalOf(target: TargetName): string | undefined {
-    const { table } = this.o.store()
+    const { table } = this.options.store()
     if (table.countOf('disabledTarget') === 0) return undefined
     const found = readTarget(table, targetKey(target))
     if (found === undefined) return undefined
@@ -67,14 +67,14 @@ export class DisabledTargets {
     const key = targetKey(target)
     if (this.disabling.has(key) || this.disabling.size >= disablingMax) return
     this.disabling.add(key)
-    const { clock, warn } = this.o
+    const { clock, warn } = this.options
     const atMs = clock.wallMs()
     const url = plainUrl(target.url)
     const value = targetCodec.encode({ ...target, ...by, url, disableTime: toTimestamp(atMs) })
     const changes = [{ kind: 'disabledTarget', key, expected: 'absent', value }] as const
     const fields = { namespace: target.namespace, url: target.url, task: by.taskId }
     const failed = 'a target could not be disabled'
-    void this.o
+    void this.options
       .store()
       .change({ changes, requestHash: 0, atMs }, changeTimeoutMs)
       .then((outcome) => {

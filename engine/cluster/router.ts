@@ -49,19 +49,19 @@ export interface RouterOptions {
 }
 
 export class Router {
-  private readonly o: RouterOptions
+  private readonly options: RouterOptions
   private readonly hints = new Map<GroupId, NodeId>()
   private stopped = false
   /** Lease requests in flight: their attempts start when the answer arrives. */
   readonly orders = new Set<object>()
 
   constructor(options: RouterOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Whether commands may use the feature: every node understands it (TOPOLOGY-17). */
   allows(feature: ShardFeature): boolean {
-    return this.o.allows?.(feature) ?? true
+    return this.options.allows?.(feature) ?? true
   }
 
   stop(): void {
@@ -92,7 +92,7 @@ export class Router {
     // An unanswered attempt may still commit, whatever later attempts return.
     let maybeDone: SchedulerError | undefined
     for (;;) {
-      const leftMs = deadlineMs - this.o.clock.monotonicMs()
+      const leftMs = deadlineMs - this.options.clock.monotonicMs()
       // A node that was stalled must not perform a write that its client has long given up on.
       if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? tooLate(group)
       try {
@@ -108,11 +108,11 @@ export class Router {
         if (!isRetriable(error) || this.stopped) throw failure
         // After a lost answer, a retry would grant more leases than the caller has slots.
         if (grantsLeases && error.tryAgain === 'sameRequestId') throw failure
-        if (deadlineMs - this.o.clock.monotonicMs() <= delayMs) throw failure
+        if (deadlineMs - this.options.clock.monotonicMs() <= delayMs) throw failure
         hops += 1
         if (again && hops <= hopsAtOnceMax) continue
         hops = 0
-        await pause(this.o.clock, delayMs)
+        await pause(this.options.clock, delayMs)
         delayMs = Math.min(delayMs * 2, retryDelayMaxMs)
       }
     }
@@ -135,11 +135,12 @@ export class Router {
     options: { readonly leftMs: number; readonly attempt: number },
   ): Promise<AnswerOf<N>> {
     const timeoutMs = Math.max(1, Math.min(options.leftMs, callTimeoutMaxMs))
-    const local = this.o.shards.get(group)
+    const local = this.options.shards.get(group)
     const target = this.targetOf(group, local, options.attempt)
-    if (target === this.o.self && local !== undefined) return answerLocally(local, call, timeoutMs)
+    if (target === this.options.self && local !== undefined)
+      return answerLocally(local, call, timeoutMs)
     if (target === undefined) throw notLeaderError(group, 0)
-    return this.o.remote(target, group, call, timeoutMs)
+    return this.options.remote(target, group, call, timeoutMs)
   }
 
   private targetOf(
@@ -147,10 +148,10 @@ export class Router {
     local: LocalShard | undefined,
     attempt: number,
   ): NodeId | undefined {
-    if (local?.handle.isLeader === true) return this.o.self
-    const replicas = this.o.replicasOf(group)
+    if (local?.handle.isLeader === true) return this.options.self
+    const replicas = this.options.replicasOf(group)
     // A replica that is being removed no longer hears from its group.
-    const isMember = local !== undefined && replicas.includes(this.o.self)
+    const isMember = local !== undefined && replicas.includes(this.options.self)
     const known = isMember ? nodeOf(local.handle.leader) : 0
     if (known !== 0) return known
     const hint = this.hints.get(group)
@@ -167,7 +168,7 @@ export class Router {
       return false
     }
     this.hints.set(group, leader)
-    return before !== leader && leader !== this.o.self
+    return before !== leader && leader !== this.options.self
   }
 }
 

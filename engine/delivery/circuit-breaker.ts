@@ -101,13 +101,13 @@ interface OpenState {
 }
 
 export class CircuitBreakers {
-  private readonly o: CircuitBreakerOptions
+  private readonly options: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
   private inFlight = 0
   private probes = 0
 
   constructor(options: CircuitBreakerOptions) {
-    this.o = options
+    this.options = options
   }
 
   get hostCount(): number {
@@ -217,7 +217,7 @@ export class CircuitBreakers {
   }
 
   private roomOf(host: Host | undefined, nowMs: number): number {
-    const { concurrency, perHostMax } = this.o
+    const { concurrency, perHostMax } = this.options
     const open = host?.open
     if (open !== undefined) {
       if (open.isProbing || nowMs < open.untilMs) return 0

@@ -40,7 +40,7 @@ interface BurstPaceOptions {
 
 /** The executor's slots, as the node's leader schedulers get them. */
 export class BurstPace implements Slots {
-  private readonly o: BurstPaceOptions
+  private readonly options: BurstPaceOptions
   /** Slots of grants that are not applied yet, and those among them that earlier steps took. */
   private reserved = 0
   private reservedBefore = 0
@@ -57,23 +57,23 @@ export class BurstPace implements Slots {
   private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
 
   constructor(options: BurstPaceOptions) {
-    this.o = options
+    this.options = options
   }
 
   beginStep(): void {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     // The wait has run out, and the batch is still not applied.
     if (this.isWaiting) this.resize(true, nowMs)
-    const callCount = this.o.callCount()
+    const callCount = this.options.callCount()
     if (callCount > this.callCount) this.calledMs = nowMs
     this.callCount = callCount
     const hasCallers = nowMs - this.calledMs <= callersMs
     this.grantsMax = hasCallers
-      ? Math.ceil(this.o.batchSize() * this.share)
+      ? Math.ceil(this.options.batchSize() * this.share)
       : Number.POSITIVE_INFINITY
     this.reservedBefore = this.reserved
     this.steppedMs = nowMs
-    if (hasCallers) this.busyMsAtStep = this.o.busyMs()
+    if (hasCallers) this.busyMsAtStep = this.options.busyMs()
     this.isWaiting = false
   }
 
@@ -85,28 +85,29 @@ export class BurstPace implements Slots {
   }
 
   reserve(wanted: number): number {
-    const taken = this.o.slots.reserve(Math.min(wanted, this.room))
+    const taken = this.options.slots.reserve(Math.min(wanted, this.room))
     this.reserved += taken
     return taken
   }
 
   release(count: number): void {
-    this.o.slots.release(count)
+    this.options.slots.release(count)
     this.reserved -= count
     if (!this.isWaiting || this.reserved > this.reservedBefore) return
     this.isWaiting = false
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const tookMs = nowMs - this.steppedMs
     if (tookMs <= this.fastest.tookMs || nowMs - this.fastest.atMs > fastestForMs) {
       this.fastest = { tookMs, atMs: nowMs }
     }
     const lateMs = Math.max(0, tookMs - this.fastest.tookMs - lateAfterMs)
     this.resize(lateMs > 0, nowMs)
-    this.o.resumeAt(nowMs + lateMs * restPerLateMs)
+    this.options.resumeAt(nowMs + lateMs * restPerLateMs)
   }
 
   private resize(isLate: boolean, nowMs: number): void {
-    const wasBusy = this.o.busyMs() - this.busyMsAtStep >= (nowMs - this.steppedMs) * busyShareMin
+    const wasBusy =
+      this.options.busyMs() - this.busyMsAtStep >= (nowMs - this.steppedMs) * busyShareMin
     const share = isLate && wasBusy ? this.share / batchGrowth : this.share * batchGrowth
     this.share = Math.min(Math.max(share, batchShareMin), 1)
   }

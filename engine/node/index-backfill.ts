@@ -14,12 +14,12 @@ const restMsMax = 1_000
 type Context = Pick<NodeContext, 'clock' | 'stateFormat' | 'stopping' | 'onFatal'>
 
 export class IndexBackfill {
-  private readonly o: Context
+  private readonly options: Context
   private readonly replicas: () => readonly ShardReplica[]
   private isRunning = false
 
   constructor(context: Context, replicas: () => readonly ShardReplica[]) {
-    this.o = context
+    this.options = context
     this.replicas = replicas
   }
 
@@ -29,7 +29,7 @@ export class IndexBackfill {
     this.isRunning = true
     this.run()
       .catch((error: unknown) => {
-        if (!this.o.stopping) this.o.onFatal(error)
+        if (!this.options.stopping) this.options.onFatal(error)
       })
       .finally(() => {
         this.isRunning = false
@@ -37,7 +37,7 @@ export class IndexBackfill {
   }
 
   private async run(): Promise<void> {
-    const { clock } = this.o
+    const { clock } = this.options
     for (let turn = 0; ; turn += 1) {
       const replica = this.next(turn)
       if (replica === undefined) return
@@ -50,7 +50,7 @@ export class IndexBackfill {
 
   /** Shards take turns, so that one which waits for a snapshot holds up no other. */
   private next(turn: number): ShardReplica | undefined {
-    if (this.o.stopping || this.o.stateFormat() < creationIndexFormat) return undefined
+    if (this.options.stopping || this.options.stateFormat() < creationIndexFormat) return undefined
     const lacking = this.replicas().filter(({ durable }) => lacksEntries(durable))
     return lacking[turn % lacking.length]
   }

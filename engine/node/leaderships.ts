@@ -41,20 +41,20 @@ export interface LeadershipsOptions {
 
 export class Leaderships {
   readonly disk: DiskHealth
-  private readonly o: LeadershipsOptions
+  private readonly options: LeadershipsOptions
   private isDiskSlow = false
   private isClockWrong = false
   private balancedAtMs = 0
   private gaveWayAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipsOptions) {
-    this.o = options
+    this.options = options
     this.disk = new DiskHealth(options.clock, options.slowWriteMs)
   }
 
   /** The node is shedding its leaderships and should not receive any. */
   get isGivingWay(): boolean {
-    return this.isDiskSlow || this.isClockWrong || this.o.isDrained()
+    return this.isDiskSlow || this.isClockWrong || this.options.isDrained()
   }
 
   get hasSlowDisk(): boolean {
@@ -62,14 +62,14 @@ export class Leaderships {
   }
 
   maintain(): void {
-    const { self, clock, replicas, isFit } = this.o
+    const { self, clock, replicas, isFit } = this.options
     const nowMs = clock.monotonicMs()
     leadAlone(replicas())
     this.noteDisk(this.disk.isSlow())
-    this.noteClock(this.o.clockHealth.isWrong())
+    this.noteClock(this.options.clockHealth.isWrong())
     if (this.isGivingWay && nowMs - this.gaveWayAtMs >= giveWayIntervalMs) {
       this.gaveWayAtMs = nowMs
-      const isUrgent = this.disk.isHanging() || this.isClockWrong || this.o.isDrained()
+      const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
       giveWay(self, isUrgent ? replicas() : this.settled(), isFit)
     }
     if (nowMs - this.balancedAtMs < balanceIntervalMs) return
@@ -79,7 +79,7 @@ export class Leaderships {
 
   /** Without those that send a snapshot (NODE-6). */
   private settled(): readonly Replica[] {
-    return this.o.replicas().filter(({ handle }) => {
+    return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
       return !handle.status().peers.some((peer) => peer.state === 'snapshot' && peer.recentActive)
     })
@@ -91,18 +91,18 @@ export class Leaderships {
     const message = isSlow
       ? 'writes of the log take long: leaderships go to nodes that are faster; look at this disk'
       : 'the log is written fast enough again: leaderships are taken'
-    this.o.warn(message, { isSlow })
+    this.options.warn(message, { isSlow })
   }
 
   private noteClock(isWrong: boolean): void {
     if (isWrong === this.isClockWrong) return
     this.isClockWrong = isWrong
-    const { aheadMs } = this.o.clockHealth
+    const { aheadMs } = this.options.clockHealth
     const message = isWrong
       ? `this clock is ${apart(aheadMs)} those of a majority of nodes: leaderships go to nodes ` +
         'whose clocks agree; look at what sets the time here'
       : 'this clock agrees with the others again: leaderships are taken'
-    this.o.warn(message, { isClockWrong: isWrong, aheadMs })
+    this.options.warn(message, { isClockWrong: isWrong, aheadMs })
   }
 
   /** Human-readable reasons for shedding leaderships. */
@@ -110,7 +110,7 @@ export class Leaderships {
     const warnings: string[] = []
     if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
     if (this.isClockWrong) {
-      const { aheadMs } = this.o.clockHealth
+      const { aheadMs } = this.options.clockHealth
       warnings.push(`its clock is ${apart(aheadMs)} the others: it gives its leaderships away`)
     }
     return warnings

@@ -39,7 +39,7 @@ export interface NodeExecutorOptions {
 
 export class NodeExecutor {
   readonly sessions = new Map<GroupId, ExecutorSession>()
-  private readonly o: NodeExecutorOptions
+  private readonly options: NodeExecutorOptions
   /** Starts attempts, and counts them. */
   private readonly counted: Pick<Executor, 'start'>
   private reserved = 0
@@ -47,7 +47,7 @@ export class NodeExecutor {
   private readonly reporting = new Set<GroupId>()
   readonly slots: Slots = {
     reserve: (wanted) => {
-      const { executor, slowStart, clock } = this.o
+      const { executor, slowStart, clock } = this.options
       const allowed = slowStart.room(clock.monotonicMs())
       const taken = Math.max(
         0,
@@ -63,7 +63,7 @@ export class NodeExecutor {
   }
 
   constructor(options: NodeExecutorOptions) {
-    this.o = options
+    this.options = options
     const { executor, slowStart } = options
     this.counted = {
       start: (attempt, done) => {
@@ -75,12 +75,12 @@ export class NodeExecutor {
 
   /** Slots that are neither in use nor reserved. */
   get room(): number {
-    const { executor, slowStart, clock } = this.o
+    const { executor, slowStart, clock } = this.options
     return Math.min(executor.room, slowStart.room(clock.monotonicMs())) - this.reserved
   }
 
   get concurrency(): number {
-    return this.o.executor.room + this.o.executor.inFlight
+    return this.options.executor.room + this.options.executor.inFlight
   }
 
   /** Attempts run here, or their results are not recorded yet. */
@@ -91,16 +91,16 @@ export class NodeExecutor {
   status(): ExecutorReport {
     let forOthers = 0
     for (const { group, runningCount } of this.sessions.values()) {
-      if (!this.o.isLedHere(group)) forOthers += runningCount
+      if (!this.options.isLedHere(group)) forOthers += runningCount
     }
-    return { running: this.o.executor.inFlight, forOthers, slots: this.concurrency }
+    return { running: this.options.executor.inFlight, forOthers, slots: this.concurrency }
   }
 
   /** Aborts the attempts under these leases, or requests their end. */
   revoke(group: GroupId, leases: readonly RevokedLease[]): void {
     const session = this.sessions.get(group)
     for (const { task, sessionId, token, isAsked } of leases) {
-      if (sessionId !== this.o.sessionId) continue
+      if (sessionId !== this.options.sessionId) continue
       if (isAsked === true) session?.abortReplaced(task, token)
       else session?.revoke(task, token)
     }
@@ -111,10 +111,10 @@ export class NodeExecutor {
     if (known !== undefined) return known
     const executor = this.counted
     const onResult = (): void => {
-      this.o.onResult(group)
-      if (!this.o.isLedHere(group)) this.reportSoon(group)
+      this.options.onResult(group)
+      if (!this.options.isLedHere(group)) this.reportSoon(group)
     }
-    const session = new ExecutorSession({ ...this.o, group, executor, onResult })
+    const session = new ExecutorSession({ ...this.options, group, executor, onResult })
     this.sessions.set(group, session)
     return session
   }
@@ -122,15 +122,15 @@ export class NodeExecutor {
   private reportSoon(group: GroupId): void {
     if (this.gathering.has(group) || this.reporting.has(group)) return
     this.gathering.add(group)
-    this.o.clock.after(gatherMs, () => {
+    this.options.clock.after(gatherMs, () => {
       this.gathering.delete(group)
-      if (!this.o.isLedHere(group)) this.report(group)
+      if (!this.options.isLedHere(group)) this.report(group)
     })
   }
 
   /** Called periodically: renews sessions and retries unacknowledged reports. */
   maintain(): void {
-    for (const group of this.sessions.keys()) if (!this.o.isLedHere(group)) this.report(group)
+    for (const group of this.sessions.keys()) if (!this.options.isLedHere(group)) this.report(group)
   }
 
   /** Sends results and a session renewal to the shard's leader. */
@@ -142,8 +142,8 @@ export class NodeExecutor {
     this.reporting.add(group)
     const { commands, bytes } = report
     const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
-    const deadlineMs = this.o.clock.monotonicMs() + reportTimeoutMs
-    const router = this.o.router()
+    const deadlineMs = this.options.clock.monotonicMs() + reportTimeoutMs
+    const router = this.options.router()
     router.call(group, 'write', write, deadlineMs).then(
       ({ outcomes }) => {
         this.reporting.delete(group)

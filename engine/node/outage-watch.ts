@@ -33,7 +33,7 @@ interface Outage {
 }
 
 export class OutageWatch {
-  private readonly o: Watched
+  private readonly options: Watched
   private readonly silentPeers = new Map<NodeId, Outage>()
   private leaderlessSinceMs = new Map<GroupId, number>()
   /** The groups that the last event named. */
@@ -42,7 +42,7 @@ export class OutageWatch {
   hasMajority = true
 
   constructor(watched: Watched) {
-    this.o = watched
+    this.options = watched
   }
 
   /** Called every fraction of a second, with the monotonic time. */
@@ -52,7 +52,7 @@ export class OutageWatch {
   }
 
   private lookAtPeers(nowMs: number): void {
-    const { self, peers, topology, isAlive, failureOf, tell } = this.o
+    const { self, peers, topology, isAlive, failureOf, tell } = this.options
     const expected = peers().filter(({ node }) => node !== self && !invitationOf(topology(), node))
     for (const peer of this.silentPeers.keys()) {
       if (!expected.some(({ node }) => node === peer)) this.silentPeers.delete(peer)
@@ -73,7 +73,7 @@ export class OutageWatch {
   }
 
   private lookAtGroups(nowMs: number): void {
-    const { topology, tell } = this.o
+    const { topology, tell } = this.options
     const all = Array.from({ length: topology().shards + 1 }, (_, group) => group as GroupId)
     const leaderless = all.filter((group) => !this.isLed(group))
     this.leaderlessSinceMs = new Map(
@@ -97,7 +97,7 @@ export class OutageWatch {
   }
 
   private isLed(group: GroupId): boolean {
-    const { self, topology, replicaOf, isAlive } = this.o
+    const { self, topology, replicaOf, isAlive } = this.options
     const replica = replicaOf(group)
     if (replica !== undefined && replica.voters.length > 0) return hasLeader(replica, self, isAlive)
     if (group === metadataGroupId) return false

@@ -73,7 +73,7 @@ export interface ReplicaManagerOptions {
 }
 
 export class ReplicaManager {
-  private readonly o: ReplicaManagerOptions
+  private readonly options: ReplicaManagerOptions
   private readonly running = new Map<GroupId, number>()
   /** Lost member numbers that the metadata group has yet to raise. */
   private readonly lost = new Map<GroupId, number>()
@@ -91,12 +91,12 @@ export class ReplicaManager {
   private readonly confirming = new SingleFlight()
 
   constructor(options: ReplicaManagerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Records damaged replicas as lost before anything else touches them (NODE-3). */
   async noteDamage(damaged: readonly DamagedGroup[]): Promise<void> {
-    const { records, canRebuild } = this.o
+    const { records, canRebuild } = this.options
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
     if (onlyHere.length > 0) throw unrebuildable(onlyHere)
     for (const { group, reason } of damaged) {
@@ -107,7 +107,7 @@ export class ReplicaManager {
   }
 
   private async lose(group: GroupId, number: number, reason: string): Promise<void> {
-    const { records, recovered, canRebuild, warn } = this.o
+    const { records, recovered, canRebuild, warn } = this.options
     if (!canRebuild(group)) throw unrebuildable([{ group, reason }])
     await records.lose([{ group, number, reason }])
     recovered.delete(group)
@@ -123,7 +123,7 @@ export class ReplicaManager {
     start: (member: RunningMember) => Promise<void>,
   ): Promise<void> {
     const group = metadataGroupId
-    const { records, self } = this.o
+    const { records, self } = this.options
     let wanted = 0
     for (let asked = 1; ; asked += 1) {
       const record = records.find(group)
@@ -138,10 +138,11 @@ export class ReplicaManager {
         const number = record?.number ?? 0
         const answer = await this.checkIn([{ group, number }])
         wanted = answer?.numbers.find((each) => each.group === group)?.number ?? 0
-        if (wanted <= number && asked % checkInsPerWarning === 0) this.o.warn(waitsForMajority, {})
-        if (wanted <= number) await pause(this.o.clock, checkInEveryMs)
+        if (wanted <= number && asked % checkInsPerWarning === 0)
+          this.options.warn(waitsForMajority, {})
+        if (wanted <= number) await pause(this.options.clock, checkInEveryMs)
       }
-      if (this.o.isStopping()) throw new Error(`node ${self} was stopped while it started`)
+      if (this.options.isStopping()) throw new Error(`node ${self} was stopped while it started`)
     }
   }
 
@@ -163,14 +164,14 @@ export class ReplicaManager {
     while (this.isDirty) {
       this.isDirty = false
       await this.assertCurrent(state())
-      const isMetadataCurrent = appliedIndex() >= readmittedAt(this.o.store)
+      const isMetadataCurrent = appliedIndex() >= readmittedAt(this.options.store)
       for (const [position, nodes] of state().placement.entries()) {
-        if (this.o.isStopping()) return
+        if (this.options.isStopping()) return
         const group = (position + 1) as GroupId
         if (!this.isHere(state(), group) || this.running.has(group)) continue
         // A leaving replica resumes if it exists, but is never created.
-        const isWanted = nodes.includes(this.o.self)
-        if (!isWanted && this.o.records.find(group)?.state !== 'live') continue
+        const isWanted = nodes.includes(this.options.self)
+        if (!isWanted && this.options.records.find(group)?.state !== 'live') continue
         await this.startShard(state(), group, isMetadataCurrent)
       }
       const areGone = await this.dismiss(state())
@@ -180,7 +181,7 @@ export class ReplicaManager {
 
   /** Discards replicas that have left their groups (TOPOLOGY-9). False if some remain. */
   private async dismiss(state: Topology): Promise<boolean> {
-    const { recovered, endShard, isStopping } = this.o
+    const { recovered, endShard, isStopping } = this.options
     // An unconfirmed topology may be replaying the departure of a replica that has since returned.
     const isSure = this.isConfirmed
     let areGone = true
@@ -195,12 +196,12 @@ export class ReplicaManager {
 
   /** It is placed here, or may still be needed for a majority (TOPOLOGY-9). */
   private isHere(state: Topology, group: GroupId): boolean {
-    const { self: node } = this.o
+    const { self: node } = this.options
     return state.placement[group - 1]?.includes(node) === true || isLeaving(state, { group, node })
   }
 
   private async discard(group: GroupId): Promise<void> {
-    const { records, recovered, write, store, note } = this.o
+    const { records, recovered, write, store, note } = this.options
     const number = this.running.get(group) ?? records.find(group)?.number ?? 0
     // If the group returns, it must be under another number (NODE-3).
     await records.lose([{ group, number, reason: 'it was moved to another node' }])
@@ -211,7 +212,7 @@ export class ReplicaManager {
   }
 
   private async confirm(): Promise<void> {
-    await this.o.refresh()
+    await this.options.refresh()
     this.isConfirmed = true
   }
 
@@ -220,18 +221,21 @@ export class ReplicaManager {
     group: GroupId,
     isMetadataCurrent: boolean,
   ): Promise<void> {
-    const plan = this.plan(group, numberIn(state, group, this.o.self), isMetadataCurrent)
+    const plan = this.plan(group, numberIn(state, group, this.options.self), isMetadataCurrent)
     if (plan.type === 'wait') return
     if (plan.type === 'lost') {
       const reason = `this node has it as an older member than number ${plan.number}`
-      if (this.o.records.find(group)?.state === 'live') await this.lose(group, plan.number, reason)
+      if (this.options.records.find(group)?.state === 'live')
+        await this.lose(group, plan.number, reason)
       this.lost.set(group, plan.number)
       return
     }
     const nodes = state.placement[group - 1] as NodeId[]
     const founders = foundersOf(state, group) as NodeId[]
     const bootstrap = plan.number === 0 ? membershipOf(founders) : noMembership
-    await this.tryStart(group, plan, bootstrap, (member) => this.o.startShard(group, nodes, member))
+    await this.tryStart(group, plan, bootstrap, (member) =>
+      this.options.startShard(group, nodes, member),
+    )
   }
 
   /** False if the replica turned out to be lost, which is then recorded. */
@@ -241,7 +245,7 @@ export class ReplicaManager {
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
   ): Promise<boolean> {
-    const { records, recovered, write, store, self } = this.o
+    const { records, recovered, write, store, self } = this.options
     const { number } = plan
     const first = plan.type === 'goOn' ? (records.find(group)?.bootstrap ?? bootstrap) : bootstrap
     if (plan.type === 'begin') {
@@ -251,7 +255,7 @@ export class ReplicaManager {
         recovered.set(group, await beginGroup({ group, afresh, write, store }))
       }
       await records.begin(group, number, first)
-      if (afresh) this.o.note(group, `is rebuilt as member ${memberId(self, number)}`)
+      if (afresh) this.options.note(group, `is rebuilt as member ${memberId(self, number)}`)
     }
     try {
       await start({ id: memberId(self, number), bootstrap: first })
@@ -266,7 +270,7 @@ export class ReplicaManager {
   }
 
   private plan(group: GroupId, wanted: number, isMetadataCurrent: boolean): MemberPlan {
-    const { records, store } = this.o
+    const { records, store } = this.options
     const wasReadmitted = readmittedAt(store) > 0
     return planMember({ record: records.find(group), wanted, isMetadataCurrent, wasReadmitted })
   }
@@ -277,7 +281,7 @@ export class ReplicaManager {
    */
   private async assertCurrent(state: Topology): Promise<void> {
     for (const [group, number] of this.running) {
-      const wanted = numberIn(state, group, this.o.self)
+      const wanted = numberIn(state, group, this.options.self)
       if (wanted <= number) continue
       await this.lose(group, wanted, `it runs under number ${number}, and ${wanted} is wanted`)
       throw new DataLossError(
@@ -291,7 +295,7 @@ export class ReplicaManager {
 
   /** Called every fraction of a second. */
   maintain(): void {
-    const { clock, onFatal } = this.o
+    const { clock, onFatal } = this.options
     if (this.again !== undefined && !this.isConfirmed) this.confirming.run(() => this.confirm())
     this.again?.().catch(onFatal)
     if (this.checkingIn.isRunning || (this.isKnown && this.lost.size === 0)) return
@@ -303,8 +307,8 @@ export class ReplicaManager {
   }
 
   private async checkIn(lost: CheckIn['lost']): Promise<AdmissionOutcome | undefined> {
-    const answer = await this.o.checkIn(lost)
-    if (answer?.admission === 'replaced') throw replacedError(this.o.self)
+    const answer = await this.options.checkIn(lost)
+    if (answer?.admission === 'replaced') throw replacedError(this.options.self)
     if (answer?.admission !== 'welcome') return answer
     this.isKnown = true
     for (const group of this.lost.keys()) {

@@ -20,19 +20,19 @@ export interface ScrubberOptions {
 }
 
 export class Scrubber {
-  private readonly o: ScrubberOptions
+  private readonly options: ScrubberOptions
   private dueMs: number
   private running = false
   private stopped = false
 
   constructor(options: ScrubberOptions) {
-    this.o = options
+    this.options = options
     this.dueMs = options.clock.monotonicMs() + scrubFirstMs
   }
 
   /** Called every fraction of a second. */
   maintain(): void {
-    const { store, clock, onDamage } = this.o
+    const { store, clock, onDamage } = this.options
     if (this.running || this.stopped || clock.monotonicMs() < this.dueMs) return
     this.running = true
     this.dueMs = Number.POSITIVE_INFINITY
@@ -50,7 +50,7 @@ export class Scrubber {
 
   /** An on-demand scrub has reported damage: scrub soon, which stops the node. */
   hasten(): void {
-    this.dueMs = Math.min(this.dueMs, this.o.clock.monotonicMs() + scrubAfterReportMs)
+    this.dueMs = Math.min(this.dueMs, this.options.clock.monotonicMs() + scrubAfterReportMs)
   }
 
   stop(): void {

@@ -60,7 +60,7 @@ export interface RunningShard {
 export class ShardSet {
   readonly locals = new Map<GroupId, LocalShard>()
   readonly shards = new Map<GroupId, RunningShard>()
-  private readonly o: NodeContext
+  private readonly options: NodeContext
   private readonly holds: Holds
   private readonly schedules: ScheduleCache
   private readonly limits: LimitView
@@ -85,7 +85,7 @@ export class ShardSet {
   private slotsCame = false
 
   constructor(options: NodeContext) {
-    this.o = options
+    this.options = options
     const replicas = (): ShardReplica[] => [...this.locals.values()].map(({ replica }) => replica)
     this.backfill = new IndexBackfill(options, replicas)
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
@@ -147,13 +147,13 @@ export class ShardSet {
   }
 
   private paceSteps(slowStart: SlowStart): BurstPace {
-    const { clock, wakeups } = this.o
+    const { clock, wakeups } = this.options
     const pace = new BurstPace({
       clock,
       slots: this.executing.slots,
-      batchSize: () => this.o.config.webhook.batchSize,
+      batchSize: () => this.options.config.webhook.batchSize,
       callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
-      busyMs: this.o.environment.busyMs ?? (() => 0),
+      busyMs: this.options.environment.busyMs ?? (() => 0),
       resumeAt: (atMs) => wakeups.resumeAt(atMs),
     })
     wakeups.paceBy({
@@ -170,13 +170,13 @@ export class ShardSet {
 
   /** Every shard placed here has started and has a leader. */
   areLed({ shards, placement }: Topology): boolean {
-    const here = placement.filter((nodes) => nodes.includes(this.o.self)).length
+    const here = placement.filter((nodes) => nodes.includes(this.options.self)).length
     if (shards === 0 || this.shards.size < here) return false
     return [...this.shards.values()].every(({ local }) => local.handle.leader !== 0)
   }
 
   private readonly jitter = (): number =>
-    this.o.environment.jitter ?? this.o.environment.random(0, 65_536)
+    this.options.environment.jitter ?? this.options.environment.random(0, 65_536)
 
   /** Throws DataLossError if the replica has lost data. */
   async start(
@@ -184,15 +184,15 @@ export class ShardSet {
     nodes: readonly NodeId[],
     { id, bootstrap }: RunningMember,
   ): Promise<void> {
-    const { o } = this
-    const { clock, store } = o
+    const { options } = this
+    const { clock, store } = options
     const replica = await this.openReplica(group, bootstrap)
     const restored = await this.restore(replica, bootstrap)
     // No await from here on, so no leadership is announced before the scheduler exists.
     const parts: { scheduler?: LeaderScheduler } = {}
-    const pump = (): void => parts.scheduler && o.wakeups.soon(parts.scheduler)
+    const pump = (): void => parts.scheduler && options.wakeups.soon(parts.scheduler)
     const countTerm = this.counters.watch(replica)
-    const handle = o.host.addGroup({
+    const handle = options.host.addGroup({
       id: group,
       core: this.coreOf(id, restored),
       machine: replica,
@@ -204,8 +204,8 @@ export class ShardSet {
         if (leading) replica.ledTerm = term
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
-        o.tell({ type: 'leader', group, leading, term })
-        if (leading) o.metadata.recordLeader(group, term)
+        options.tell({ type: 'leader', group, leading, term })
+        if (leading) options.metadata.recordLeader(group, term)
         pump()
       },
     })
@@ -222,24 +222,24 @@ export class ShardSet {
       proposer,
       session,
       clock,
-      clocks: o.clocks,
+      clocks: options.clocks,
       slots: this.pace,
-      currentSession: (node) => o.peers.sessionOf(node),
+      currentSession: (node) => options.peers.sessionOf(node),
       holds: this.holds,
       limits: grants,
       hosts,
       keys,
       agingMsOf: this.agingMsOf,
-      allowsLatestLevel: () => o.allows('latestRules'),
+      allowsLatestLevel: () => options.allows('latestRules'),
       schedules: this.schedules,
-      allowsOwedRuns: () => o.allows('owedRuns'),
-      warn: o.warn,
-      wakeAt: (wallMs) => o.wakeups.wakeAt(wallMs),
+      allowsOwedRuns: () => options.allows('owedRuns'),
+      warn: options.warn,
+      wakeAt: (wallMs) => options.wakeups.wakeAt(wallMs),
     })
     parts.scheduler = scheduler
     replica.bind(handle, () => scheduler.active && pump())
     this.listenTo(replica, handle, sources.work)
-    o.wakeups.add(scheduler)
+    options.wakeups.add(scheduler)
     const local = new LocalShard({
       handle,
       replica,
@@ -248,7 +248,7 @@ export class ShardSet {
       clock,
       ...sources,
       limits: this.limits,
-      timeSources: sourcesOf(() => this.queues, o.environment.random),
+      timeSources: sourcesOf(() => this.queues, options.environment.random),
       isSlowStart: () => this.slowStart.rate < Infinity,
       bounds: new RetentionCounts(this.queues),
       reasons: this.reasonsOf(replica, grants, { hosts, keys }),
@@ -256,14 +256,14 @@ export class ShardSet {
     this.locals.set(group, local)
     this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
-    if (isFirst && nodes[0] === o.self) handle.campaign()
+    if (isFirst && nodes[0] === options.self) handle.campaign()
   }
 
   private openReplica(group: GroupId, bootstrap: Membership): Promise<ShardReplica> {
-    const { o, flushScheduler } = this
-    const { clock, store, onFatal, stateFormat } = o
-    const options = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
-    return ShardReplica.open({ ...options, tracer: o.environment.tracer })
+    const { options, flushScheduler } = this
+    const { clock, store, onFatal, stateFormat } = options
+    const parts = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
+    return ShardReplica.open({ ...parts, tracer: options.environment.tracer })
   }
 
   private readonly agingMsOf = (namespace: string, queue: string): number =>
@@ -271,8 +271,11 @@ export class ShardSet {
 
   /** Followers may learn of commits a heartbeat late: leaders answer calls and send revocations. */
   private coreOf(self: RunningMember['id'], restored: RestoredState) {
-    const seed = this.o.environment.random(0, 2 ** 31)
-    return createRaftNode({ ...this.o.raftConfig, self, seed, announcesCommits: false }, restored)
+    const seed = this.options.environment.random(0, 2 ** 31)
+    return createRaftNode(
+      { ...this.options.raftConfig, self, seed, announcesCommits: false },
+      restored,
+    )
   }
 
   private listenTo(replica: ShardReplica, handle: GroupHandle, work: WorkerMatcher): void {
@@ -281,7 +284,7 @@ export class ShardSet {
   }
 
   private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
-    const { quorumBoundedClock, allows } = this.o
+    const { quorumBoundedClock, allows } = this.options
     return new Proposer(handle, quorumBoundedClock, () => allows('newFields'), entries.encode)
   }
 
@@ -294,26 +297,26 @@ export class ShardSet {
     this.locals.delete(group)
     this.history.unfollow(group)
     shard.scheduler.follow()
-    this.o.wakeups.remove(shard.scheduler)
-    await this.o.host.removeGroup(group)
+    this.options.wakeups.remove(shard.scheduler)
+    await this.options.host.removeGroup(group)
     await shard.local.replica.stop()
     return true
   }
 
   private limitsOf(group: GroupId, replica: ShardReplica, pump: () => void): GrantLimits {
-    const { o } = this
-    const { clock } = o
+    const { options } = this
+    const { clock } = options
     return new GrantLimits({
       view: this.limits,
       clock,
-      homeOf: (place) => shardOf('', place, o.topology.shards) as GroupId,
+      homeOf: (place) => shardOf('', place, options.topology.shards) as GroupId,
       used: (place) => replica.machine.leasesAt(place),
       waiting: (place) => replica.machine.heldCount(limitWaitList(place)),
       setLeaseScope: (pausedScopeOf) => replica.machine.setLeaseScope(pausedScopeOf),
       request: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
         const request = { shard: group, asks }
-        return (await o.router.call(home, 'allowances', request, deadlineMs)).allowances
+        return (await options.router.call(home, 'allowances', request, deadlineMs)).allowances
       },
       onAllowance: pump,
     })
@@ -325,7 +328,7 @@ export class ShardSet {
     replica: ShardReplica,
     of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
   ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
-    const { clock, wakeups } = this.o
+    const { clock, wakeups } = this.options
     const machine = (): ShardReplica['machine'] => replica.machine
     const work = new WorkerMatcher({
       handle,
@@ -354,7 +357,7 @@ export class ShardSet {
       membership: asMembership(membership),
     }
     try {
-      return await this.o.restoreGroup(replica.group, durable, bootstrap)
+      return await this.options.restoreGroup(replica.group, durable, bootstrap)
     } catch (error) {
       await replica.stop()
       throw error
@@ -400,17 +403,17 @@ export class ShardSet {
     const byNode = new Map<NodeId, RevokedLease[]>()
     for (const lease of leases) {
       const node = (sessions?.get(lease.sessionId)?.nodeId ?? 0) as NodeId
-      if (node === 0 || node === this.o.self || isWorkerSession(lease.sessionId)) continue
+      if (node === 0 || node === this.options.self || isWorkerSession(lease.sessionId)) continue
       byNode.set(node, [...(byNode.get(node) ?? []), lease])
     }
     for (const [node, theirs] of byNode)
-      void this.o.cluster.tryCall(node, 'revoke', { group, leases: theirs })
+      void this.options.cluster.tryCall(node, 'revoke', { group, leases: theirs })
   }
 
   /** A slot is free: wakes the result's shard first, then all with ready tasks. */
   private onResult(group: GroupId): void {
     const own = this.shards.get(group)
-    if (own !== undefined) this.o.wakeups.soon(own.scheduler)
+    if (own !== undefined) this.options.wakeups.soon(own.scheduler)
     this.onSlotFree()
   }
 
@@ -418,10 +421,10 @@ export class ShardSet {
     // Once for all that come in this turn.
     if (this.slotsCame) return
     this.slotsCame = true
-    this.o.clock.soon(() => {
+    this.options.clock.soon(() => {
       this.slotsCame = false
       for (const { scheduler, local } of this.shards.values()) {
-        if (local.replica.machine.readyCount > 0) this.o.wakeups.soon(scheduler)
+        if (local.replica.machine.readyCount > 0) this.options.wakeups.soon(scheduler)
       }
     })
   }
@@ -434,19 +437,19 @@ export class ShardSet {
     return {
       isThrottledKey: (place) => keys.reasonAt(place) !== undefined,
       throttledUntilMs: (key) => {
-        const nowMs = this.o.clock.monotonicMs()
+        const nowMs = this.options.clock.monotonicMs()
         const untilMs = this.keyBreakers.openUntilMs(key)
-        return untilMs <= nowMs ? 0 : this.o.clock.wallMs() + Math.ceil(untilMs - nowMs)
+        return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (scope) => limits.waitReasonAt(scope),
       hostReasonAt: (place) => hosts.reasonAt(place),
-      receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.o.clock.wallMs()),
-      hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.o.clock.wallMs()),
+      receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.options.clock.wallMs()),
+      hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.options.clock.wallMs()),
     }
   }
 
   private queuesFor(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
-    const monotonicMs = (): number => this.o.clock.monotonicMs()
+    const monotonicMs = (): number => this.options.clock.monotonicMs()
     const options = { breakers, monotonicMs, onRoom: () => this.onRoom() }
     return new ResourceQueues(of === undefined ? options : { ...options, of })
   }
@@ -454,26 +457,26 @@ export class ShardSet {
   /** A host or a key has room for more: tasks of any shard may wait for it. */
   private onRoom(): void {
     for (const { scheduler } of this.shards.values()) {
-      if (scheduler.waitsForResources) this.o.wakeups.soon(scheduler)
+      if (scheduler.waitsForResources) this.options.wakeups.soon(scheduler)
     }
   }
 
   /** For example, a queue was paused or resumed. */
   resourcesChanged(): void {
-    for (const { scheduler } of this.shards.values()) this.o.wakeups.soon(scheduler)
+    for (const { scheduler } of this.shards.values()) this.options.wakeups.soon(scheduler)
   }
 
   /** A peer's process was replaced. */
   sessionsChanged(): void {
     for (const { scheduler } of this.shards.values()) {
       scheduler.sessionsChanged()
-      this.o.wakeups.soon(scheduler)
+      this.options.wakeups.soon(scheduler)
     }
   }
 
   /** Called every fraction of a second. */
   maintain(): void {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const sweep = nowMs - this.sweptAtMs >= sweepIntervalMs
     if (sweep) this.sweptAtMs = nowMs
     // One flush at a time, round robin: sixteen would block the event loop for half a second.
@@ -489,7 +492,7 @@ export class ShardSet {
     }
     for (const [group, { scheduler, session, local }] of this.shards) {
       if (sweep) scheduler.sweep()
-      if (scheduler.active) this.o.wakeups.soon(scheduler)
+      if (scheduler.active) this.options.wakeups.soon(scheduler)
       else if (sweep && session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
     }
     this.executing.maintain()

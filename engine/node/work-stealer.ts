@@ -38,7 +38,7 @@ export interface WorkStealerOptions
 }
 
 export class WorkStealer {
-  private readonly o: WorkStealerOptions
+  private readonly options: WorkStealerOptions
   /** When each advertised backlog expires. */
   private readonly backlogs = new Map<GroupId, number>()
   private readonly doubts = new Set<GroupId>()
@@ -49,12 +49,12 @@ export class WorkStealer {
   takenCount = 0
 
   constructor(options: WorkStealerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** A peer advertises the shards in which it has a backlog. */
   hear(groups: readonly number[]): void {
-    const untilMs = this.o.clock.monotonicMs() + stealLimits.heardForMs
+    const untilMs = this.options.clock.monotonicMs() + stealLimits.heardForMs
     for (const group of groups as readonly GroupId[]) {
       this.backlogs.set(group, untilMs)
       this.startLoop(group)
@@ -76,34 +76,34 @@ export class WorkStealer {
     if (this.looping.has(group)) return
     this.looping.add(group)
     this.stealLoop(group)
-      .catch((error: unknown) => this.o.onFatal(error))
+      .catch((error: unknown) => this.options.onFatal(error))
       .finally(() => this.looping.delete(group))
   }
 
   /** Sends one request at a time while there is a backlog or a doubt to resolve. */
   private async stealLoop(group: GroupId): Promise<void> {
-    while (!this.isStopped && !this.o.isLedHere(group)) {
-      const hasBacklog = (this.backlogs.get(group) ?? 0) > this.o.clock.monotonicMs()
-      const isInDoubt = this.doubts.has(group) && this.o.isSettled(group)
+    while (!this.isStopped && !this.options.isLedHere(group)) {
+      const hasBacklog = (this.backlogs.get(group) ?? 0) > this.options.clock.monotonicMs()
+      const isInDoubt = this.doubts.has(group) && this.options.isSettled(group)
       if (!hasBacklog) this.backlogs.delete(group)
       if (!hasBacklog && !isInDoubt) return
       const count = hasBacklog ? this.room : 0
       if (count > 0 || isInDoubt) await this.order(group, count, isInDoubt)
-      await pause(this.o.clock, stealLimits.orderEveryMs)
+      await pause(this.options.clock, stealLimits.orderEveryMs)
     }
     this.doubts.delete(group)
   }
 
   /** The share of free slots for one shard with a backlog. */
   private get room(): number {
-    const { executor, isBusy } = this.o
+    const { executor, isBusy } = this.options
     if (isBusy()) return 0
     const spare = executor.room - Math.floor(executor.concurrency / stealLimits.ownPart)
     return Math.min(Math.ceil(spare / Math.max(1, this.backlogs.size)), stealLimits.orderMax)
   }
 
   private async order(group: GroupId, wanted: number, isInDoubt: boolean): Promise<void> {
-    const { nodeId, sessionId, ttlMs, clock, router, executor } = this.o
+    const { nodeId, sessionId, ttlMs, clock, router, executor } = this.options
     const { slots } = executor
     const session = executor.sessionWith(group)
     const { settledCount } = session
@@ -137,12 +137,12 @@ export class WorkStealer {
   }
 
   private begin(group: GroupId, { tasks, standing, clockMs }: StealAnswer): void {
-    const session = this.o.executor.sessionWith(group)
+    const session = this.options.executor.sessionWith(group)
     for (const { task, token } of standing) {
       if (!session.isRunning(task, token)) session.releaseLease(task, token)
     }
     for (const task of tasks) {
-      const now = this.o.newest(group, task)
+      const now = this.options.newest(group, task)
       if (now === undefined) continue
       session.start(now, clockMs)
       this.takenCount += 1

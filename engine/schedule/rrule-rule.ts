@@ -19,14 +19,14 @@ interface RruleOptions extends ZonePolicies {
 
 /** Works in seconds, like ZonedRule. */
 export class RruleRule {
-  private readonly o: RruleOptions
+  private readonly options: RruleOptions
   private readonly anchor: number
   private readonly zoned: ZonedRule
   /** The last second allowed by COUNT or UNTIL; undefined: not counted yet. */
   private last: number | undefined
 
   constructor(options: RruleOptions) {
-    this.o = options
+    this.options = options
     this.anchor = Math.ceil(options.anchorMs / 1000)
     this.zoned = this.rule(options.exclusions)
     this.last = options.rule.count > 0 ? undefined : this.until()
@@ -47,7 +47,7 @@ export class RruleRule {
   }
 
   private rule(exclusions: Exclusions): ZonedRule {
-    const { rule, zone, anchorMs, gap, overlap } = this.o
+    const { rule, zone, anchorMs, gap, overlap } = this.options
     const second = Math.floor(anchorMs / 1000)
     const walls = new RruleWalls(rule, second + zone.at(second).offset, exclusions)
     return new ZonedRule({ walls, isFixed: true, zone, gap, overlap, exclusions })
@@ -59,10 +59,10 @@ export class RruleRule {
   }
 
   private until(): number {
-    const { until } = this.o.rule
+    const { until } = this.options.rule
     if (until === undefined) return timeMaxSeconds
     const wall = until.ms / 1000
-    const ms = until.isUtc ? until.ms : (timesOfWall(this.o.zone, wall).at(-1) as number)
+    const ms = until.isUtc ? until.ms : (timesOfWall(this.options.zone, wall).at(-1) as number)
     return Math.floor(ms / 1000)
   }
 
@@ -72,7 +72,7 @@ export class RruleRule {
     // Each search ends with a time or with the last year: COUNT bounds them all.
     const budget: Budget = { left: Infinity }
     let last = this.anchor - 1
-    for (let left = this.o.rule.count; left > 0; left -= 1) {
+    for (let left = this.options.rule.count; left > 0; left -= 1) {
       const found = all.next(last + 1, timeMaxSeconds, budget)
       if (found === undefined) break
       last = found

@@ -29,14 +29,14 @@ export function timedOut(nowMs: number, said?: AttemptReport): AttemptReport {
 }
 
 export class AttemptTimeouts {
-  private readonly o: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
   /** Shard time of the next scan. */
   private scanAtMs = 0
   /** The leases granted before this term, and their earliest timeout. */
   private inherited: { readonly token: number; readonly notBeforeMs: number } | undefined
 
-  constructor(options: AttemptTimeouts['o']) {
-    this.o = options
+  constructor(options: AttemptTimeouts['options']) {
+    this.options = options
   }
 
   lead(): void {
@@ -51,7 +51,7 @@ export class AttemptTimeouts {
 
   /** The attempts that have timed out by `asOfMs`. */
   take(asOfMs: number): HeldTask[] {
-    const { machine, clock, wakeAt } = this.o
+    const { machine, clock, wakeAt } = this.options
     this.inherited ??= { token: machine().appliedIndex, notBeforeMs: asOfMs + afterFailoverMs }
     const over = asOfMs >= this.scanAtMs ? this.scan(asOfMs) : []
     if (this.scanAtMs < Infinity && machine().leaseCount > 0) {
@@ -63,7 +63,7 @@ export class AttemptTimeouts {
   private scan(asOfMs: number): HeldTask[] {
     const over: HeldTask[] = []
     let nextMs = Infinity
-    for (const lease of this.o.machine().leases()) {
+    for (const lease of this.options.machine().leases()) {
       if (!isWorkerSession(lease.sessionId)) continue
       const atMs = this.endOf(lease)
       // Those that are taken count too: their entry may be dropped.

@@ -14,11 +14,11 @@ export interface PendingCall<Request, Answer> {
 }
 
 export class CallQueue<Call extends { readonly reject: (error: SchedulerError) => void }> {
-  private readonly o: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>
+  private readonly options: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>
   private readonly waiting: { readonly call: Call; readonly timer: Timer }[] = []
 
-  constructor(options: CallQueue<Call>['o']) {
-    this.o = options
+  constructor(options: CallQueue<Call>['options']) {
+    this.options = options
   }
 
   get size(): number {
@@ -26,7 +26,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
   }
 
   add(call: Call, timeoutMs: number): void {
-    const { handle, clock, pump } = this.o
+    const { handle, clock, pump } = this.options
     if (!handle.isLeader) return call.reject(notLeading(handle))
     const timer = clock.after(timeoutMs, () => {
       this.drop((other) => other === call, `shard ${handle.id} did not process the call in time`)
@@ -58,7 +58,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
       bytesLeft -= plan.bytes
       plans.push(plan)
     }
-    if (this.size > 0) this.o.pump()
+    if (this.size > 0) this.options.pump()
     return plans
   }
 
@@ -70,7 +70,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
 
   /** The leadership has ended: redirects all callers to the new leader. */
   follow(): void {
-    for (const { reject } of this.takeAll()) reject(notLeading(this.o.handle))
+    for (const { reject } of this.takeAll()) reject(notLeading(this.options.handle))
   }
 }
 

@@ -65,7 +65,7 @@ export class ExecutorSession {
   readonly group: GroupId
   readonly sessionId: number
   readonly ttlMs: number
-  private readonly o: ExecutorSessionOptions
+  private readonly options: ExecutorSessionOptions
   /** By task number. */
   private readonly running = new SlotMap<number, Running>()
   private results: AttemptResult[] = []
@@ -80,7 +80,7 @@ export class ExecutorSession {
   settledCount = 0
 
   constructor(options: ExecutorSessionOptions) {
-    this.o = options
+    this.options = options
     this.group = options.group
     this.sessionId = options.sessionId
     this.ttlMs = options.ttlMs
@@ -113,7 +113,7 @@ export class ExecutorSession {
   /** The command that opens or renews the session. It precedes the grants in their entry. */
   open(): CommandFields {
     this.settledCount += 1
-    const { sessionId, nodeId, ttlMs } = this.o
+    const { sessionId, nodeId, ttlMs } = this.options
     return commandToFields({ type: 'OpenSession', sessionId, nodeId, ttlMs })
   }
 
@@ -123,7 +123,7 @@ export class ExecutorSession {
     // The shard clock may lag by clockLagMaxMs. Leave 1 % for clock drift and 10 % for the network
     // path to the receiver.
     const trustMs = (this.ttlMs - clockLagMaxMs) * 0.89
-    this.trust.extend(this.o.clock.monotonicMs(), atMonotonicMs + trustMs)
+    this.trust.extend(this.options.clock.monotonicMs(), atMonotonicMs + trustMs)
   }
 
   /** Starts a granted task. `task` and the shard's `clockMs` must be current. */
@@ -139,11 +139,11 @@ export class ExecutorSession {
 
   /** The attempt that is to be made, or why there is none. */
   private prepare(task: TaskRecord, clockMs: number): PreparedAttempt | AttemptReport {
-    const { clock } = this.o
+    const { clock } = this.options
     // This node stalled after the grant, and another leader accepted an update meanwhile.
     const isLater = task.definition.fireAtMs > clockMs
     if (isLater) return notStarted(clock, 'it was moved to a later time')
-    if (!this.trust.isHeld(this.o.clock.monotonicMs())) {
+    if (!this.trust.isHeld(this.options.clock.monotonicMs())) {
       return notStarted(clock, 'its session was not renewed in time')
     }
     const prepared = this.tryAttemptOf(task)
@@ -151,7 +151,7 @@ export class ExecutorSession {
       return { ...notStarted(clock, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
     }
     const target = targetOf(prepared.attempt)
-    const disabled = target === undefined ? undefined : this.o.targets?.refusalOf(target)
+    const disabled = target === undefined ? undefined : this.options.targets?.refusalOf(target)
     if (disabled === undefined) return prepared
     return { ...notStarted(clock, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
   }
@@ -161,7 +161,7 @@ export class ExecutorSession {
     try {
       const { spec } = task.definition
       const parts = splitSpec(spec)
-      const trace = this.o.tracer?.headersOf(task)
+      const trace = this.options.tracer?.headersOf(task)
       const trust = this.trust.lease()
       const attempt = attemptOf(task, parts, { shard: this.group, trust, trace })
       if (typeof attempt === 'string') return attempt
@@ -174,11 +174,11 @@ export class ExecutorSession {
   private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
     const { number } = task
     this.running.get(number)?.run.cut('it was granted again')
-    const run = this.o.executor.start(attempt, (report) => {
+    const run = this.options.executor.start(attempt, (report) => {
       // The lease may have been lost meanwhile, and the task granted again: that is another run.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked) {
-        this.o.onResult()
+        this.options.onResult()
         return
       }
       const judged = judge(rules, report)
@@ -192,7 +192,8 @@ export class ExecutorSession {
 
   private disable(attempt: Attempt, reason: string): void {
     const target = targetOf(attempt)
-    if (target !== undefined) this.o.targets?.disable(target, { taskId: attempt.taskId, reason })
+    if (target !== undefined)
+      this.options.targets?.disable(target, { taskId: attempt.taskId, reason })
   }
 
   /** The task was cancelled and its lease is gone: aborts the attempt without a report. */
@@ -212,12 +213,12 @@ export class ExecutorSession {
   /** Releases a lease that has no attempt, because the answer to its grant was lost. */
   releaseLease(task: number, token: number): void {
     this.settledCount += 1
-    this.finish(task, token, notStarted(this.o.clock, 'the grant was confirmed too late'))
+    this.finish(task, token, notStarted(this.options.clock, 'the grant was confirmed too late'))
   }
 
   private finish(task: number, token: number, report: AttemptReport): void {
-    this.results.push({ task, token, jitter: this.o.random(), ...report })
-    this.o.onResult()
+    this.results.push({ task, token, jitter: this.options.random(), ...report })
+    this.options.onResult()
   }
 
   /**
@@ -225,7 +226,7 @@ export class ExecutorSession {
    * counts from the shard clock, so it needs an approved time (`mayRenew`).
    */
   takeReport(mayRenew: boolean): SessionReport | undefined {
-    const { sessionId, clock } = this.o
+    const { sessionId, clock } = this.options
     const nowMs = clock.monotonicMs()
     const commands: CommandFields[] = []
     const { results, bytes } = this.takeResults()

@@ -18,16 +18,16 @@ interface LaneFillerOptions extends Pick<LeaderContext, 'machine' | 'clock' | 'w
 }
 
 export class LaneFiller {
-  private readonly o: LaneFillerOptions
+  private readonly options: LaneFillerOptions
   private isFilling = false
 
   constructor(options: LaneFillerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
   fill(asOfMs: number): void {
-    const { machine, clock, isActive, wakeAt } = this.o
+    const { machine, clock, isActive, wakeAt } = this.options
     // The scheduler calls this at every step; it has enough ready tasks until the next batch.
     if (this.isFilling && machine().readyCount >= collectMax) return
     const beganMs = clock.monotonicMs()

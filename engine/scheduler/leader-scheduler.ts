@@ -69,7 +69,7 @@ interface Plan {
 }
 
 export class LeaderScheduler {
-  private readonly o: LeaderSchedulerOptions
+  private readonly options: LeaderSchedulerOptions
   /** When it last planned grants for this node's executor, by the monotonic clock. */
   grantedAtMs = 0
   private leading = false
@@ -92,7 +92,7 @@ export class LeaderScheduler {
   private readonly resources: readonly ResourceQueues[]
 
   constructor(options: LeaderSchedulerOptions) {
-    this.o = options
+    this.options = options
     const { clock, warn, schedules: cache, wakeAt, allowsOwedRuns = () => true } = options
     const machine = (): Machine => options.replica.machine
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
@@ -115,7 +115,7 @@ export class LeaderScheduler {
     this.reconcile = true
     this.heldDueMs = 0
     this.inheritedTtlMs = 0
-    const { limits, replica, work, stealing } = this.o
+    const { limits, replica, work, stealing } = this.options
     limits.reset()
     replica.machine.weighBy((queue, key) => limits.weightOf(queue, key))
     work?.lead(term)
@@ -124,15 +124,15 @@ export class LeaderScheduler {
 
   follow(): void {
     this.leading = false
-    this.o.limits.reset()
+    this.options.limits.reset()
     for (const queues of this.resources) queues.reset()
-    this.o.work?.follow()
-    this.o.stealing?.follow()
+    this.options.work?.follow()
+    this.options.stealing?.follow()
   }
 
   /** Leads and has applied an entry of its own term: the machine is up to date. */
   get active(): boolean {
-    return this.leading && this.o.replica.appliedTerm >= this.term
+    return this.leading && this.options.replica.appliedTerm >= this.term
   }
 
   /** No proposal is in flight that could still start an attempt here. */
@@ -147,13 +147,15 @@ export class LeaderScheduler {
 
   /** An attempt that ends, of whichever shard, may make room for tasks of this one. */
   get waitsForResources(): boolean {
-    return this.active && this.resources.some((queues) => queues.waits(this.o.replica.machine))
+    return (
+      this.active && this.resources.some((queues) => queues.waits(this.options.replica.machine))
+    )
   }
 
   /** Plans and proposes the next entry. Cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
-    for (const queues of this.resources) queues.begin(this.o.replica.machine)
+    for (const queues of this.resources) queues.begin(this.options.replica.machine)
     const plan: Plan = {
       commands: [],
       bytes: 64,
@@ -166,15 +168,15 @@ export class LeaderScheduler {
       work: undefined,
       workAt: 0,
       jumps: undefined,
-      startedMs: this.o.clock.monotonicMs(),
+      startedMs: this.options.clock.monotonicMs(),
     }
     if (this.reconcile) this.settleOldSessions(plan)
-    const nowMs = this.o.clocks.approvedMs(this.o.handle.voters.map(nodeOf))
+    const nowMs = this.options.clocks.approvedMs(this.options.handle.voters.map(nodeOf))
     this.planReport(plan, nowMs)
     if (nowMs !== undefined) {
       // Grants need an approved time: a session opened against the clock from before an outage
       // would expire as soon as the clock advances.
-      const asOfMs = Math.max(nowMs, this.o.replica.machine.clockMs)
+      const asOfMs = Math.max(nowMs, this.options.replica.machine.clockMs)
       this.planGrants(plan, asOfMs)
       this.planOccurrences(plan, asOfMs)
       this.planWork(plan, asOfMs)
@@ -189,26 +191,26 @@ export class LeaderScheduler {
     this.inFlight = plan
     const { commands, bytes } = plan
     const options = { bytes, deadlineMs: plan.startedMs + entryTimeoutMs, isLeaderCommand: true }
-    this.o.proposer.propose(commands, options, (error, outcomes) => {
+    this.options.proposer.propose(commands, options, (error, outcomes) => {
       this.inFlight = undefined
       this.settle(plan, error, outcomes)
-      for (const queues of this.resources) queues.settled(this.o.replica.machine)
+      for (const queues of this.resources) queues.settled(this.options.replica.machine)
       // An applied entry triggers the next step itself. An immediate retry would be refused again.
-      if (error !== undefined) this.o.wakeAt(this.o.clock.wallMs() + afterRefusalMs)
+      if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
   }
 
   /** Closes the sessions of dead processes, and releases this node's leases without an attempt. */
   private settleOldSessions(plan: Plan): void {
-    const { machine } = this.o.replica
-    const { session } = this.o
+    const { machine } = this.options.replica
+    const { session } = this.options
     this.reconcile = false
     const sessions = [...machine.sessions.values()].sort((a, b) => a.id - b.id)
     for (const { id, nodeId, ttlMs } of sessions) {
       this.inheritedTtlMs = Math.max(this.inheritedTtlMs, ttlMs)
       // A worker outlives the node that it was connected to.
       if (isWorkerSession(id)) continue
-      const current = this.o.currentSession(nodeId as NodeId)
+      const current = this.options.currentSession(nodeId as NodeId)
       // A node's session ids grow: an id above the known one belongs to a newer process.
       if (current === undefined || id >= current) continue
       plan.commands.push(commandToFields({ type: 'CloseSession', sessionId: id }))
@@ -227,12 +229,12 @@ export class LeaderScheduler {
   /** Called periodically to release leases whose grant was applied but never confirmed. */
   sweep(): void {
     if (!this.active) return
-    if (this.o.session.hasIdleLease(this.o.replica.machine)) this.reconcile = true
+    if (this.options.session.hasIdleLease(this.options.replica.machine)) this.reconcile = true
     this.pump()
   }
 
   private planReport(plan: Plan, nowMs: number | undefined): void {
-    const report = this.o.session.takeReport(nowMs !== undefined)
+    const report = this.options.session.takeReport(nowMs !== undefined)
     if (report === undefined) return
     plan.report = report
     plan.reportAt = plan.commands.length
@@ -245,7 +247,7 @@ export class LeaderScheduler {
    * counts from the shard clock, which must therefore be current (LEADER-4).
    */
   private planClock(plan: Plan, nowMs: number | undefined): void {
-    const { machine } = this.o.replica
+    const { machine } = this.options.replica
     const dueMs = this.nextDueMs()
     const earliestMs = this.advancedAtMs + advanceIntervalMs
     const moves = nowMs !== undefined && nowMs > machine.clockMs
@@ -281,12 +283,12 @@ export class LeaderScheduler {
     }
     if (dueMs === undefined) return
     const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - plan.startedMs, 1)
-    this.o.wakeAt(this.o.clock.wallMs() + waitMs)
+    this.options.wakeAt(this.options.clock.wallMs() + waitMs)
   }
 
   /** When the clock must advance. A due task becomes READY then, even in a wait list. */
   private nextDueMs(): number | undefined {
-    const { machine } = this.o.replica
+    const { machine } = this.options.replica
     const timerMs = machine.nextDueMs()
     if (this.heldDueMs <= machine.clockMs) return timerMs
     return Math.min(timerMs ?? this.heldDueMs, this.heldDueMs)
@@ -294,24 +296,24 @@ export class LeaderScheduler {
 
   /** The longest session TTL. */
   private get ttlMs(): number {
-    const { session, work, stealing } = this.o
+    const { session, work, stealing } = this.options
     const openedMs = Math.max(work?.longestTtlMs ?? 0, stealing?.longestTtlMs ?? 0)
     return Math.max(session.ttlMs, this.inheritedTtlMs, openedMs)
   }
 
   private planGrants(plan: Plan, asOfMs: number): void {
-    const { machine } = this.o.replica
+    const { machine } = this.options.replica
     if (asOfMs > machine.clockMs && plan.startedMs < this.advancedAtMs + advanceIntervalMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.lanes.fill(machine.clockMs)
       if (machine.readyCount === 0 && !this.waitsForResources) return
     }
-    this.o.limits.begin()
+    this.options.limits.begin()
     this.releaseHeld()
     this.lanes.fill(asOfMs)
     if (machine.readyCount === 0) return
     this.routeWorkerTasks(asOfMs)
-    const slots = this.o.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
+    const slots = this.options.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
     if (slots === 0) return
     const granted: TaskRecord[] = []
     const expired: string[] = []
@@ -322,31 +324,31 @@ export class LeaderScheduler {
     }
     // Due rows stored before the worker lane existed arrive through the webhook lanes.
     this.routeWorkerTasks(asOfMs)
-    this.o.slots.release(slots - granted.length)
+    this.options.slots.release(slots - granted.length)
     plan.expired = expired
     if (expired.length > 0)
       plan.commands.push(commandToFields({ type: 'ExpireTasks', keys: expired }))
     if (granted.length === 0) return
-    plan.commands.push(this.o.session.open())
+    plan.commands.push(this.options.session.open())
     plan.grantAt = plan.commands.length
     plan.granted = granted
     this.grantedAtMs = plan.startedMs
     plan.bytes += granted.length * 48
-    const { sessionId } = this.o.session
+    const { sessionId } = this.options.session
     const keys = granted.map((task) => task.key)
     plan.commands.push(commandToFields({ type: 'GrantLeases', sessionId, start: true, keys }))
   }
 
   private hold(task: TaskRecord, waitList: string): void {
-    this.o.replica.machine.holdReady(task.key, waitList)
+    this.options.replica.machine.holdReady(task.key, waitList)
     this.heldDueMs = Math.max(this.heldDueMs, task.nextAttemptAtMs)
   }
 
   /** Takes ready tasks. Those that fail a start condition move to a wait list. */
   private takeUnheld(slots: number, asOfMs: number): TaskRecord[] {
-    const { machine } = this.o.replica
+    const { machine } = this.options.replica
     const taken: TaskRecord[] = []
-    const isOverBudget = (): boolean => this.o.hosts?.isOverBudget === true
+    const isOverBudget = (): boolean => this.options.hosts?.isOverBudget === true
     let batchSize = firstBatchSize
     let examined = 0
     while (taken.length < slots && examined < holdsPerStepMax && !isOverBudget()) {
@@ -372,14 +374,15 @@ export class LeaderScheduler {
       for (const key of behind.toReversed()) machine.putBackReady(key)
     }
     // More tasks may be ready than one step examines.
-    if (taken.length < slots) this.o.wakeAt(this.o.clock.wallMs() + (this.o.hosts?.restMs ?? 1))
+    if (taken.length < slots)
+      this.options.wakeAt(this.options.clock.wallMs() + (this.options.hosts?.restMs ?? 1))
     return taken
   }
 
   /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
   private routeWorkerTasks(asOfMs: number): void {
-    const { machine } = this.o.replica
-    const { work, holds, clock } = this.o
+    const { machine } = this.options.replica
+    const { work, holds, clock } = this.options
     if (work === undefined) return
     const tasks = machine.takeWork(holdsPerStepMax, asOfMs)
     for (const task of tasks) {
@@ -388,30 +391,31 @@ export class LeaderScheduler {
       this.hold(task, held ?? work.waitListFor(task))
       if (held !== undefined) this.waitTimeouts?.note(task, held, asOfMs)
     }
-    if (tasks.length === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
+    if (tasks.length === holdsPerStepMax) this.options.wakeAt(clock.wallMs() + 1)
   }
 
   private readonly agingMsOf = ({ key, definition }: TaskRecord): number =>
-    this.o.agingMsOf(namespaceOf(key), definition.queue)
+    this.options.agingMsOf(namespaceOf(key), definition.queue)
 
   private releaseHeld(): void {
-    const { machine } = this.o.replica
-    const { holds, clock } = this.o
+    const { machine } = this.options.replica
+    const { holds, clock } = this.options
     for (const waitList of machine.waitLists()) {
       const room = Math.min(Math.floor(this.conditions.roomAt(waitList)), holdsPerStepMax)
       if (room < 1) continue
       const released = machine.releaseHeld(waitList, room, this.agingMsOf)
-      if (released === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
+      if (released === holdsPerStepMax) this.options.wakeAt(clock.wallMs() + 1)
     }
     if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
-      this.o.wakeAt(holds.nextEndMs)
+      this.options.wakeAt(holds.nextEndMs)
     }
     const tryInMs = Math.min(...this.resources.map((queues) => queues.nextTryInMs(machine)))
-    if (tryInMs !== Number.POSITIVE_INFINITY) this.o.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
+    if (tryInMs !== Number.POSITIVE_INFINITY)
+      this.options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
 
   private requestAllowances(): void {
-    const { limits, clock, wakeAt } = this.o
+    const { limits, clock, wakeAt } = this.options
     const againMs = limits.requestAllowances()
     if (againMs === Number.POSITIVE_INFINITY) return
     wakeAt(clock.wallMs() + Math.max(1, againMs - clock.monotonicMs()))
@@ -420,15 +424,15 @@ export class LeaderScheduler {
   private planWork(plan: Plan, asOfMs: number): void {
     const take = (count: number): readonly TaskRecord[] => {
       const taken = this.takeUnheld(count, asOfMs)
-      this.o.hosts?.moveAway(taken)
+      this.options.hosts?.moveAway(taken)
       return taken
     }
-    const elsewhere = this.o.stealing?.plan(asOfMs, take)
-    const level = planLevel(this.o.replica.machine, this.o.allowsLatestLevel)
+    const elsewhere = this.options.stealing?.plan(asOfMs, take)
+    const level = planLevel(this.options.replica.machine, this.options.allowsLatestLevel)
     const work = joined([
       level,
       elsewhere,
-      this.o.work?.plan(asOfMs),
+      this.options.work?.plan(asOfMs),
       this.waitTimeouts?.plan(asOfMs),
     ])
     if (work === undefined) return
@@ -450,14 +454,14 @@ export class LeaderScheduler {
     error: SchedulerError | undefined,
     outcomes: readonly Outcome[],
   ): void {
-    const { machine } = this.o.replica
-    const { session } = this.o
+    const { machine } = this.options.replica
+    const { session } = this.options
     if (plan.report !== undefined) {
       const until = plan.reportAt + plan.report.commands.length
       const answers = outcomes.slice(plan.reportAt, until)
       session.reported(plan.report, error === undefined ? answers : undefined)
     }
-    this.o.slots.release(plan.granted.length)
+    this.options.slots.release(plan.granted.length)
     const { work, workAt } = plan
     work?.settle(error, outcomes.slice(workAt, workAt + work.commands.length))
     if (error !== undefined) {

@@ -225,7 +225,7 @@ export class LocalShard implements ShardHandlers {
   readonly group: GroupId
   readonly handle: GroupHandle
   readonly replica: ShardReplica
-  private readonly o: LocalShardOptions
+  private readonly options: LocalShardOptions
   private readonly waits: TaskWaits
   private readonly dueTally: DueTally
   private readonly conditionReader: ConditionReader
@@ -237,7 +237,7 @@ export class LocalShard implements ShardHandlers {
 
   constructor(options: LocalShardOptions) {
     const { handle, replica, clock, bounds } = options
-    this.o = options
+    this.options = options
     this.group = handle.id
     this.handle = handle
     this.replica = replica
@@ -259,10 +259,10 @@ export class LocalShard implements ShardHandlers {
   /** Proposes and waits until it is committed and applied here. */
   write(request: WriteRequest, timeoutMs: number): Promise<WriteAnswer> {
     return new Promise((resolve, reject) => {
-      const deadlineMs = this.o.clock.monotonicMs() + timeoutMs
+      const deadlineMs = this.options.clock.monotonicMs() + timeoutMs
       const { commands, bytes } = request
-      const reports = isWaitBegun(commands) ? this.o.stealing?.reports : undefined
-      const proposer = reports ?? this.o.proposer
+      const reports = isWaitBegun(commands) ? this.options.stealing?.reports : undefined
+      const proposer = reports ?? this.options.proposer
       proposer.propose(commands, { bytes, deadlineMs }, (error, outcomes) => {
         if (error !== undefined) {
           reject(error)
@@ -349,7 +349,7 @@ export class LocalShard implements ShardHandlers {
     if (!request.stale) await this.readIndex(timeoutMs)
     const { namespace, queue } = request
     const due = await this.dueTally.of(namespace, queue)
-    const rates = this.replica.rates.of(namespace, queue, this.o.clock.wallMs())
+    const rates = this.replica.rates.of(namespace, queue, this.options.clock.wallMs())
     return shardQueueStats(this.replica.machine, request, { due, rates, reasons: this.reasons })
   }
 
@@ -371,7 +371,7 @@ export class LocalShard implements ShardHandlers {
 
   /** Client writes since the start. */
   get callCount(): number {
-    return this.o.proposer.callCount
+    return this.options.proposer.callCount
   }
 
   leadershipChanged(): void {
@@ -389,7 +389,11 @@ export class LocalShard implements ShardHandlers {
     if (request.countsSchedules) await this.replica.flush()
     const scheduleCount = request.countsSchedules ? await countSchedules(this.source, request) : 0
     const { machine, rates, durable } = this.replica
-    const known = { rates, nowMs: this.o.clock.wallMs(), payloadBytes: durable.payloadBytes ?? [] }
+    const known = {
+      rates,
+      nowMs: this.options.clock.wallMs(),
+      payloadBytes: durable.payloadBytes ?? [],
+    }
     return usageOf(machine, request, { ...known, scheduleCount })
   }
 
@@ -405,7 +409,10 @@ export class LocalShard implements ShardHandlers {
     this.checkLeads()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
-    return await scan.answer({ ...this.source, nowMs: this.o.clock.wallMs(), written }, request)
+    return await scan.answer(
+      { ...this.source, nowMs: this.options.clock.wallMs(), written },
+      request,
+    )
   }
 
   async forecast(query: ForecastQuery): Promise<ShardForecast> {
@@ -426,15 +433,18 @@ export class LocalShard implements ShardHandlers {
   }
 
   steal(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
-    return defined(this.o.stealing, 'a served shard allows stealing').order(request, timeoutMs)
+    return defined(this.options.stealing, 'a served shard allows stealing').order(
+      request,
+      timeoutMs,
+    )
   }
 
   private matcher(): WorkerMatcher {
-    return defined(this.o.work, 'a served shard has a worker matcher')
+    return defined(this.options.work, 'a served shard has a worker matcher')
   }
 
   private get source(): TaskSource {
-    return { group: this.group, store: this.o.store, machine: this.replica.machine }
+    return { group: this.group, store: this.options.store, machine: this.replica.machine }
   }
 
   /**
@@ -445,7 +455,7 @@ export class LocalShard implements ShardHandlers {
     const { after, backwards } = request
     if (backwards || after === undefined) await this.readIndex(timeoutMs)
     else this.checkLeads()
-    const found = await readEvents(this.replica.events, this.o.clock, request)
+    const found = await readEvents(this.replica.events, this.options.clock, request)
     const { machine } = this.replica
     const tasks = found.events.map(({ key, state }) =>
       state === undefined ? undefined : machine.readTask(key),
@@ -463,7 +473,7 @@ export class LocalShard implements ShardHandlers {
 
   private readIndex(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.handle.read(this.o.clock.monotonicMs() + timeoutMs, (outcome) => {
+      this.handle.read(this.options.clock.monotonicMs() + timeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
         else reject(readRefused(this.handle, outcome.reason, nodeOf(outcome.leader)))
       })

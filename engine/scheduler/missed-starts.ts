@@ -11,13 +11,13 @@ export const scanIntervalMs = 250
 export const missedPerEntryMax = 256
 
 export class MissedStarts {
-  private readonly o: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
   /** By task key, in shard time. An entry stays until its deadline at most. */
   private readonly deadlines = new Map<string, number>()
   private scanAtMs = 0
 
-  constructor(options: MissedStarts['o']) {
-    this.o = options
+  constructor(options: MissedStarts['options']) {
+    this.options = options
   }
 
   note({ key, state, definition }: TaskRecord): void {
@@ -27,7 +27,7 @@ export class MissedStarts {
   }
 
   plan(asOfMs: number): WorkPlan | undefined {
-    const { clock, wakeAt } = this.o
+    const { clock, wakeAt } = this.options
     const nowMs = clock.monotonicMs()
     if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
     this.scanAtMs = nowMs + scanIntervalMs
@@ -47,7 +47,7 @@ export class MissedStarts {
   }
 
   private scan(asOfMs: number): { readonly keys: string[]; readonly nextMs: number | undefined } {
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     const keys: string[] = []
     let nextMs: number | undefined
     for (const [key, deadlineMs] of this.deadlines) {

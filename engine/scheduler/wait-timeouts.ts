@@ -18,14 +18,14 @@ const lookAgainMs = 60_000
 const sweepFrom = 4_096
 
 export class WaitTimeouts {
-  private readonly o: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
   private readonly hosts: ResourceQueues
   /** Timers are only hints: the task's record is checked when one fires. */
   private readonly wheel = new TimingWheel()
   private sweepAt = sweepFrom
 
-  constructor(options: WaitTimeouts['o'], hosts: ResourceQueues) {
-    this.o = options
+  constructor(options: WaitTimeouts['options'], hosts: ResourceQueues) {
+    this.options = options
     this.hosts = hosts
   }
 
@@ -35,7 +35,7 @@ export class WaitTimeouts {
     if (endMs === Infinity) return
     this.set(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
-    this.wheel.sweep(({ key }) => this.o.machine().heldAt(key) === undefined)
+    this.wheel.sweep(({ key }) => this.options.machine().heldAt(key) === undefined)
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
   }
 
@@ -43,7 +43,7 @@ export class WaitTimeouts {
     const nextMs = this.wheel.nextDueMs()
     if (nextMs === undefined) return undefined
     if (nextMs > asOfMs) {
-      this.o.wakeAt(this.o.clock.wallMs() + nextMs - asOfMs)
+      this.options.wakeAt(this.options.clock.wallMs() + nextMs - asOfMs)
       return undefined
     }
     const ended: TaskRecord[] = []
@@ -51,9 +51,9 @@ export class WaitTimeouts {
     for (let examined = 1; examined <= endsPerEntryMax; examined += 1) {
       const row = this.wheel.pop(asOfMs)
       if (row === undefined) break
-      if (examined === endsPerEntryMax) this.o.wakeAt(this.o.clock.wallMs() + 1)
-      const task = this.o.machine().readTask(row.key)
-      const waitList = this.o.machine().heldAt(row.key)
+      if (examined === endsPerEntryMax) this.options.wakeAt(this.options.clock.wallMs() + 1)
+      const task = this.options.machine().readTask(row.key)
+      const waitList = this.options.machine().heldAt(row.key)
       if (task === undefined || waitList === undefined) continue
       const trouble = this.hosts.troubleAt(waitList)
       if (missedStart(task, asOfMs) || (trouble && isTooOld(task, asOfMs))) {

@@ -29,7 +29,7 @@ type Take = (count: number) => readonly TaskRecord[]
 type StealCall = PendingCall<StealRequest, StealAnswer>
 
 export class WorkStealingSource {
-  private readonly o: WorkStealingOptions
+  private readonly options: WorkStealingOptions
   private readonly calls: CallQueue<StealCall>
   /** The longest TTL of a session opened here in this term (LEADER-5). */
   longestTtlMs = 0
@@ -37,7 +37,7 @@ export class WorkStealingSource {
   readonly reports: WaitReports
 
   constructor(options: WorkStealingOptions) {
-    this.o = options
+    this.options = options
     this.calls = new CallQueue(options)
     this.reports = new WaitReports(options)
   }
@@ -53,7 +53,9 @@ export class WorkStealingSource {
 
   /** More is due than this node can run. */
   get hasBacklog(): boolean {
-    return this.o.handle.isLeader && this.o.machine().readyCount > 0 && this.o.isFull()
+    return (
+      this.options.handle.isLeader && this.options.machine().readyCount > 0 && this.options.isFull()
+    )
   }
 
   order(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
@@ -68,7 +70,7 @@ export class WorkStealingSource {
     if (this.calls.size === 0) return reports
     const calls = this.calls.takeAll()
     const wanted = calls.reduce((sum, { request }) => sum + request.count, 0)
-    const ready = this.o.isFull() ? this.o.machine().readyCount : 0
+    const ready = this.options.isFull() ? this.options.machine().readyCount : 0
     const given = Math.min(ready, wanted, stealLimits.grantsPerEntryMax)
     const grants = calls.map((call) => {
       const part = wanted === 0 ? 0 : Math.ceil((given * call.request.count) / wanted)
@@ -92,7 +94,7 @@ export class WorkStealingSource {
   private planGrant(call: StealCall, taken: readonly TaskRecord[], asOfMs: number): WorkPlan {
     const { sessionId, nodeId, ttlMs, isInDoubt } = call.request
     // No scheduler entry is in flight now, so every earlier grant has been applied.
-    const held = isInDoubt ? this.o.machine().leasesOf(sessionId) : []
+    const held = isInDoubt ? this.options.machine().leasesOf(sessionId) : []
     const standing = held.map(({ number, token }) => ({ task: number, token }))
     const late = taken.filter((task) => missedStart(task, asOfMs)).map(({ key }) => key)
     const granted = taken.filter((task) => !missedStart(task, asOfMs))
@@ -107,7 +109,7 @@ export class WorkStealingSource {
       commands: commands.map(commandToFields),
       bytes: taken.length * itemBytes,
       settle: (error, outcomes) => {
-        const machine = this.o.machine()
+        const machine = this.options.machine()
         if (error !== undefined) {
           for (const { key } of taken) machine.putBackReady(key)
           return call.reject(error)

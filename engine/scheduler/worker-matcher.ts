@@ -79,7 +79,7 @@ interface Poll {
 }
 
 export class WorkerMatcher {
-  private readonly o: WorkerMatcherOptions
+  private readonly options: WorkerMatcherOptions
   private readonly leases: CallQueue<LeaseCall>
   private readonly touches: CallQueue<TouchCall>
   private readonly polls = new Set<Poll>()
@@ -96,7 +96,7 @@ export class WorkerMatcher {
   longestTtlMs = 0
 
   constructor(options: WorkerMatcherOptions) {
-    this.o = options
+    this.options = options
     this.leases = new CallQueue(options)
     this.touches = new CallQueue(options)
     this.starts = new MissedStarts(options)
@@ -161,7 +161,7 @@ export class WorkerMatcher {
   }
 
   await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
-    if (!this.o.handle.isLeader) return Promise.reject(notLeading(this.o.handle))
+    if (!this.options.handle.isLeader) return Promise.reject(notLeading(this.options.handle))
     const now = this.pollAnswer(request)
     if (now.waiting.length > 0 || now.gone.length > 0) return Promise.resolve(now)
     return new Promise((resolve) => {
@@ -173,7 +173,9 @@ export class WorkerMatcher {
           resolve(answer)
         },
       }
-      const timer = this.o.clock.after(request.waitMs, () => poll.finish(this.pollAnswer(request)))
+      const timer = this.options.clock.after(request.waitMs, () =>
+        poll.finish(this.pollAnswer(request)),
+      )
       this.polls.add(poll)
       const [oldest] = this.polls
       if (this.polls.size > workLimits.pollsMax) oldest?.finish(this.pollAnswer(oldest.request))
@@ -186,7 +188,7 @@ export class WorkerMatcher {
     timeoutMs: number,
   ): Promise<A> {
     if (queue.size >= workLimits.callsWaitingMax) {
-      const message = `shard ${this.o.handle.id} has ${queue.size} calls of workers waiting`
+      const message = `shard ${this.options.handle.id} has ${queue.size} calls of workers waiting`
       return Promise.reject(overloaded('callsWaitingMax', message))
     }
     return new Promise((resolve, reject) => queue.add({ request, resolve, reject }, timeoutMs))
@@ -206,9 +208,9 @@ export class WorkerMatcher {
   private wakePolls(): void {
     if (this.waking || this.polls.size === 0) return
     this.waking = true
-    this.o.clock.soon(() => {
+    this.options.clock.soon(() => {
       this.waking = false
-      const waitLists = new WorkerWaitLists(this.o.machine().waitLists())
+      const waitLists = new WorkerWaitLists(this.options.machine().waitLists())
       for (const poll of this.polls) {
         const waiting = this.waitingFor(poll.request, waitLists)
         if (waiting.length > 0) poll.finish({ ...this.emptyAnswer(), waiting })
@@ -222,7 +224,7 @@ export class WorkerMatcher {
   }
 
   private pollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
       const stop = stopOf(machine.readTask(key), token)
@@ -244,7 +246,7 @@ export class WorkerMatcher {
 
   private planLeases(asOfMs: number): WorkPlan[] {
     if (this.leases.size === 0) return []
-    const waitLists = new WorkerWaitLists(this.o.machine().waitLists())
+    const waitLists = new WorkerWaitLists(this.options.machine().waitLists())
     return this.leases.plan(workLimits.grantsPerEntryMax * itemBytes, (call, entryBytesLeft) => {
       const tasksLeft = entryBytesLeft / itemBytes
       const bytesLeft = Math.min(call.request.bytesMax ?? Infinity, workLimits.answerBytesMax)
@@ -273,13 +275,13 @@ export class WorkerMatcher {
       bytes: (before - matching.tasksLeft) * itemBytes,
       settle: (error, outcomes) => {
         const tasks = granted.flatMap((grant) =>
-          settleGrant(this.o.machine(), grant.tasks, outcomes[grant.at], taskView),
+          settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], taskView),
         )
         for (const { lease } of tasks) if (lease) this.timeouts.expect(timeoutAtMs(lease))
         // The entry may have been applied all the same.
         if (error !== undefined) this.timeouts.expect(0)
         if (error !== undefined) reject(error)
-        else resolve({ tasks, isCut, clockMs: this.o.machine().clockMs })
+        else resolve({ tasks, isCut, clockMs: this.options.machine().clockMs })
       },
     }
   }
@@ -287,7 +289,7 @@ export class WorkerMatcher {
   /** `isCut`: a limit was reached, and more tasks may be waiting. */
   private takeFor(order: WorkOrder, matching: Matching): { tasks: TaskRecord[]; isCut: boolean } {
     const { waitLists, asOfMs } = matching
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     const tasks: TaskRecord[] = []
     const missed: { key: string; waitList: string }[] = []
     let examined = 0
@@ -324,16 +326,16 @@ export class WorkerMatcher {
   }
 
   private gainedAt(waitList: string, asOfMs: number): number {
-    const task = this.o.machine().firstHeld(waitList)
+    const task = this.options.machine().firstHeld(waitList)
     if (task === undefined) return 0
-    const agingMs = this.o.agingMsOf(namespaceOf(task.key), task.definition.queue)
+    const agingMs = this.options.agingMsOf(namespaceOf(task.key), task.definition.queue)
     return levelsGained(task, asOfMs, agingMs)
   }
 
   private planTimeouts(asOfMs: number): WorkPlan | undefined {
     const over = this.timeouts.take(asOfMs)
     if (over.length === 0) return undefined
-    const report = timedOut(this.o.clock.wallMs())
+    const report = timedOut(this.options.clock.wallMs())
     const request = {
       sessions: [],
       touches: [],
@@ -345,7 +347,7 @@ export class WorkerMatcher {
 
   private planTouch({ request, resolve, reject }: TouchCall, asOfMs: number): WorkPlan {
     for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
-    const { commands, bytes, answer } = planTouch(request, this.o, asOfMs)
+    const { commands, bytes, answer } = planTouch(request, this.options, asOfMs)
     return {
       commands: commands.map(commandToFields),
       bytes,

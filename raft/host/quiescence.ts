@@ -33,14 +33,14 @@ export interface QuiescenceOptions {
 }
 
 export class Quiescence {
-  private readonly o: QuiescenceOptions
+  private readonly options: QuiescenceOptions
   /** Ticks between notices: four per election timeout, but no more often than heartbeats. */
   private readonly noteTicks: number
   /** Ticks since the start. */
   private now = 0
 
   constructor(options: QuiescenceOptions) {
-    this.o = options
+    this.options = options
     const { electionTicks, heartbeatTicks } = options
     this.noteTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 4))
   }
@@ -48,7 +48,7 @@ export class Quiescence {
   /** Ticks all groups and queues their sleep notices. */
   tick(groups: Iterable<Group>, nowMs: number): void {
     this.now += 1
-    const isBeat = this.now % this.o.heartbeatTicks === 0
+    const isBeat = this.now % this.options.heartbeatTicks === 0
     for (const group of groups) {
       if (group.isAsleep) this.watch(group)
       else this.tickOne(group, nowMs, isBeat)
@@ -67,7 +67,7 @@ export class Quiescence {
       return
     }
     group.core.step({ type: 'Tick', isBeat, nowMs })
-    if (group.core.hasOutput()) this.o.wake(group)
+    if (group.core.hasOutput()) this.options.wake(group)
   }
 
   /** Counts how long a leader has had nothing to do. True: it may sleep, all members agree. */
@@ -82,12 +82,12 @@ export class Quiescence {
     }
     group.restTicks += 1
     if (!this.proposesSleep(group)) return false
-    return this.silentTicks(group) < this.o.electionTicks
+    return this.silentTicks(group) < this.options.electionTicks
   }
 
   /** A leader proposes sleep after being idle for an election timeout. */
   private proposesSleep(group: Group): boolean {
-    return group.restTicks >= this.o.electionTicks
+    return group.restTicks >= this.options.electionTicks
   }
 
   /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
@@ -105,17 +105,17 @@ export class Quiescence {
 
   /** A sleeping replica whose leader or members fell silent wakes. */
   private watch(group: Group): void {
-    if (this.silentTicks(group) >= this.o.electionTicks) this.rouse(group)
+    if (this.silentTicks(group) >= this.options.electionTicks) this.rouse(group)
   }
 
   /** Wakes a group. Call before giving it any input (HOST-8). */
   rouse(group: Group): void {
     group.restTicks = 0
     if (!group.isAsleep) return
-    const slept = Math.min(this.silentTicks(group), this.o.electionTicks)
+    const slept = Math.min(this.silentTicks(group), this.options.electionTicks)
     group.isAsleep = false
     group.core.step({ type: 'Tick', slept, nowMs: group.nowMs() })
-    this.o.wake(group)
+    this.options.wake(group)
   }
 
   /** The connection to `node` broke: wakes the groups that depend on it, without a timeout. */
@@ -124,7 +124,7 @@ export class Quiescence {
   }
 
   private sendNotes(groups: Iterable<Group>): void {
-    const { outgoing } = this.o
+    const { outgoing } = this.options
     for (const group of groups) {
       const { core, id, agreed, self } = group
       if (core.role === 'leader') {
@@ -143,11 +143,11 @@ export class Quiescence {
 
   heard(from: NodeId, { sleeps, asleep }: NodeBeat): void {
     for (const note of sleeps) {
-      const group = this.o.groupOf(note)
+      const group = this.options.groupOf(note)
       if (group !== undefined && !group.installing) this.sleepUnder(group, from, note)
     }
     for (const note of asleep) {
-      const group = this.o.groupOf(note)
+      const group = this.options.groupOf(note)
       if (group?.core.role !== 'leader') continue
       if (note.term !== group.core.term || note.index !== group.core.lastIndex) continue
       group.heard.set(from, this.now)

@@ -37,7 +37,7 @@ interface MoverOptions {
 }
 
 export class SnapshotMover {
-  private readonly o: MoverOptions
+  private readonly options: MoverOptions
   private readonly waiting: Job[] = []
   private underWay = 0
   private cutCount = 0
@@ -47,7 +47,7 @@ export class SnapshotMover {
   resumedCount = 0
 
   constructor(options: MoverOptions) {
-    this.o = options
+    this.options = options
   }
 
   stop(): void {
@@ -58,7 +58,7 @@ export class SnapshotMover {
   send(group: Group, peer: NodeId): void {
     if (this.waiting.some((job) => job.group === group && job.peer === peer)) return
     if (this.waiting.length >= snapshotsWaitingMax) {
-      this.o.clock.soon(() => this.ended({ group, peer }, false))
+      this.options.clock.soon(() => this.ended({ group, peer }, false))
       return
     }
     this.waiting.push({ group, peer })
@@ -72,7 +72,7 @@ export class SnapshotMover {
       this.underWay += 1
       this.stream(job)
         .catch((error: unknown) => {
-          this.o.onFatal(error)
+          this.options.onFatal(error)
           return false
         })
         .then((delivered) => {
@@ -81,13 +81,13 @@ export class SnapshotMover {
           this.ended(job, delivered)
           this.next()
         })
-        .catch(this.o.onFatal)
+        .catch(this.options.onFatal)
     }
   }
 
   private ended({ group, peer }: Job, delivered: boolean): void {
     group.core.step({ type: 'SnapshotEnded', peer, delivered })
-    this.o.wake(group)
+    this.options.wake(group)
   }
 
   private async stream({ group, peer }: Job): Promise<boolean> {
@@ -123,14 +123,14 @@ export class SnapshotMover {
       // Send nothing while the progress is unknown: a restart would discard the staged chunks.
       if (first !== undefined) {
         const stream = { ...head, first, chunks: cut.chunks(first) }
-        const answer = await this.o.transport.sendSnapshot(route, stream)
+        const answer = await this.options.transport.sendSnapshot(route, stream)
         if (answer?.staged === true) return true
         // Refused, or damaged: the core asks for another one.
         if (answer?.chunks === 0) return false
       }
-      await pause(this.o.clock, snapshotResumeMs)
+      await pause(this.options.clock, snapshotResumeMs)
       if (!isLeading()) return false
-      first = await this.o.transport.askSnapshot(route, head)
+      first = await this.options.transport.askSnapshot(route, head)
       fruitless = (first ?? 0) > reached ? 0 : fruitless + 1
       if ((first ?? 0) > 0) this.resumedCount += 1
       reached = first ?? reached
@@ -180,7 +180,7 @@ export class SnapshotMover {
       group.receive(message)
       group.announced = true
       this.receivedCount += 1
-      this.o.wake(group)
+      this.options.wake(group)
       return answer
     } finally {
       group.staging = false

@@ -240,20 +240,20 @@ describe('shape', () => {
   const lengths = (text: string): shape.Measure[] =>
     shape.findTooLong(sourceFile('engine/a.ts', text))
   const long: readonly (readonly [string, string])[] = [
-    ['f', `export function f(a: { b: number }): { c: number } {\n${body(70)}}`],
-    ['g', `export async function* g<T>(a: T): AsyncGenerator<T> {\n${body(70)}}`],
-    ['h', `export const h = (a: number): Promise<{ x: 1 }> => {\n${body(70)}}`],
+    ['f', `export function f(a: { b: number }): { c: number } {\n${body(100)}}`],
+    ['g', `export async function* g<T>(a: T): AsyncGenerator<T> {\n${body(100)}}`],
+    ['h', `export const h = (a: number): Promise<{ x: 1 }> => {\n${body(100)}}`],
     [
       'm',
-      `class A {\n  private m(a: string): Map<string, { b: 1 }> | undefined {\n${body(70)}}\n}`,
+      `class A {\n  private m(a: string): Map<string, { b: 1 }> | undefined {\n${body(100)}}\n}`,
     ],
-    ['constructor', `class A {\n  constructor(a: string) {\n${body(70)}}\n}`],
-    ['t', `const o = { async t() {\n${body(70)}} }`],
-    ['(line 1)', `test('x', async () => {\n${body(70)}})`],
-    ['s', `function s() {\ntest('b', () => {\n${body(60)}})\n${body(70)}}`],
+    ['constructor', `class A {\n  constructor(a: string) {\n${body(100)}}\n}`],
+    ['t', `const o = { async t() {\n${body(100)}} }`],
+    ['(line 1)', `test('x', async () => {\n${body(100)}})`],
+    ['s', `function s() {\ntest('b', () => {\n${body(60)}})\n${body(100)}}`],
     [
       'u',
-      "function u() {\nreturn `${{ a: '}' }.a} { ${`{`}` + /[/{]{2}/.source\n" + body(70) + '}',
+      "function u() {\nreturn `${{ a: '}' }.a} { ${`{`}` + /[/{]{2}/.source\n" + body(100) + '}',
     ],
   ]
   for (const [name, text] of long) {
@@ -266,13 +266,13 @@ describe('shape', () => {
   }
   test('allows what is short, or no function', () => {
     const texts = [
-      `function f() {\n${body(68)}}`,
-      `if (f(x)) {\n${body(90)}}`,
-      `for (const x of f(y)) {\n${body(90)}}`,
-      `const table = {\n${'a: 1,\n'.repeat(90)}}`,
-      `describe('x', () => {\n${body(90)}})`,
+      `function f() {\n${body(98)}}`,
+      `if (f(x)) {\n${body(120)}}`,
+      `for (const x of f(y)) {\n${body(120)}}`,
+      `const table = {\n${'a: 1,\n'.repeat(120)}}`,
+      `describe('x', () => {\n${body(120)}})`,
       `function s() {\ndescribe('x', () => {\ntest('b', () => {\n${body(60)}})\n${body(60)}})}`,
-      `class A {\n${'  a(): void {}\n'.repeat(90)}}`,
+      `class A {\n${'  a(): void {}\n'.repeat(120)}}`,
     ]
     for (const text of texts) assert.deepEqual(lengths(text), [], text.slice(0, 40))
   })

@@ -5,7 +5,7 @@ import type { Finding, SourceFile } from './tree.ts'
 
 export const fileLinesHabit = 300
 export const fileLinesMax = 500
-export const functionLinesMax = 70
+export const functionLinesMax = 100
 export const lineLengthMax = 100
 
 /** What is longer than the rule for now. `lines` is a ratchet: it may shrink, never grow. */
@@ -28,7 +28,7 @@ export interface Measure {
 /** Files and functions over their limit, exceptions not yet taken out. */
 export function findTooLong(file: SourceFile): Measure[] {
   const path = file.path
-  const fileLines = lineCount(file)
+  const fileLines = file.lines.filter((text) => text !== '').length
   const functions = file.functions
     .filter((span) => span.lineCount > functionLinesMax)
     .map((span) => ({

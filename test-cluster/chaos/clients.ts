@@ -29,12 +29,12 @@ export interface ClientsOptions {
 
 export class Clients {
   readonly readings: ReadingChecker
-  private readonly o: ClientsOptions
+  private readonly options: ClientsOptions
   private readonly connections: readonly Connection[]
   private readonly clients: readonly Client[]
 
   constructor(options: ClientsOptions) {
-    this.o = options
+    this.options = options
     const { rig, plan, history, recorder, violated } = options
     const open = { security: securityOf({}), batchesInFlightMax: 1 }
     this.connections = rig.cluster.endpoints.map((address) => new Connection(address, open))
@@ -50,7 +50,7 @@ export class Clients {
   }
 
   api(number: number): RecordingClient {
-    return new RecordingClient(this.sim(), number, createPrng(this.o.plan.seed + number))
+    return new RecordingClient(this.sim(), number, createPrng(this.options.plan.seed + number))
   }
 
   close(): void {
@@ -58,7 +58,7 @@ export class Clients {
   }
 
   private sim(): ClientContext {
-    const { rig, plan, history, recorder, targetUrl, violated } = this.o
+    const { rig, plan, history, recorder, targetUrl, violated } = this.options
     return {
       plan,
       history,
@@ -74,7 +74,7 @@ export class Clients {
   }
 
   private async call(node: NodeId, path: string, request: object): Promise<object> {
-    const { recorder, violated } = this.o
+    const { recorder, violated } = this.options
     const method = methodOf(path.slice(path.indexOf('/') + 1) as MethodName)
     const connection = this.connections[node - 1] as Connection
     const fromMs = recorder.nowMs()

@@ -25,16 +25,16 @@ export class Target {
   readonly arrivals: Arrival[] = []
   /** From the heal on everything is answered. */
   isKind = false
-  private readonly o: TargetOptions
+  private readonly options: TargetOptions
   private receiver: Receiver | undefined
 
   constructor(options: TargetOptions) {
-    this.o = options
+    this.options = options
   }
 
   async open(): Promise<void> {
     const respond = (request: ReceivedRequest): Answer => this.take(request)
-    this.receiver = await startReceiver({ host: this.o.host, respond })
+    this.receiver = await startReceiver({ host: this.options.host, respond })
   }
 
   get url(): string {
@@ -46,7 +46,7 @@ export class Target {
   }
 
   private take(request: ReceivedRequest): Answer {
-    const { recorder, prng, manners } = this.o
+    const { recorder, prng, manners } = this.options
     const ms = recorder.nowMs()
     const manner = this.isKind ? 'answers' : prng.pick(manners)
     const arrival: Arrival = {

@@ -37,7 +37,7 @@ export const apiMutants: readonly Mutant[] = [
     rule: 'CLOCK-3',
     file: 'engine/api/workers/gateway.ts',
     find: 'if (nowMs - worker.heardAtMs <= worker.info.ttlMs) continue',
-    replace: 'if (this.o.clock.wallMs() - worker.heardWallMs <= worker.info.ttlMs) continue',
+    replace: 'if (this.options.clock.wallMs() - worker.heardWallMs <= worker.info.ttlMs) continue',
     effect: 'a clock that is set takes from workers what they run, and it is run twice',
   },
   {

@@ -251,18 +251,18 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'sweep-finds-nothing',
     rule: 'S-17',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'if (this.o.session.hasIdleLease(this.o.replica.machine)) this.reconcile = true',
-    replace: '',
+    find: 'this.options.session.hasIdleLease(this.options.replica.machine)',
+    replace: 'false',
     effect: 'a lease of ours that nothing runs under stands until its deadline',
   },
   {
     id: 'slots-released-twice',
     rule: 'S-14',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: `    this.o.slots.release(plan.granted.length)
+    find: `    this.options.slots.release(plan.granted.length)
 `,
-    replace: `    this.o.slots.release(plan.granted.length)
-    this.o.slots.release(plan.granted.length)
+    replace: `    this.options.slots.release(plan.granted.length)
+    this.options.slots.release(plan.granted.length)
 `,
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',
   },
@@ -280,7 +280,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'acts-before-caught-up',
     rule: 'PITFALL-14',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'return this.leading && this.o.replica.appliedTerm >= this.term',
+    find: 'return this.leading && this.options.replica.appliedTerm >= this.term',
     replace: 'return this.leading',
     effect: 'a new leader grants by a state of before',
   },
@@ -315,15 +315,15 @@ export const schedulerMutants: readonly Mutant[] = [
     find: 'if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)',
     replace:
       'if (report.renews && outcomes.at(-1)?.ok === true)' +
-      ' this.renewed(this.o.clock.monotonicMs())',
+      ' this.renewed(this.options.clock.monotonicMs())',
     effect: 'a renewal that was answered late is trusted for too long',
   },
   {
     id: 'starts-without-trust',
     rule: 'LEADER-3',
     file: 'engine/scheduler/executor-session.ts',
-    find: 'if (!this.trust.isHeld(this.o.clock.monotonicMs())) {',
-    replace: 'if (this.o.clock.monotonicMs() < 0) {',
+    find: 'if (!this.trust.isHeld(this.options.clock.monotonicMs())) {',
+    replace: 'if (this.options.clock.monotonicMs() < 0) {',
     effect: 'a node that stood still starts what was given to another one',
   },
   {
@@ -372,16 +372,16 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'standing-leases-hidden',
     rule: 'STEAL-2',
     file: 'engine/scheduler/work-stealing.ts',
-    find: 'isInDoubt ? this.o.machine()',
-    replace: 'isInDoubt && ttlMs === 0 ? this.o.machine()',
+    find: 'isInDoubt ? this.options.machine()',
+    replace: 'isInDoubt && ttlMs === 0 ? this.options.machine()',
     effect: 'a task whose grant was told too late waits until its lease ends, and may be given up',
   },
   {
     id: 'stolen-while-there-is-room',
     rule: 'LEADER-8',
     file: 'engine/scheduler/work-stealing.ts',
-    find: 'const ready = this.o.isFull() ? this.o.machine().readyCount : 0',
-    replace: 'const ready = this.o.machine().readyCount',
+    find: 'const ready = this.options.isFull() ? this.options.machine().readyCount : 0',
+    replace: 'const ready = this.options.machine().readyCount',
     effect: 'tasks take the long way though their leader has room',
   },
   {

@@ -39,7 +39,7 @@ export interface KubeletOptions {
 export class Kubelet {
   /** Ordinals whose process is not started again, as in a crash loop. */
   readonly broken = new Set<number>()
-  readonly #o: KubeletOptions
+  readonly #options: KubeletOptions
   readonly #seen = new Set<string>()
   readonly #work: Promise<void>[] = []
   #current = new Map<string, PodObject>()
@@ -48,7 +48,7 @@ export class Kubelet {
   readonly #failure = Promise.withResolvers<never>()
 
   constructor(options: KubeletOptions) {
-    this.#o = options
+    this.#options = options
     this.#own(this.#watch())
   }
 
@@ -68,7 +68,7 @@ export class Kubelet {
 
   async #watch(): Promise<void> {
     for (; !this.#isStopped; await delay(pollMs)) {
-      const list = await this.#o.kubernetes.call('GET', podsPath)
+      const list = await this.#options.kubernetes.call('GET', podsPath)
       const { items } = z.object({ items: z.array(podObject) }).parse(list)
       this.#current = new Map(items.map((item) => [item.metadata.uid, item]))
       for (const item of items.filter(({ metadata }) => !this.#seen.has(metadata.uid))) {
@@ -82,13 +82,13 @@ export class Kubelet {
     const { name, labels } = object.metadata
     // A pod without a machine is deleted at once, without a grace period.
     const binding = { metadata: { name }, target: { kind: 'Node', name: 'local' } }
-    await this.#o.kubernetes.call('POST', `${podsPath}/${name}/binding`, binding)
+    await this.#options.kubernetes.call('POST', `${podsPath}/${name}/binding`, binding)
     const ordinal = labels['apps.kubernetes.io/pod-index']
     await (ordinal === undefined ? this.#runJob(object) : this.#runNode(object, Number(ordinal)))
   }
 
   async #runNode({ metadata: { name, uid } }: PodObject, ordinal: number): Promise<void> {
-    const { kubernetes, pods, onDeleted } = this.#o
+    const { kubernetes, pods, onDeleted } = this.#options
     const pod = pods[ordinal - 1] as Pod
     pod.mount()
     let wasReady: boolean | undefined
@@ -117,7 +117,7 @@ export class Kubelet {
     const variables = env.map(({ name, value = '' }) => `${name}=${value}`)
     const unset = ['SCHEDCTL_ENDPOINTS', 'SCHEDCTL_AUTHORITY', 'SCHEDCTL_API_KEY_FILE']
     const words = ['env', ...unset.flatMap((name) => ['-u', name]), ...variables, ...command]
-    const phase = await this.#o.pods[0]?.exec(...words).then(
+    const phase = await this.#options.pods[0]?.exec(...words).then(
       () => 'Succeeded',
       () => 'Failed',
     )
@@ -125,6 +125,6 @@ export class Kubelet {
   }
 
   async #report(name: string, status: object): Promise<void> {
-    await this.#o.kubernetes.call('PATCH', `${podsPath}/${name}/status`, { status })
+    await this.#options.kubernetes.call('PATCH', `${podsPath}/${name}/status`, { status })
   }
 }

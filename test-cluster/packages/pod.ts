@@ -71,13 +71,13 @@ export interface PodOptions {
 
 export class Pod {
   output = ''
-  readonly #o: PodOptions
+  readonly #options: PodOptions
   readonly #set: z.infer<typeof statefulSet>
   readonly #container: z.infer<typeof container>
   #child: ChildProcess | undefined
 
   constructor(options: PodOptions) {
-    this.#o = options
+    this.#options = options
     this.#set = statefulSet.parse(objectsOf(options.rendered, 'StatefulSet')[0])
     this.#container = this.#set.spec.template.spec.containers[0]
   }
@@ -88,7 +88,7 @@ export class Pod {
 
   /** As for a new pod: only the volume with the data is kept. */
   mount(): void {
-    const { directory, rendered, secrets } = this.#o
+    const { directory, rendered, secrets } = this.#options
     mkdirSync(directory, { recursive: true })
     for (const { name } of this.#container.volumeMounts) {
       const source = this.#set.spec.template.spec.volumes.find((each) => each.name === name)
@@ -167,7 +167,7 @@ export class Pod {
     }
     const { port: name, path } = httpGet.parse(livenessProbe.httpGet)
     const declared = this.#container.ports.find((each) => each.name === name)
-    const port = this.#port(this.#o.ordinal, declared?.containerPort ?? 0)
+    const port = this.#port(this.#options.ordinal, declared?.containerPort ?? 0)
     return new Promise((resolve) => {
       const request = { host: listenHost, port, path, rejectUnauthorized: false, agent: false }
       get(request, (response) => resolve(response.resume().statusCode === 200)).on('error', () =>
@@ -177,12 +177,12 @@ export class Pod {
   }
 
   #environment(declared = this.#container.env): Record<string, string> {
-    const podName = `${this.#set.metadata.name}-${this.#o.ordinal}`
+    const podName = `${this.#set.metadata.name}-${this.#options.ordinal}`
     const { resources } = this.#container
     const ofPod: Readonly<Record<string, string>> = {
       POD_NAME: podName,
       POD_IP: listenHost,
-      ADMIN_PORT: String(this.#port(this.#o.ordinal, 7402)),
+      ADMIN_PORT: String(this.#port(this.#options.ordinal, 7402)),
       MEMORY_LIMIT_MIB: String(Number.parseFloat(resources.limits?.memory ?? '') * 1_024),
     }
     const variables = declared.map(({ name, value = '' }): [string, string] => [
@@ -201,7 +201,7 @@ export class Pod {
     const nameAt = (path: string) => mounts.find(({ mountPath }) => mountPath === path)?.name ?? ''
     return text
       .replaceAll('0.0.0.0', listenHost)
-      .replaceAll(paths, (path) => join(this.#o.directory, nameAt(path)))
+      .replaceAll(paths, (path) => join(this.#options.directory, nameAt(path)))
       .replaceAll(
         new RegExp(`${names}:(\\d+)`, 'g'),
         (_, ordinal: string, port: string) => `${host}:${this.#port(+ordinal, +port)}`,
@@ -209,6 +209,6 @@ export class Pod {
   }
 
   #port(ordinal: number, containerPort: number): number | undefined {
-    return this.#o.ports[(ordinal - 1) * 3 + containerPort - firstPort]
+    return this.#options.ports[(ordinal - 1) * 3 + containerPort - firstPort]
   }
 }

@@ -31,21 +31,21 @@ export async function startReceiver(options: ReceiverOptions = {}): Promise<Rece
 
 export class Receiver {
   readonly arrivals: Arrivals = new Arrivals()
-  private readonly o: ReceiverOptions
+  private readonly options: ReceiverOptions
   private readonly server: Server
   private readonly sockets = new Set<Socket>()
   private waiters: { isIt: () => boolean; resolve: () => void }[] = []
   connections = 0
 
   constructor(options: ReceiverOptions) {
-    this.o = options
+    this.options = options
     this.server = createServer({ noDelay: true }, (socket) => this.accept(socket))
   }
 
   async listen(): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.server.once('error', reject)
-      this.server.listen(this.o.port ?? 0, this.o.host ?? '127.0.0.1', 4_096, resolve)
+      this.server.listen(this.options.port ?? 0, this.options.host ?? '127.0.0.1', 4_096, resolve)
     })
   }
 
@@ -56,7 +56,7 @@ export class Receiver {
   }
 
   get url(): string {
-    return `http://${this.o.host ?? '127.0.0.1'}:${this.port}/`
+    return `http://${this.options.host ?? '127.0.0.1'}:${this.port}/`
   }
 
   get count(): number {
@@ -135,10 +135,10 @@ export class Receiver {
   }
 
   private take(request: ReceivedRequest, answers: AnswerLine): void {
-    if (this.o.control !== undefined && request.taskId === '') {
+    if (this.options.control !== undefined && request.taskId === '') {
       const place = answers.reserve(request.isLast)
       const put = (answer: Answer): void => answers.fill(place, answer)
-      if (!this.o.control(request, put)) put({ status: 404 })
+      if (!this.options.control(request, put)) put({ status: 404 })
       return
     }
     const at = this.arrivals.count
@@ -151,10 +151,10 @@ export class Receiver {
       wallMs: Date.now(),
       monotonicMs: performance.now(),
       bodyBytes: request.body.length,
-      bodyHash: this.o.hashBodies === true ? hash(request.body) : 0,
+      bodyHash: this.options.hashBodies === true ? hash(request.body) : 0,
     })
     if (this.waiters.length > 0) this.wake()
-    const answer = this.o.respond?.(request, at)
+    const answer = this.options.respond?.(request, at)
     if (answer === undefined && !request.isLast) answers.putDefault()
     else answers.fill(answers.reserve(request.isLast), answer ?? {})
   }

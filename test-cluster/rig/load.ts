@@ -36,21 +36,24 @@ export class Load {
   planned = 0
   /** The longest wait for the answer to a batch. */
   slowestMs = 0
-  private readonly o: LoadOptions
+  private readonly options: LoadOptions
   private readonly inFlight = new Set<Promise<void>>()
   private stopped = false
   private wake: () => void = () => {}
 
   constructor(options: LoadOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Resolves when everything was registered or given up, and every answer is there. */
   async run(): Promise<void> {
     const startedMs = performance.now()
-    while (this.planned < this.o.count && !this.stopped) {
+    while (this.planned < this.options.count && !this.stopped) {
       const elapsedMs = performance.now() - startedMs
-      const target = Math.min(this.o.count, Math.ceil((elapsedMs * this.o.perSecond) / 1_000))
+      const target = Math.min(
+        this.options.count,
+        Math.ceil((elapsedMs * this.options.perSecond) / 1_000),
+      )
       if (target > this.planned) this.send(target - this.planned)
       if (this.inFlight.size >= batchesInFlightMax) await Promise.race(this.inFlight)
       else await new Promise((resolve) => setTimeout(resolve, batchIntervalMs))
@@ -78,10 +81,10 @@ export class Load {
     const inputs: TaskInput[] = []
     for (let i = 0; i < Math.min(count, 1_000); i += 1) {
       const position = this.planned
-      const taskId = `${this.o.prefix}-${position}`
-      const dueMs = Math.round(Date.now() + this.o.dueInMs(position))
+      const taskId = `${this.options.prefix}-${position}`
+      const dueMs = Math.round(Date.now() + this.options.dueInMs(position))
       tasks.push({ taskId, dueMs })
-      inputs.push({ ...this.o.task(taskId, position), taskId, at: dueMs })
+      inputs.push({ ...this.options.task(taskId, position), taskId, at: dueMs })
       this.planned += 1
     }
     const sent: Promise<void> = this.register(tasks, inputs).finally(() => {
@@ -94,7 +97,7 @@ export class Load {
     tasks: readonly PlannedTask[],
     inputs: readonly TaskInput[],
   ): Promise<void> {
-    const { client, deadlineMs = 30_000 } = this.o
+    const { client, deadlineMs = 30_000 } = this.options
     const sentMs = performance.now()
     const results = await client.batchCreateTasks(inputs, { deadlineMs })
     this.slowestMs = Math.max(this.slowestMs, performance.now() - sentMs)

@@ -85,7 +85,7 @@ export interface PeerContext {
 export class VirtualPeers implements PeerNetwork {
   private readonly sim: PeerContext
   private readonly process: PeerProcess
-  private readonly o: PeerTransportOptions
+  private readonly options: PeerTransportOptions
   private handler: TransportHandler | undefined
   private queued = new Map<NodeId, Frame>()
   private isClosed = false
@@ -98,16 +98,16 @@ export class VirtualPeers implements PeerNetwork {
   constructor(sim: PeerContext, process: PeerProcess, options: PeerTransportOptions) {
     this.sim = sim
     this.process = process
-    this.o = options
+    this.options = options
     this.peers = options.peers
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    this.peers = peers.filter(({ node }) => node !== this.o.self)
+    this.peers = peers.filter(({ node }) => node !== this.options.self)
   }
 
   async listen(): Promise<void> {
-    this.sim.listening.set(this.o.self, this)
+    this.sim.listening.set(this.options.self, this)
   }
 
   start(handler: TransportHandler): void {
@@ -117,13 +117,14 @@ export class VirtualPeers implements PeerNetwork {
 
   async close(): Promise<void> {
     this.isClosed = true
-    if (this.sim.listening.get(this.o.self) === this) this.sim.listening.delete(this.o.self)
+    if (this.sim.listening.get(this.options.self) === this)
+      this.sim.listening.delete(this.options.self)
   }
 
   /** The process died: its connections break, and its machine tells the others, if it is on. */
   die(): void {
     const { listening, isOn } = this.sim
-    const { self } = this.o
+    const { self } = this.options
     this.breakStreams()
     if (listening.get(self) !== this) return
     listening.delete(self)
@@ -136,7 +137,7 @@ export class VirtualPeers implements PeerNetwork {
     this.refusing.add(node)
     const tryAgain = (): void => {
       const { network, isOn } = this.sim
-      const { self } = this.o
+      const { self } = this.options
       if (this.isClosed || this.target(node) !== undefined) {
         this.refusing.delete(node)
         return
@@ -162,13 +163,13 @@ export class VirtualPeers implements PeerNetwork {
   // ---------------------------------------------------------------------------------------- frames
 
   send(to: NodeId, group: GroupId, message: PeerMessage): void {
-    this.sim.onRaft(this.o.self, group, message)
+    this.sim.onRaft(this.options.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }
 
   sendBeat(to: NodeId, beat: NodeBeat): void {
     for (const { group, message } of beat.messages) {
-      this.sim.onRaft(this.o.self, group, message)
+      this.sim.onRaft(this.options.self, group, message)
     }
     this.frameTo(to).beats.push(beat)
   }
@@ -190,14 +191,17 @@ export class VirtualPeers implements PeerNetwork {
 
   private sendFrame(to: NodeId, frame: Frame): void {
     const { network, prng, codecEvery } = this.sim
-    const arriving = prng.range(0, codecEvery) === 0 ? throughCodec(this.o.self, to, frame) : frame
+    const arriving =
+      prng.range(0, codecEvery) === 0 ? throughCodec(this.options.self, to, frame) : frame
     const isDown = this.target(to) === undefined
-    const left = network.send(this.o.self, to, () => {
+    const left = network.send(this.options.self, to, () => {
       const peer = this.target(to)
-      if (peer?.o.tombstoneFor(this.o.self, this.o.incarnation) !== undefined) return
+      if (peer?.options.tombstoneFor(this.options.self, this.options.incarnation) !== undefined)
+        return
       peer?.process.enter(() => {
-        for (const beat of arriving.beats) peer.handler?.onBeat(this.o.self, beat)
-        if (arriving.messages.length > 0) peer.handler?.onMessages(this.o.self, arriving.messages)
+        for (const beat of arriving.beats) peer.handler?.onBeat(this.options.self, beat)
+        if (arriving.messages.length > 0)
+          peer.handler?.onMessages(this.options.self, arriving.messages)
       })
     })
     if (left && !isDown) return
@@ -218,12 +222,13 @@ export class VirtualPeers implements PeerNetwork {
     if (!this.peers.some(({ node }) => node === to)) return undefined
     const codec = peerService.Call
     const sent = codec.requestDeserialize(codec.requestSerialize(request))
-    const { self, incarnation } = this.o
+    const { self, incarnation } = this.options
     return this.ask(to, timeoutMs, async (peer) => {
       const tombstone =
-        peer.o.tombstoneFor(self, incarnation) ?? peer.o.tombstoneFor(sent.from as NodeId, 0)
+        peer.options.tombstoneFor(self, incarnation) ??
+        peer.options.tombstoneFor(sent.from as NodeId, 0)
       if (tombstone !== undefined) throw new Error(`node ${self} was ${tombstone}`)
-      const answer = await peer.o.onCall(sent)
+      const answer = await peer.options.onCall(sent)
       return codec.responseDeserialize(codec.responseSerialize(answer))
     })
   }
@@ -235,7 +240,7 @@ export class VirtualPeers implements PeerNetwork {
     answer: (peer: VirtualPeers) => Promise<T>,
   ): Promise<T> {
     const { network } = this.sim
-    const { self } = this.o
+    const { self } = this.options
     return new Promise((resolve, reject) => {
       this.process.schedule(timeoutMs, () => reject(new Error('DEADLINE_EXCEEDED')))
       network.sendOnce(self, to, () => {
@@ -269,16 +274,16 @@ export class VirtualPeers implements PeerNetwork {
   }
 
   private ping(node: NodeId): void {
-    const { clock } = this.o
+    const { clock } = this.options
     const sentMs = clock.monotonicMs()
     this.exchange(node).then(
       (answer) => {
         if (this.isClosed) return
         if ('refusal' in answer) {
-          if (answer.tombstone !== undefined) this.o.onTombstone(answer.tombstone)
+          if (answer.tombstone !== undefined) this.options.onTombstone(answer.tombstone)
           return
         }
-        this.o.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
+        this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
       },
       () => {
         // A silent peer is a peer without samples.
@@ -288,25 +293,25 @@ export class VirtualPeers implements PeerNetwork {
 
   /** A pong, or why the peer refuses us. */
   private exchange(node: NodeId): Promise<ReturnType<VirtualPeers['pong']> | Refusal> {
-    const { self, incarnation } = this.o
+    const { self, incarnation } = this.options
     return this.ask(node, pingTimeoutMs, async (peer) => {
-      const tombstone = peer.o.tombstoneFor(self, incarnation)
+      const tombstone = peer.options.tombstoneFor(self, incarnation)
       if (tombstone !== undefined) return { refusal: `it was ${tombstone}`, tombstone }
-      const refusal = await peer.o.admit(self, incarnation)
+      const refusal = await peer.options.admit(self, incarnation)
       return refusal === undefined ? peer.pong() : { refusal }
     })
   }
 
   private pong() {
-    const { self, clock, version, sessionId } = this.o
+    const { self, clock, version, sessionId } = this.options
     return {
       node: self,
       wallMs: clock.wallMs(),
       monotonicUs: 0,
       version,
       clockErrorMs: 0,
-      draining: this.o.isDraining(),
-      surplusShards: this.o.backlogged(),
+      draining: this.options.isDraining(),
+      surplusShards: this.options.backlogged(),
       sessionId,
       commandLevel,
     }
@@ -343,7 +348,7 @@ export class VirtualPeers implements PeerNetwork {
   ): Promise<SnapshotAnswer | undefined> {
     const to = nodeOf(route.to)
     const { network, snapshots, prng } = this.sim
-    const { self } = this.o
+    const { self } = this.options
     const { promise, resolve } = Promise.withResolvers<SnapshotAnswer | undefined>()
     const pipe = createSnapshotPipe()
     snapshots.sent += 1
@@ -400,10 +405,10 @@ export class VirtualPeers implements PeerNetwork {
     },
   ): void {
     const { network } = this.sim
-    const { self } = this.o
+    const { self } = this.options
     const answer = (came: SnapshotAnswer | undefined): void => {
       if (came?.staged === true) this.sim.snapshots.staged += 1
-      network.sendOnce(peer.o.self, self, () => this.process.enter(() => sent.resolve(came)))
+      network.sendOnce(peer.options.self, self, () => this.process.enter(() => sent.resolve(came)))
     }
     const source: SnapshotStream = {
       meta: snapshotFromWire(sent.header),

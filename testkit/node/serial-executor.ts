@@ -27,14 +27,14 @@ interface Turn {
 
 export class SerialExecutor implements Executor {
   reportCount = 0
-  private readonly o: SerialExecutorOptions
+  private readonly options: SerialExecutorOptions
   private readonly waiting = new Set<Turn>()
   /** With the time at which each one times out. */
   private readonly running = new Map<Turn, number>()
   private current: { readonly turn: Turn; readonly timeout: Timer } | undefined
 
   constructor(options: SerialExecutorOptions) {
-    this.o = options
+    this.options = options
   }
 
   get inFlight(): number {
@@ -42,12 +42,12 @@ export class SerialExecutor implements Executor {
   }
 
   get room(): number {
-    return Math.max(0, this.o.webhooks.room - this.waiting.size)
+    return Math.max(0, this.options.webhooks.room - this.waiting.size)
   }
 
   /** Whether a report is to come at this time: an answer, or a timeout that is being noticed. */
   get isBusy(): boolean {
-    return this.current !== undefined || this.nextTimeoutMs <= this.o.clock.wallMs()
+    return this.current !== undefined || this.nextTimeoutMs <= this.options.clock.wallMs()
   }
 
   get nextTimeoutMs(): number {
@@ -70,7 +70,7 @@ export class SerialExecutor implements Executor {
   async stop(): Promise<void> {
     for (const turn of this.waiting) this.reportUnsent(turn, 'NOT_SENT', 'the node stops')
     this.waiting.clear()
-    await this.o.webhooks.stop(0)
+    await this.options.webhooks.stop(0)
   }
 
   private startNext(): void {
@@ -84,7 +84,7 @@ export class SerialExecutor implements Executor {
   }
 
   private send(turn: Turn, attempt: WebhookAttempt): void {
-    const { webhooks, clock, attemptWaitMs } = this.o
+    const { webhooks, clock, attemptWaitMs } = this.options
     const timeout = systemClock.after(attemptWaitMs, () => this.endTurn(turn))
     this.current = { turn, timeout }
     this.running.set(turn, clock.wallMs() + attempt.timeoutMs)
@@ -102,11 +102,11 @@ export class SerialExecutor implements Executor {
       this.current = undefined
       this.startNext()
     }
-    this.o.onReport()
+    this.options.onReport()
   }
 
   private reportUnsent(turn: Turn, outcome: AttemptReport['outcome'], why: string): void {
-    const { clock } = this.o
+    const { clock } = this.options
     const nowMs = clock.wallMs()
     const report: AttemptReport = {
       outcome,

@@ -40,13 +40,13 @@ export interface TimeDriverOptions {
 export class ClockError extends Error {}
 
 export class TimeDriver {
-  private readonly o: TimeDriverOptions
+  private readonly options: TimeDriverOptions
   private isAdvancing = false
   private stopReason: Error | undefined
   private wakeUp: () => void = () => {}
 
   constructor(options: TimeDriverOptions) {
-    this.o = options
+    this.options = options
   }
 
   async advanceTo(untilMs: number): Promise<void> {
@@ -55,7 +55,7 @@ export class TimeDriver {
     }
     this.isAdvancing = true
     try {
-      await this.o.clock.withoutRealTime(() => this.run(untilMs))
+      await this.options.clock.withoutRealTime(() => this.run(untilMs))
     } finally {
       this.isAdvancing = false
     }
@@ -72,7 +72,7 @@ export class TimeDriver {
   }
 
   private async run(untilMs: number): Promise<void> {
-    const { clock, workers, onMove } = this.o
+    const { clock, workers, onMove } = this.options
     const jobsAtMs = clock.wallMs() + jobsIntervalMs
     await this.settle(maintenanceMs)
     for (let stops = 0; clock.wallMs() < untilMs; stops += 1) {
@@ -91,8 +91,8 @@ export class TimeDriver {
   }
 
   private nextStopMs(): number {
-    const { clock, executor } = this.o
-    const machine = this.o.machine()
+    const { clock, executor } = this.options
+    const machine = this.options.machine()
     const nowMs = clock.wallMs()
     const stops = [clock.expectedMs, machine.nextDueMs() ?? Infinity, executor.nextTimeoutMs]
     if (machine.sessionLeaseCount > 0) stops.push(nowMs + busyStepMs)
@@ -102,7 +102,7 @@ export class TimeDriver {
 
   /** Resolves when nothing more happens at this time. */
   private async settle(delayMsMax: number): Promise<void> {
-    const { executor, workers, clock } = this.o
+    const { executor, workers, clock } = this.options
     for (;;) {
       await this.quiet(delayMsMax)
       if (this.stopReason !== undefined) throw this.stopReason
@@ -114,14 +114,14 @@ export class TimeDriver {
   }
 
   private isOverdue(): boolean {
-    const machine = this.o.machine()
-    const nowMs = this.o.clock.wallMs()
+    const machine = this.options.machine()
+    const nowMs = this.options.clock.wallMs()
     return machine.clockMs < nowMs && (machine.nextDueMs() ?? Infinity) <= nowMs
   }
 
   /** Runs the node until it writes nothing more to its log, and has no result to write. */
   private async quiet(delayMsMax: number): Promise<void> {
-    const { clock, pump, writeCount, executor } = this.o
+    const { clock, pump, writeCount, executor } = this.options
     const progress = (): number => writeCount() + executor.reportCount
     pump()
     for (let quietRounds = 0; quietRounds < quietRoundsMin && this.stopReason === undefined; ) {

@@ -32,13 +32,13 @@ export interface WorkerWatchOptions {
 }
 
 export class WorkerWatch {
-  private readonly o: WorkerWatchOptions
+  private readonly options: WorkerWatchOptions
   private readonly pollers = new Map<string, Poller>()
   /** Since when each lease and each wait list has been waited for. */
   private awaited = new Map<string, number>()
 
   constructor(options: WorkerWatchOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Decorates LeaseTasks. A call that does not wait is a test's own, and is not waited for. */
@@ -66,14 +66,16 @@ export class WorkerWatch {
     const nowMs = systemClock.monotonicMs()
     const names = [...this.ofStreams(), ...this.ofPollers(nowMs)]
     this.awaited = new Map(names.map((name) => [name, this.awaited.get(name) ?? nowMs]))
-    return [...this.awaited.values()].some((sinceMs) => nowMs - sinceMs < this.o.attemptWaitMs)
+    return [...this.awaited.values()].some(
+      (sinceMs) => nowMs - sinceMs < this.options.attemptWaitMs,
+    )
   }
 
   /** Stands in for the keepalives that connected workers would send during the next `stepMs`. */
   keepAlive(stepMs: number): void {
-    const { gateway } = this.o
+    const { gateway } = this.options
     for (const worker of gateway.workers.values()) {
-      worker.heardAtMs = gateway.o.clock.monotonicMs() + stepMs
+      worker.heardAtMs = gateway.options.clock.monotonicMs() + stepMs
       // A renewal fails only when the node stops.
       gateway.renew(worker).catch(() => {})
     }
@@ -92,7 +94,7 @@ export class WorkerWatch {
   }
 
   private *ofStreams(): Generator<string> {
-    for (const worker of this.o.gateway.workers.values()) {
+    for (const worker of this.options.gateway.workers.values()) {
       for (const { key, token } of worker.leases.values()) yield `${key} ${token}`
       const isFull = worker.leases.size >= worker.info.capacity
       if (!worker.isDraining && !isFull) yield* this.dueFor(worker.interests)
@@ -100,7 +102,7 @@ export class WorkerWatch {
   }
 
   private *ofPollers(nowMs: number): Generator<string> {
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     for (const [name, poller] of this.pollers) {
       if (poller.openCount > 0 || poller.leases.size > 0) poller.seenMs = nowMs
       for (const [key, token] of poller.leases) {
@@ -115,7 +117,7 @@ export class WorkerWatch {
 
   /** A wait list whose count changes is being served, and is waited for anew. */
   private dueFor(interests: readonly Interest[]): string[] {
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists()).of(interests)
     return waitLists.map((waitList) => `${waitList} ${machine.heldCount(waitList)}`)
   }

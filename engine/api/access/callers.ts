@@ -38,14 +38,14 @@ interface CallersContext extends Pick<ResourceContext, 'store' | 'clock'> {
 
 export class Callers {
   readonly #root: Buffer
-  readonly #o: CallersContext
+  readonly #options: CallersContext
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
   readonly #noted = new Map<string, number>()
 
   /** `rootKey`: the text of its file. */
   constructor(rootKey: string, context: CallersContext) {
     this.#root = hashOf(rootKey.trim())
-    this.#o = context
+    this.#options = context
   }
 
   /** A fingerprint that distinguishes root keys without revealing them. */
@@ -56,13 +56,13 @@ export class Callers {
   /** Verifies the proof's JWT, if it has one. Rejects with UNAUTHENTICATED for an invalid one. */
   settle(proof: Proof): Proof | Promise<Proof> {
     const [, text] = tokenForm.exec(proof.authorization) ?? []
-    if (text === undefined || this.#o.tokens === undefined) return proof
-    return this.#o.tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
+    if (text === undefined || this.#options.tokens === undefined) return proof
+    return this.#options.tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
   }
 
   /** Takes the result of `settle`. Throws UNAUTHENTICATED for an unknown caller. */
   callerOf({ authorization, certificate, token }: Proof): Caller {
-    if (token !== undefined && token.untilMs <= this.#o.clock.wallMs()) {
+    if (token !== undefined && token.untilMs <= this.#options.clock.wallMs()) {
       throw unauthenticated('this token has expired')
     }
     if (token !== undefined) return this.#ofSubject(token.subject)
@@ -75,7 +75,7 @@ export class Callers {
   }
 
   #ofSubject(subject: string): Caller {
-    const record = this.#o.store.table.get('subject', subject)
+    const record = this.#options.store.table.get('subject', subject)
     const grants = record === undefined ? [] : subjectCodec.decode(record.value).grants
     return { actor: `user/${subject}`, grants }
   }
@@ -84,12 +84,12 @@ export class Callers {
     const hash = hashOf(text)
     if (timingSafeEqual(hash, this.#root)) return { actor: 'key/root', grants: everything() }
     const [, id = ''] = keyForm.exec(text) ?? []
-    const record = this.#o.store.table.get('apiKey', id)
+    const record = this.#options.store.table.get('apiKey', id)
     const key = record === undefined ? undefined : this.stored(record)
     if (key === undefined || !timingSafeEqual(hash, key.hash)) {
       throw unauthenticated('this API key is not known, or was revoked')
     }
-    const nowMs = this.#o.clock.wallMs()
+    const nowMs = this.#options.clock.wallMs()
     if ((timestampMs(key.shown.expireTime) ?? Infinity) <= nowMs) {
       throw unauthenticated(`API key ${id} has expired`)
     }
@@ -135,12 +135,12 @@ export class Callers {
     const expected = this.usedMs(id) === 0 ? 'absent' : 'any'
     const change = { kind: 'apiKeyUse', key: id, expected, value: new Uint8Array(0) } as const
     // Another node may have been faster, or the group has no leader; a later call tries again.
-    tryChange(this.#o, [change], noteTimeoutMs).catch(() => this.#noted.delete(id))
+    tryChange(this.#options, [change], noteTimeoutMs).catch(() => this.#noted.delete(id))
   }
 
   /** Roughly when the key was last used; 0 if never. */
   usedMs(id: string): number {
-    return this.#o.store.table.get('apiKeyUse', id)?.updatedMs ?? 0
+    return this.#options.store.table.get('apiKeyUse', id)?.updatedMs ?? 0
   }
 }
 

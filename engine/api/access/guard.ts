@@ -33,12 +33,12 @@ type GuardContext = Pick<ResourceContext, 'store' | 'clock'> & { readonly refusa
 export class Guard {
   readonly callers: Callers
   readonly refusals: Refusals
-  readonly #o: GuardContext
+  readonly #options: GuardContext
 
   constructor(callers: Callers, context: GuardContext) {
     this.callers = callers
     this.refusals = context.refusals
-    this.#o = context
+    this.#options = context
   }
 
   /** Authenticates. This is the outermost wrapper. */
@@ -132,7 +132,7 @@ export class Guard {
   ): Promise<void> {
     let refusal: unknown
     const recheckLater = (): Timer =>
-      this.#o.clock.after(recheckMs, () => {
+      this.#options.clock.after(recheckMs, () => {
         try {
           check()
           timer = recheckLater()
@@ -163,8 +163,8 @@ export class Guard {
 
   /** An operation that was started at another node may not be applied here yet. */
   async #operation(id: string, call: CallContext): Promise<OperationRequest> {
-    const read = () => this.#o.store.table.get('operation', id)
-    if (read() === undefined) await this.#o.store.refresh(call.timeoutMs)
+    const read = () => this.#options.store.table.get('operation', id)
+    if (read() === undefined) await this.#options.store.refresh(call.timeoutMs)
     const record = read()
     if (record === undefined) throw notFound('operation', id)
     return decodeOperation(record.value).request

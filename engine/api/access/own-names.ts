@@ -31,12 +31,12 @@ export interface AskedHost {
 }
 
 export class OwnNames {
-  readonly #o: OwnNamesOptions
+  readonly #options: OwnNamesOptions
   readonly #names: ReadonlySet<string>
   readonly #reverse = new Map<string, { atMs: number; names: Promise<readonly string[]> }>()
 
   constructor(options: OwnNamesOptions) {
-    this.#o = options
+    this.#options = options
     this.#names = new Set(options.names.map(plainName))
   }
 
@@ -56,16 +56,17 @@ export class OwnNames {
     if (name === '' || !name.includes('.') || isIP(name) !== 0) return true
     if (this.#names.has('*') || this.#names.has(name)) return true
     return (
-      privateDomains.some((domain) => name.endsWith(`.${domain}`)) || this.#o.isInCertificate(name)
+      privateDomains.some((domain) => name.endsWith(`.${domain}`)) ||
+      this.#options.isInCertificate(name)
     )
   }
 
   /** Reverse DNS is trusted: only the owner of a network can name its addresses. */
   async #namesOf(address: string): Promise<readonly string[]> {
-    const nowMs = this.#o.monotonicMs()
+    const nowMs = this.#options.monotonicMs()
     const known = this.#reverse.get(address)
     if (known !== undefined && nowMs - known.atMs < reverseCacheMs) return await known.names
-    const names = this.#o.reverse(address).then(
+    const names = this.#options.reverse(address).then(
       (found) => found.map(plainName),
       () => [],
     )

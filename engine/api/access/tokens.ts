@@ -50,7 +50,7 @@ interface KnownToken extends TokenSubject {
 
 export class Tokens {
   readonly #rules: TokenRules
-  readonly #o: TokensContext
+  readonly #options: TokensContext
   readonly #known = new Map<string, KnownToken>()
   #keys: JWTVerifyGetKey
   /** When the key file was last read, routinely and because a key was missing. */
@@ -59,7 +59,7 @@ export class Tokens {
   /** Throws a ConfigError for a file of keys that can not be used. */
   constructor(rules: TokenRules, context: TokensContext) {
     this.#rules = rules
-    this.#o = context
+    this.#options = context
     this.#keys = this.#readKeys()
     const nowMs = context.clock.monotonicMs()
     this.#readMs = { regular: nowMs, missing: nowMs }
@@ -67,7 +67,7 @@ export class Tokens {
 
   /** Rejects with UNAUTHENTICATED, or with CONNECTION_FAILED if the provider is unreachable. */
   async subjectOf(token: string): Promise<TokenSubject> {
-    const checkedMs = this.#o.clock.monotonicMs()
+    const checkedMs = this.#options.clock.monotonicMs()
     const known = this.#known.get(token)
     if (known !== undefined && checkedMs - known.checkedMs < recheckMs) return known
     this.#known.delete(token)
@@ -105,7 +105,7 @@ export class Tokens {
       algorithms,
       clockTolerance: toleranceSeconds,
       requiredClaims: ['exp', subjectClaim],
-      currentDate: new Date(this.#o.clock.wallMs()),
+      currentDate: new Date(this.#options.clock.wallMs()),
     })
     const subject = payload[subjectClaim]
     if (typeof subject !== 'string' || subject === '') {
@@ -130,7 +130,7 @@ export class Tokens {
     try {
       this.#keys = this.#readKeys()
     } catch (error) {
-      this.#o.warn('the keys of tokens stay as they were', { reason: String(error) })
+      this.#options.warn('the keys of tokens stay as they were', { reason: String(error) })
     }
     return true
   }
@@ -139,7 +139,7 @@ export class Tokens {
     const { keysFile, keysUrl } = this.#rules
     if (keysUrl !== undefined) return createRemoteJWKSet(new URL(keysUrl))
     try {
-      return createLocalJWKSet(JSON.parse(this.#o.readFile(keysFile ?? '')) as JSONWebKeySet)
+      return createLocalJWKSet(JSON.parse(this.#options.readFile(keysFile ?? '')) as JSONWebKeySet)
     } catch (error) {
       const message = `can not be used (${messageOf(error)}); it must be a JSON Web Key Set`
       throw new ConfigError('access.tokens.keysFile', [`${keysFile} ${message}`])

@@ -68,7 +68,7 @@ interface Known {
 const failure = 'schedules could not be planned by a changed calendar; the next round does'
 
 export class CalendarChanges {
-  private readonly o: CalendarChangesOptions
+  private readonly options: CalendarChangesOptions
   private readonly sources: TimeSources
   private readonly known = new Map<string, Known>()
   /** Keys of schedules that could not be stepped yet. */
@@ -77,7 +77,7 @@ export class CalendarChanges {
   private readonly job: LeaderJob
 
   constructor(options: CalendarChangesOptions) {
-    this.o = options
+    this.options = options
     this.job = new LeaderJob(options, calendarChangeLimits.intervalMs, failure)
     // Replanning starts no run, so it needs no random numbers.
     this.sources = { calendars: calendarsOf(() => options.view), random: (from) => from }
@@ -89,7 +89,7 @@ export class CalendarChanges {
   /** A shard without a leader holds up no other. */
   async round(): Promise<void> {
     this.noteChanges()
-    const shardCount = this.o.shardCount()
+    const shardCount = this.options.shardCount()
     const keys = [...this.waiting].slice(0, calendarChangeLimits.waitingMax)
     const waiting = Map.groupBy(keys, (key) => shardOf(namespaceOf(key), idOf(key), shardCount))
     for (let shard = 1; shard <= shardCount; shard += 1) {
@@ -99,14 +99,14 @@ export class CalendarChanges {
         await this.retryDeferred(group, waiting.get(group) ?? [])
         await this.scanChanged(group)
       } catch (error) {
-        this.o.warn(failure, { shard, error: String(error) })
+        this.options.warn(failure, { shard, error: String(error) })
       }
     }
   }
 
   /** Compares days, not versions: each download makes a new version, but seldom changes a day. */
   private noteChanges(): void {
-    const { view } = this.o
+    const { view } = this.options
     if (view.generation === this.generation) return
     this.generation = view.generation
     const calendars = view.everyCalendar().map(({ message }) => message)
@@ -122,7 +122,7 @@ export class CalendarChanges {
   }
 
   private async scanChanged(shard: GroupId): Promise<void> {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const scansOf = ({ scans }: Known): Scans => scans.get(shard) ?? firstScans
     const due = [...this.known.values()].filter((known) => {
       const { left, atMs } = scansOf(known)
@@ -144,7 +144,7 @@ export class CalendarChanges {
     while (afterId !== undefined) {
       if (!this.job.isActive) return false
       const list: ShardCalls['list']['request'] = { ...page, afterId, filter: {}, stale: false }
-      const answer = await this.o.router.call(shard, 'list', list, this.deadlineMs)
+      const answer = await this.options.router.call(shard, 'list', list, this.deadlineMs)
       const users = answer.schedules.filter((one) => calendarIdsOf(one).some((id) => ids.has(id)))
       await this.replan(shard, users)
       afterId = answer.nextAfterId
@@ -158,7 +158,7 @@ export class CalendarChanges {
     for (const key of keys) this.waiting.delete(key)
     try {
       const read = { tasks: [], schedules: keys, stale: false }
-      const { schedules } = await this.o.router.call(shard, 'read', read, this.deadlineMs)
+      const { schedules } = await this.options.router.call(shard, 'read', read, this.deadlineMs)
       const found = schedules.filter((schedule) => schedule !== undefined)
       await this.replan(shard, found)
     } catch (error) {
@@ -174,12 +174,12 @@ export class CalendarChanges {
       const steps = this.stepsFor(schedules.slice(from, from + stepsMax))
       if (steps.length > 0) await this.write(shard, steps)
       // Yields to the event loop.
-      await pause(this.o.clock, 1)
+      await pause(this.options.clock, 1)
     }
   }
 
   private stepsFor(schedules: readonly ScheduleRecord[]): KeyedStep[] {
-    const nowMs = this.o.clock.wallMs()
+    const nowMs = this.options.clock.wallMs()
     return schedules.flatMap((schedule) => {
       const { key, paused } = schedule
       const { step } = this.planned(schedule, nowMs) ?? {}
@@ -199,7 +199,7 @@ export class CalendarChanges {
       returnTasks: [],
       returnSchedules: [],
     }
-    const { outcomes } = await this.o.router.call(shard, 'write', write, this.deadlineMs)
+    const { outcomes } = await this.options.router.call(shard, 'write', write, this.deadlineMs)
     for (const [at, { key }] of steps.entries()) if (!outcomes[at]?.ok) this.waiting.add(key)
   }
 
@@ -215,7 +215,7 @@ export class CalendarChanges {
   }
 
   private get deadlineMs(): number {
-    return this.o.clock.monotonicMs() + calendarChangeLimits.timeoutMs
+    return this.options.clock.monotonicMs() + calendarChangeLimits.timeoutMs
   }
 }
 

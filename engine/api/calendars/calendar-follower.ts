@@ -45,7 +45,7 @@ interface Known {
 }
 
 export class CalendarFollower {
-  private readonly o: CalendarFollowerOptions
+  private readonly options: CalendarFollowerOptions
   private readonly known = new Map<string, Known>()
   private readonly underWay = new Map<string, Promise<void>>()
   private following: readonly Resource<Calendar>[] = []
@@ -53,12 +53,12 @@ export class CalendarFollower {
   private stopped = false
 
   constructor(options: CalendarFollowerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called every fraction of a second. */
   maintain(): void {
-    if (this.stopped || !this.o.leads()) return
+    if (this.stopped || !this.options.leads()) return
     for (const calendar of this.followed()) {
       if (this.underWay.size >= calendarFollowerLimits.readingsMax) return
       const key = keyOf(calendar.message)
@@ -75,11 +75,11 @@ export class CalendarFollower {
 
   stop(): void {
     this.stopped = true
-    this.o.downloads.stop()
+    this.options.downloads.stop()
   }
 
   private followed(): readonly Resource<Calendar>[] {
-    const { view } = this.o
+    const { view } = this.options
     if (view.generation === this.generation) return this.following
     this.generation = view.generation
     this.following = view.everyCalendar().filter(({ message }) => message.icsUrl !== '')
@@ -89,7 +89,7 @@ export class CalendarFollower {
   }
 
   private isDue(key: string, calendar: Resource<Calendar>): boolean {
-    const { clock } = this.o
+    const { clock } = this.options
     const { lastError, lastReadTime, readPending } = calendar.message
     const known = this.knownAs(key, calendar)
     if (known !== undefined && known.failures > 0) return clock.monotonicMs() >= known.retryMs
@@ -98,7 +98,7 @@ export class CalendarFollower {
   }
 
   private async follow(key: string, calendar: Resource<Calendar>): Promise<void> {
-    const { downloads, clock } = this.o
+    const { downloads, clock } = this.options
     const { message } = calendar
     const known = this.knownAs(key, calendar)
     const isFresh =
@@ -124,7 +124,7 @@ export class CalendarFollower {
       // This node is no longer the metadata leader; the next leader downloads the file.
       this.retryLater(key, calendar)
       const fields = { calendar: key, error: String(error) }
-      this.o.warn('days of a calendar could not be written', fields)
+      this.options.warn('days of a calendar could not be written', fields)
     }
   }
 
@@ -137,7 +137,7 @@ export class CalendarFollower {
     const { message } = calendar
     this.retryLater(key, calendar)
     if (message.lastError === lastError) return
-    this.o.warn('the file of a calendar can not be used', { calendar: key, error: lastError })
+    this.options.warn('the file of a calendar can not be used', { calendar: key, error: lastError })
     const outcome = await this.write(calendar, { ...message, lastError })
     const known = this.known.get(key)
     const [version = 0] = outcome.ok ? outcome.versions : []
@@ -149,7 +149,7 @@ export class CalendarFollower {
     const known = this.knownAs(key, calendar)
     const failures = (known?.failures ?? 0) + 1
     const delayMs = Math.min(retryMsMax, retryMsMin * 2 ** (failures - 1))
-    const retryMs = this.o.clock.monotonicMs() + delayMs
+    const retryMs = this.options.clock.monotonicMs() + delayMs
     const version = calendar.record?.version ?? 0
     this.known.set(key, { version, failures, retryMs, file: known?.file })
   }
@@ -165,7 +165,7 @@ export class CalendarFollower {
     const { namespace, calendarId: id } = calendar
     const next = { ...calendar, readPending: false }
     const change = calendarChange({ namespace, id }, record?.version ?? 0, next)
-    return tryChange(this.o, [change], calendarFollowerLimits.changeTimeoutMs)
+    return tryChange(this.options, [change], calendarFollowerLimits.changeTimeoutMs)
   }
 }
 

@@ -34,7 +34,7 @@ export interface ShardMapsOptions {
 }
 
 export class ShardMaps {
-  private readonly o: ShardMapsOptions
+  private readonly options: ShardMapsOptions
   private map: object = {}
   private known = ''
   private changedAt = 0
@@ -45,7 +45,7 @@ export class ShardMaps {
   private isStopped = false
 
   constructor(options: ShardMapsOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** The map is unset if nothing has changed since the known version. */
@@ -55,9 +55,9 @@ export class ShardMaps {
   }
 
   private refresh(): void {
-    this.map = this.o.read()
+    this.map = this.options.read()
     const text = JSON.stringify(this.map)
-    const nowMs = this.o.clock.wallMs()
+    const nowMs = this.options.clock.wallMs()
     if (text !== this.known) {
       this.known = text
       this.changedAt = Math.max(this.latest + 1, nowMs)
@@ -67,7 +67,7 @@ export class ShardMaps {
 
   /** As of the last refresh. */
   private newerThan(version: number) {
-    const own = this.o.self % nodeSlots
+    const own = this.options.self % nodeSlots
     const time = version % nodeSlots === own ? Math.floor(version / nodeSlots) : 0
     if (time >= this.changedAt && time <= this.latest) return undefined
     const newest = this.latest * nodeSlots + own
@@ -114,7 +114,7 @@ export class ShardMaps {
     this.isPolling = true
     let notifiedAt = this.changedAt
     while (this.streams.size > 0) {
-      await pause(this.o.clock, pollIntervalMs)
+      await pause(this.options.clock, pollIntervalMs)
       this.refresh()
       // GetShardMap may have noticed the change first, so times are compared.
       if (this.changedAt === notifiedAt) continue

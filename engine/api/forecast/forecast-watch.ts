@@ -33,14 +33,14 @@ export interface ForecastWatchOptions
 }
 
 export class ForecastWatch {
-  readonly #o: ForecastWatchOptions & CapacityContext
+  readonly #options: ForecastWatchOptions & CapacityContext
   readonly #job: LeaderJob
   readonly #firstMs: number
   #late: ReadonlyMap<string, LatePeriod> = new Map()
 
   constructor(options: ForecastWatchOptions) {
     const { intervalMs } = forecastWatchLimits
-    this.#o = { ...options, limits: new LimitView({ table: () => options.store.table }) }
+    this.#options = { ...options, limits: new LimitView({ table: () => options.store.table }) }
     this.#job = new LeaderJob(options, intervalMs, failure)
     // A node that has just started has more urgent things to read.
     this.#firstMs = options.clock.monotonicMs() + intervalMs
@@ -53,7 +53,7 @@ export class ForecastWatch {
 
   maintain(): void {
     if (!this.#job.isActive && this.#late.size > 0) this.#late = new Map()
-    if (this.#o.clock.monotonicMs() >= this.#firstMs) {
+    if (this.#options.clock.monotonicMs() >= this.#firstMs) {
       this.#job.runIfDue(() => this.round().catch(ignoreOlderNodes))
     }
   }
@@ -63,13 +63,13 @@ export class ForecastWatch {
   }
 
   async round(): Promise<void> {
-    const { clock, tell, mayTell } = this.#o
+    const { clock, tell, mayTell } = this.#options
     const nowMs = clock.wallMs()
     const fromMs = nowMs - (nowMs % minuteMs)
     const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
     const all = { namespace: '', queue: '', whatIf: undefined, focus: undefined, lateMs: undefined }
     const { timeoutMs } = forecastWatchLimits
-    const { parts, prediction } = await predict(this.#o, { ...span, ...all }, { timeoutMs })
+    const { parts, prediction } = await predict(this.#options, { ...span, ...all }, { timeoutMs })
     const late = new Map<string, LatePeriod>()
     for (const period of prediction.latePeriods) {
       const { scope } = period.capacity

@@ -56,7 +56,7 @@ export interface SendOptions {
 
 export class ChannelSender {
   readonly cluster: string
-  private readonly o: ChannelSenderOptions
+  private readonly options: ChannelSenderOptions
   private readonly view: ResourceView
   private readonly secrets: StoredSecrets
   private readonly guarded: Connector
@@ -65,7 +65,7 @@ export class ChannelSender {
 
   constructor(options: ChannelSenderOptions) {
     const { store, keyring, clock, config, route } = options
-    this.o = options
+    this.options = options
     this.cluster = config().cluster.name
     this.view = new ResourceView(store)
     this.secrets = new StoredSecrets({ keyring, clock, table: () => store.table })
@@ -81,10 +81,14 @@ export class ChannelSender {
     notification: Notification,
     options: SendOptions,
   ): Promise<SendResult> {
-    const record = this.o.store.table.get('channel', joinKey(notification.namespace, channel))
+    const record = this.options.store.table.get('channel', joinKey(notification.namespace, channel))
     if (record === undefined) return failed(`there is no channel ${channel}`)
     try {
-      const result = await this.sendTo(channelOf(this.o.keyring, record), notification, options)
+      const result = await this.sendTo(
+        channelOf(this.options.keyring, record),
+        notification,
+        options,
+      )
       return { ...result, error: oneLine(result.error, errorCharsMax) }
     } catch (error) {
       if (error instanceof DecryptionError) return failed(error.message)
@@ -103,7 +107,7 @@ export class ChannelSender {
     const refusal = disallowedHost(this.view, notification.namespace, host)
     if (refusal !== undefined) return failed(refusal)
     const { email } = channel
-    const { smtpRelays, proxy, proxiedHosts } = this.o.config().notifications
+    const { smtpRelays, proxy, proxiedHosts } = this.options.config().notifications
     const { timeoutMs, mailTimeoutMs = timeoutMs, reached = [] } = options
     const deadline = AbortSignal.timeout(Math.max(1, Math.floor(email ? mailTimeoutMs : timeoutMs)))
     const signal = AbortSignal.any([deadline, this.end.signal])
@@ -139,7 +143,7 @@ export class ChannelSender {
     const { signingSecret, credential } = webhook
     const keys = this.secrets.signingKeys(namespace, signingSecret || defaultSecret) ?? []
     if (signingSecret !== '' && keys.length === 0) return `there is no secret ${signingSecret}`
-    const timestamp = String(Math.floor(this.o.clock.wallMs() / 1_000))
+    const timestamp = String(Math.floor(this.options.clock.wallMs() / 1_000))
     const signature = keys.map((key) => key.sign({ id, timestamp }, body)).join(' ')
     const proof = credential === '' ? {} : this.credentialHeaders(namespace, credential, url)
     if (typeof proof === 'string') return proof

@@ -60,7 +60,7 @@ interface Backoff {
 }
 
 export class Dispatcher {
-  private readonly o: DispatcherOptions
+  private readonly options: DispatcherOptions
   /** These three are by the key of the channel. */
   private owed = new Map<string, Owed[]>()
   private readonly sending = new Map<string, Sending>()
@@ -70,11 +70,11 @@ export class Dispatcher {
   private isStopped = false
 
   constructor(options: DispatcherOptions) {
-    this.o = options
+    this.options = options
   }
 
   maintain(): void {
-    const { store, clock, leads } = this.o
+    const { store, clock, leads } = this.options
     if (this.isStopped || store.table.countOf('ruleState') === 0 || !leads()) return
     const nowMs = clock.monotonicMs()
     const { sendsMax, sendTimeoutMs } = dispatchLimits
@@ -98,11 +98,11 @@ export class Dispatcher {
 
   stop(): void {
     this.isStopped = true
-    this.o.sender.stop()
+    this.options.sender.stop()
   }
 
   private owedNow(): ReadonlyMap<string, readonly Owed[]> {
-    const { table } = this.o.store
+    const { table } = this.options.store
     if (this.read?.table === table && this.read.generation === table.generation) return this.owed
     this.read = { table, generation: table.generation }
     const all = table.list('ruleState').flatMap((record) => owedBy(record.key, stateOf(record)))
@@ -117,7 +117,7 @@ export class Dispatcher {
   }
 
   private dueAt(channel: string): Owed[] {
-    const [version, nowMs] = [this.versionOf(channel), this.o.clock.monotonicMs()]
+    const [version, nowMs] = [this.versionOf(channel), this.options.clock.monotonicMs()]
     const owed = this.owedNow().get(channel) ?? []
     return owed.filter(({ name }) => this.waits.isDue({ name, version, nowMs }))
   }
@@ -128,12 +128,12 @@ export class Dispatcher {
   }
 
   private versionOf(channel: string): number | undefined {
-    return this.o.store.table.get('channel', channel)?.version
+    return this.options.store.table.get('channel', channel)?.version
   }
 
   /** Never rejects. */
   private async sendNext(channel: string): Promise<void> {
-    const { store, sender, clock, leads, warn } = this.o
+    const { store, sender, clock, leads, warn } = this.options
     const { sendTimeoutMs, mailTimeoutMs, backoffMsMin, backoffMsMax, retryAfterMsMax } =
       dispatchLimits
     const failures = this.backoffOf(channel)?.failures ?? 0
@@ -166,7 +166,9 @@ export class Dispatcher {
         warn('a notification was not delivered', { rule: owed.key, channel, error: result.error })
       }
       const nowMs = clock.wallMs()
-      await this.o.writer.update([owed.key], (state) => withResult(state, owed, result, nowMs))
+      await this.options.writer.update([owed.key], (state) =>
+        withResult(state, owed, result, nowMs),
+      )
     } catch (error) {
       backOff()
       if (this.isStopped) return
@@ -175,10 +177,10 @@ export class Dispatcher {
   }
 
   private messageOf({ key, alert, delivery }: Owed): Notification {
-    const { cluster } = this.o.sender
+    const { cluster } = this.options.sender
     const { queue, severity, subjectCount, subjects, startedMs, revision } = alert
     const { raisedBy = cluster } = alert
-    const record = this.o.store.table.get('rule', key)
+    const record = this.options.store.table.get('rule', key)
     const alertKey = `schedd-${hash53(`${raisedBy}/${key}/${alert.condition}`).toString(36)}`
     const resolution = delivery.isRemoved ? 'closed' : alert.status
     const endedMs = alert.status === 'firing' ? (record?.updatedMs ?? 0) : alert.revisedMs

@@ -41,19 +41,19 @@ interface Memory {
 }
 
 export class Evaluator {
-  private readonly o: EvaluatorOptions
+  private readonly options: EvaluatorOptions
   private readonly job: LeaderJob
   /** By the rule's record, so that a changed rule starts afresh. */
   private memories = new WeakMap<ResourceRecord, Map<Condition, Memory>>()
   private partialRounds = 0
 
   constructor(options: EvaluatorOptions) {
-    this.o = options
+    this.options = options
     this.job = new LeaderJob(options, evaluatorLimits.intervalMs, failure)
   }
 
   maintain(): void {
-    const { table } = this.o.store
+    const { table } = this.options.store
     if (table.countOf('rule') + table.countOf('ruleState') === 0) return
     // Another leader may see the opposite meanwhile.
     if (!this.job.isActive) this.memories = new WeakMap()
@@ -65,7 +65,7 @@ export class Evaluator {
   }
 
   async round(): Promise<void> {
-    const { store, writer } = this.o
+    const { store, writer } = this.options
     await store.refresh(evaluatorLimits.timeoutMs)
     const records = new Set(store.table.list('rule'))
     const observation = await this.observe([...records].map(ruleOf).filter(isEnabled))
@@ -81,7 +81,7 @@ export class Evaluator {
   }
 
   private async observe(rules: readonly RuleMessage[]): Promise<Observation> {
-    const { store, view, clock } = this.o
+    const { store, view, clock } = this.options
     // An acknowledgement is judged by the list's problem, for which everything has to be read.
     const readsAll = store.table.countOf('acknowledgement') > 0
     const query = {
@@ -95,7 +95,7 @@ export class Evaluator {
     const survey =
       rules.length === 0
         ? new Survey([])
-        : await Survey.take(this.o, query, evaluatorLimits.timeoutMs)
+        : await Survey.take(this.options, query, evaluatorLimits.timeoutMs)
     const { table } = store
     const scene = {
       survey,
@@ -120,7 +120,7 @@ export class Evaluator {
       if (isWatching && ruleOf(record)[conditionField[condition]]) {
         return this.evaluate(record, condition, before, observation) ?? []
       }
-      return before === undefined ? [] : closed(before, this.o.clock.wallMs())
+      return before === undefined ? [] : closed(before, this.options.clock.wallMs())
     })
     const isLasting = state.isPartial || this.partialRounds >= evaluatorLimits.partialRoundsMin
     return { alerts, isPartial: isWatching && !hasAllShards(observation) && isLasting }
@@ -132,7 +132,7 @@ export class Evaluator {
     before: Alert | undefined,
     observation: Observation,
   ): Alert | undefined {
-    const { clock } = this.o
+    const { clock } = this.options
     const rule = ruleOf(record)
     const memories = this.memories.get(record) ?? new Map<Condition, Memory>()
     this.memories.set(record, memories)

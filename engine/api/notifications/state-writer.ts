@@ -22,11 +22,11 @@ export interface StateWriterOptions extends LeaderJobContext {
 }
 
 export class StateWriter {
-  private readonly o: StateWriterOptions
+  private readonly options: StateWriterOptions
   private turn: Promise<unknown> = Promise.resolve()
 
   constructor(options: StateWriterOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** `next` is called once for each key. Rejects if a change was not committed. */
@@ -40,19 +40,19 @@ export class StateWriter {
     keys: readonly string[],
     next: (state: RuleState, key: string) => RuleState,
   ): Promise<void> {
-    const { table } = this.o.store
+    const { table } = this.options.store
     const changes = keys.flatMap((key) => {
       const { alerts, isPartial } = next(readState(table, key), key)
       const exists = (id: string): boolean =>
         table.get('channel', siblingKey(key, id)) !== undefined
       const kept: Alert[] = alerts.flatMap((alert) => pruned(alert, exists) ?? [])
-      const isGone = this.o.view.namespace(namespaceOf(key)) === undefined
+      const isGone = this.options.view.namespace(namespaceOf(key)) === undefined
       return stateChanges(table, key, { alerts: isGone ? [] : kept, isPartial })
     })
     let refusal = ''
     while (changes.length > 0) {
-      if (!this.o.leads()) throw new Error('this node no longer leads the metadata group')
-      const outcome = await tryChange(this.o, changes.slice(0, batchMax), writeTimeoutMs)
+      if (!this.options.leads()) throw new Error('this node no longer leads the metadata group')
+      const outcome = await tryChange(this.options, changes.slice(0, batchMax), writeTimeoutMs)
       // One refused state must not hold back the others.
       const [first] = outcome.ok ? changes.splice(0, batchMax) : changes.splice(outcome.position, 1)
       if (!outcome.ok) refusal = `${first?.key}: ${outcome.limit ?? outcome.code}`

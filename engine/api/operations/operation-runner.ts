@@ -86,19 +86,19 @@ interface RunnerOptions {
 }
 
 export class OperationRunner {
-  private readonly o: RunnerOptions
+  private readonly options: RunnerOptions
   private readonly underWay = new Set<string>()
   private stopped = false
 
   constructor(options: RunnerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called periodically: starts waiting operations and removes expired ones. */
   maintain(): void {
-    if (this.stopped || !this.o.leads()) return
-    const nowMs = this.o.clock.wallMs()
-    for (const { key, version, updatedMs, value } of this.o.store.table.list('operation')) {
+    if (this.stopped || !this.options.leads()) return
+    const nowMs = this.options.clock.wallMs()
+    for (const { key, version, updatedMs, value } of this.options.store.table.list('operation')) {
       const { operation } = decodeOperation(value)
       if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
@@ -115,7 +115,10 @@ export class OperationRunner {
     this.underWay.add(id)
     this.run(id)
       .catch((error: unknown) =>
-        this.o.warn('an operation was interrupted; it goes on later', { id, error: String(error) }),
+        this.options.warn('an operation was interrupted; it goes on later', {
+          id,
+          error: String(error),
+        }),
       )
       .finally(() => this.underWay.delete(id))
   }
@@ -123,7 +126,7 @@ export class OperationRunner {
   private remove(key: string, version: number): void {
     if (this.underWay.has(key)) return
     this.underWay.add(key)
-    putOperation(this.o, { id: key, version })
+    putOperation(this.options, { id: key, version })
       .catch(() => {
         // The next round tries again.
       })
@@ -131,7 +134,7 @@ export class OperationRunner {
   }
 
   private async run(id: string): Promise<void> {
-    const checkpoint = Checkpoint.open(this.o, id)
+    const checkpoint = Checkpoint.open(this.options, id)
     if (checkpoint === undefined) return
     // A cancellation ends a pending operation itself, so that must have changed nothing.
     const { operation, request } = checkpoint.record
@@ -140,8 +143,8 @@ export class OperationRunner {
       await checkpoint.write({ ...checkpoint.record, operation: { ...operation, state } })
     }
     let failedPages = 0
-    while (checkpoint.isOurs() && !this.stopped && this.o.leads()) {
-      const startedMs = this.o.clock.monotonicMs()
+    while (checkpoint.isOurs() && !this.stopped && this.options.leads()) {
+      const startedMs = this.options.clock.monotonicMs()
       try {
         checkpoint.record = await this.page(checkpoint)
         failedPages = 0
@@ -149,10 +152,10 @@ export class OperationRunner {
         if (error instanceof PageRefused) continue
         if (!isOutage(error)) failedPages += 1
         if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {
-          await pause(this.o.clock, failureDelayMs)
+          await pause(this.options.clock, failureDelayMs)
           continue
         }
-        const failed = failedBy(checkpoint.record.operation, error, this.o.clock.wallMs())
+        const failed = failedBy(checkpoint.record.operation, error, this.options.clock.wallMs())
         checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
       const { record } = checkpoint
@@ -168,9 +171,9 @@ export class OperationRunner {
     const { record } = checkpoint
     const { request, cursor, begun } = record
     if (checkpoint.isStopping && begun === undefined) {
-      return { ...record, operation: cancelled(record.operation, this.o.clock.wallMs()) }
+      return { ...record, operation: cancelled(record.operation, this.options.clock.wallMs()) }
     }
-    const step = this.o.steps[request.kind]
+    const step = this.options.steps[request.kind]
     if (step === undefined) {
       throw new SchedulerError('UNIMPLEMENTED', `this node can not do ${request.kind}`)
     }
@@ -186,7 +189,7 @@ export class OperationRunner {
       }
     }
     const page = await step(request, cursor, { onlyCounts, limit, timeoutMs, begun, begin })
-    return afterPage({ ...record, begun: undefined }, page, this.o.clock.wallMs())
+    return afterPage({ ...record, begun: undefined }, page, this.options.clock.wallMs())
   }
 
   /** The wait that keeps the operation within `max_per_second`. */
@@ -195,13 +198,13 @@ export class OperationRunner {
     const counted = Number(operation.succeededCount)
     const begunMs = Number(operation.createTime?.seconds ?? 0) * 1_000
     const earliestMs = begunMs + (counted / request.maxPerSecond) * 1_000
-    const waitMs = Math.min(earliestMs - this.o.clock.wallMs(), 60_000)
-    return waitMs > this.o.clock.monotonicMs() - startedMs ? waitMs : 0
+    const waitMs = Math.min(earliestMs - this.options.clock.wallMs(), 60_000)
+    return waitMs > this.options.clock.monotonicMs() - startedMs ? waitMs : 0
   }
 
   /** A cancellation ends the wait. */
   private async wait(checkpoint: Checkpoint, waitMs: number): Promise<void> {
-    const { clock } = this.o
+    const { clock } = this.options
     const untilMs = clock.monotonicMs() + waitMs
     for (let leftMs = waitMs; leftMs > 0; ) {
       if (this.stopped || !checkpoint.isOurs() || checkpoint.isStopping) return

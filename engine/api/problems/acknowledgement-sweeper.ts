@@ -12,18 +12,19 @@ const failure = 'acknowledgements could not be checked; the next round tries aga
 const ofForecast = /^[^/]*\/(?:forecast-late|queue-paused)/
 
 export class AcknowledgementSweeper {
-  private readonly o: ReaderContext
+  private readonly options: ReaderContext
   private readonly job: LeaderJob
   private readonly reader: ProblemReader
 
   constructor(context: ReaderContext & LeaderJobContext) {
-    this.o = context
+    this.options = context
     this.job = new LeaderJob(context, intervalMs, failure)
     this.reader = new ProblemReader(context)
   }
 
   maintain(): void {
-    if (this.o.store.table.countOf('acknowledgement') > 0) this.job.runIfDue(() => this.round())
+    if (this.options.store.table.countOf('acknowledgement') > 0)
+      this.job.runIfDue(() => this.round())
   }
 
   stop(): void {
@@ -32,7 +33,7 @@ export class AcknowledgementSweeper {
 
   async round(): Promise<void> {
     // Listed first: one that is given meanwhile may be about a problem that the survey has missed.
-    const records = this.o.store.table.list('acknowledgement')
+    const records = this.options.store.table.list('acknowledgement')
     const needsForecast = records.some(({ key }) => ofForecast.test(key))
     const { list, wholeAtMs } = await this.reader.read({ needsForecast })
     const lapsed = records.filter((record) => {
@@ -43,6 +44,6 @@ export class AcknowledgementSweeper {
     if (lapsed.length === 0 || !this.job.isActive) return
     // If one was renewed meanwhile, the next round sees it.
     const changes = removalsOf(lapsed.slice(0, resourceLimits.changesMax))
-    await tryChange(this.o, changes, problemLimits.timeoutMs)
+    await tryChange(this.options, changes, problemLimits.timeoutMs)
   }
 }

@@ -44,14 +44,14 @@ export interface Reading {
 }
 
 export class ProblemReader {
-  private readonly o: ReaderContext
+  private readonly options: ReaderContext
   private readonly surveys: Reused<readonly [Survey, ClusterView | undefined]>
   private readonly forecasts: Reused<Forecast | undefined>
 
   constructor(context: ReaderContext) {
     const { surveyAgeMsMax, forecastAgeMsMax } = problemLimits
     const limits = new LimitView({ table: () => context.store.table })
-    this.o = context
+    this.options = context
     this.surveys = new Reused(context.clock, surveyAgeMsMax, () =>
       Promise.all([this.survey(), context.viewCluster?.()]),
     )
@@ -62,7 +62,7 @@ export class ProblemReader {
 
   /** The catalog is always read as it is now, so a resume or an acknowledgement shows at once. */
   async read({ needsForecast = true } = {}): Promise<Reading> {
-    const { view, store, clock } = this.o
+    const { view, store, clock } = this.options
     const [survey, cluster] = await this.surveys.get()
     const isAnswered = survey.unreadShards.length === 0
     const forecast = isAnswered && needsForecast ? await this.forecasts.get() : undefined
@@ -81,18 +81,18 @@ export class ProblemReader {
   }
 
   private survey(): Promise<Survey> {
-    const scopes = this.o.view.namespaces().map(({ message }) => `${message.namespace}/`)
+    const scopes = this.options.view.namespaces().map(({ message }) => `${message.namespace}/`)
     const query = { scopes, readsDue: true, readsSchedules: true, readsDetails: true }
-    return Survey.take(this.o, query, problemLimits.timeoutMs)
+    return Survey.take(this.options, query, problemLimits.timeoutMs)
   }
 
   private async forecast(limits: LimitView): Promise<Forecast> {
-    const nowMs = this.o.clock.wallMs()
+    const nowMs = this.options.clock.wallMs()
     const fromMs = nowMs - (nowMs % minuteMs)
     const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
     const all = { namespace: '', queue: '', whatIf: undefined, focus: undefined, lateMs: undefined }
     const { parts, prediction } = await predict(
-      { ...this.o, limits },
+      { ...this.options, limits },
       { ...span, ...all },
       problemLimits,
     )

@@ -30,7 +30,7 @@ export interface QueueWatchOptions extends LeaderJobContext, ShardContext {
 }
 
 export class QueueWatch {
-  private readonly o: QueueWatchOptions
+  private readonly options: QueueWatchOptions
   /** Queues whose alarm has been raised. */
   private readonly late = new Set<string>()
   private watched: readonly Resource<QueueMessage>[] = []
@@ -38,14 +38,14 @@ export class QueueWatch {
   private readonly job: LeaderJob
 
   constructor(options: QueueWatchOptions) {
-    this.o = options
+    this.options = options
     this.job = new LeaderJob(options, queueWatchLimits.intervalMs, failure)
   }
 
   readonly maintain = (): void => this.job.runIfDue(() => this.round())
 
   async round(): Promise<void> {
-    const { view, clock } = this.o
+    const { view, clock } = this.options
     if (view.generation !== this.generation) {
       this.generation = view.generation
       this.watched = view.storedQueues().filter(({ message }) => isOfInterest(message))
@@ -61,16 +61,16 @@ export class QueueWatch {
     const name = resourceName(found.message.namespace, found.message.queueId)
     const resumed = { ...found.message, state: 'QUEUE_STATE_RUNNING', pause: null } as const
     // If the queue has changed meanwhile, the next round sees it.
-    await tryChange(this.o, [putOf(name, found, resumed)], queueWatchLimits.timeoutMs)
+    await tryChange(this.options, [putOf(name, found, resumed)], queueWatchLimits.timeoutMs)
   }
 
   private async checkOverdue({ namespace, queueId, overdueAfter }: QueueMessage): Promise<void> {
     const { key, ...name } = resourceName(namespace, queueId)
     const boundMs = durationMs(overdueAfter) ?? 0
     if (boundMs === 0) return
-    const { clock, tell } = this.o
+    const { clock, tell } = this.options
     const { timeoutMs } = queueWatchLimits
-    const { oldestDueMs } = await readQueueNumbers(this.o, name, { timeoutMs })
+    const { oldestDueMs } = await readQueueNumbers(this.options, name, { timeoutMs })
     const nowMs = clock.wallMs()
     const waitMs = oldestDueMs === 0 ? 0 : nowMs - oldestDueMs
     if (waitMs <= boundMs) this.late.delete(key)

@@ -42,12 +42,12 @@ export interface TrimmerOptions extends LeaderJobContext {
 }
 
 export class Trimmer {
-  private readonly o: TrimmerOptions
+  private readonly options: TrimmerOptions
   private readonly bounds: RetentionCounts
   private readonly job: LeaderJob
 
   constructor(options: TrimmerOptions) {
-    this.o = options
+    this.options = options
     this.bounds = new RetentionCounts(options.view)
     this.job = new LeaderJob(options, trimLimits.intervalMs, failure)
   }
@@ -56,7 +56,7 @@ export class Trimmer {
   readonly stop = (): void => this.job.stop()
 
   async round(): Promise<void> {
-    const shardCount = this.o.shardCount()
+    const shardCount = this.options.shardCount()
     const shards = Array.from({ length: shardCount }, (_, i) => i + 1)
     const answers = await Promise.all(
       shards.map((shard) => this.query(shard, { type: 'crowds', shardCount })),
@@ -69,9 +69,9 @@ export class Trimmer {
   }
 
   private async trim(place: RetentionScope): Promise<void> {
-    const { o } = this
+    const { options } = this
     for (let step = 0; step < trimLimits.stepsMax && this.job.isActive; step += 1) {
-      const shards = shardsOf(place, o.shardCount())
+      const shards = shardsOf(place, options.shardCount())
       const request = { type: 'oldest', place, limit: trimLimits.stepMax } as const
       const parts = await Promise.all(shards.map((shard) => this.query(shard, request)))
       const count = parts.reduce((sum, part) => sum + part.count, 0)
@@ -89,12 +89,17 @@ export class Trimmer {
     if (tasks.length === 0) return
     const commands = tasks.map(deleteCommand)
     const write = { bytes: commands.length * commandBytes, returnTasks: [], returnSchedules: [] }
-    await this.o.router.call(shard as GroupId, 'write', { ...write, commands }, this.deadlineMs)
+    await this.options.router.call(
+      shard as GroupId,
+      'write',
+      { ...write, commands },
+      this.deadlineMs,
+    )
   }
 
   /** An ordinary pause. A queue that is resumed while still full is paused again. */
   private async stopQueue({ namespace, id }: RetentionScope, max: number): Promise<void> {
-    const { view, clock } = this.o
+    const { view, clock } = this.options
     const found = view.queue(namespace, id)
     if (found === undefined || isPaused(found.message, clock.wallMs())) return
     if (found.message.state === 'QUEUE_STATE_DRAINING') return
@@ -104,21 +109,23 @@ export class Trimmer {
     const name = resourceName(namespace, id)
     const changes = [putOf(name, found, { ...found.message, state: 'QUEUE_STATE_PAUSED', pause })]
     // If the queue has changed meanwhile, the next round sees it.
-    const outcome = await tryChange(this.o, changes, trimLimits.timeoutMs)
+    const outcome = await tryChange(this.options, changes, trimLimits.timeoutMs)
     if (outcome.ok) this.emitFull({ namespace, id }, reason)
   }
 
   private emitFull({ namespace, id }: Omit<RetentionScope, 'type'>, message: string): void {
     const key = `${namespace}/${id}`
-    this.o.tell(metadataEvent('DEAD_LETTERS_FULL', this.o.clock.wallMs(), { key, message }))
+    this.options.tell(
+      metadataEvent('DEAD_LETTERS_FULL', this.options.clock.wallMs(), { key, message }),
+    )
   }
 
   private query(shard: number, request: ShardCalls['retained']['request']): Promise<RetainedTasks> {
-    return this.o.router.call(shard as GroupId, 'retained', request, this.deadlineMs)
+    return this.options.router.call(shard as GroupId, 'retained', request, this.deadlineMs)
   }
 
   private get deadlineMs(): number {
-    return this.o.clock.monotonicMs() + trimLimits.timeoutMs
+    return this.options.clock.monotonicMs() + trimLimits.timeoutMs
   }
 }
 

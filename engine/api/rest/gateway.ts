@@ -44,17 +44,17 @@ type Request = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'> &
   AsyncIterable<Uint8Array>
 
 export class RestGateway {
-  private readonly o: GatewayOptions
+  private readonly options: GatewayOptions
   /** The OpenAPI document, made when it is first asked for. */
   private document: string | undefined
 
   constructor(options: GatewayOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** `session`: the proof of a signed-in browser, instead of the request's own. Never rejects. */
   async handle(request: Request, session?: Proof): Promise<HttpAnswer> {
-    const { routes, answer, onError } = this.o
+    const { routes, answer, onError } = this.options
     const verb = request.method ?? 'GET'
     const path = request.url ?? '/'
     try {
@@ -91,7 +91,7 @@ export class RestGateway {
   /** It needs no key: it is the same in every cluster, and tools fetch it without one. */
   private describe(verb: string): HttpAnswer {
     if (verb !== 'GET' && verb !== 'HEAD') return wrongVerb(verb, openApiPath, ['GET'])
-    this.document ??= JSON.stringify(openApiDocument(this.o.routes.all))
+    this.document ??= JSON.stringify(openApiDocument(this.options.routes.all))
     return { status: 200, headers: {}, body: this.document }
   }
 
@@ -124,7 +124,7 @@ export class RestGateway {
   }
 
   private unknown(verb: string, path: string): HttpAnswer {
-    const others = this.o.routes.verbsAt(path)
+    const others = this.options.routes.verbsAt(path)
     const verbless = /^(.+):([^/:]+)$/.exec(path)
     if (others.length === 0 && verbless !== null) {
       const [, , word = ''] = verbless

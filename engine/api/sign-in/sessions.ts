@@ -33,15 +33,15 @@ export interface NewCookie {
 }
 
 export class Sessions {
-  readonly #o: SessionsOptions
+  readonly #options: SessionsOptions
 
   constructor(options: SessionsOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Undefined: the session has ended, or needs a renewal. */
   async proofOf(pageSecret: string, cookie: string): Promise<Proof | undefined> {
-    const session = (await this.#o.sealer.open('session', pageSecret, cookie))?.content
+    const session = (await this.#options.sealer.open('session', pageSecret, cookie))?.content
     return session === undefined || this.#hasExpired(session) ? undefined : proofIn(session)
   }
 
@@ -54,26 +54,26 @@ export class Sessions {
   /** The page keeps the ticket while its tab is at the provider. */
   async leaveForProvider({ pageSecret }: Browser, redirectUri: string) {
     const { url, visit } = await this.#provider.begin(redirectUri)
-    const endMs = this.#o.clock.wallMs() + visitMsMax
+    const endMs = this.#options.clock.wallMs() + visitMsMax
     return {
       url,
-      ticket: await this.#o.sealer.seal('visit', pageSecret, { content: visit, endMs }),
+      ticket: await this.#options.sealer.seal('visit', pageSecret, { content: visit, endMs }),
     }
   }
 
   async returnFromProvider(browser: Browser, ticket: string, query: string): Promise<NewCookie> {
-    const visit = await this.#o.sealer.open('visit', browser.pageSecret, ticket)
+    const visit = await this.#options.sealer.open('visit', browser.pageSecret, ticket)
     if (visit === undefined) throw unauthenticated('the sign-in took too long; begin it again')
     return await this.#begin(browser, await this.#provider.finish(visit.content, query))
   }
 
   /** Undefined: the cookie is still good. Rejects with UNAUTHENTICATED if the session is over. */
   async renew(browser: Browser): Promise<NewCookie | undefined> {
-    const sealed = await this.#o.sealer.open('session', browser.pageSecret, browser.cookie)
+    const sealed = await this.#options.sealer.open('session', browser.pageSecret, browser.cookie)
     if (sealed === undefined) throw unauthenticated('this session has ended')
     const { content: session, endMs } = sealed
     if (session.type === 'user' && this.#hasExpired(session)) {
-      if (this.#o.provider === undefined) throw unauthenticated('this session has ended')
+      if (this.#options.provider === undefined) throw unauthenticated('this session has ended')
       return await this.#cookieOf(browser, { content: await this.#provider.renew(session), endMs })
     }
     await browser.check(proofIn(session))
@@ -81,21 +81,21 @@ export class Sessions {
   }
 
   #begin(browser: Browser, session: Session): Promise<NewCookie> {
-    const endMs = this.#o.clock.wallMs() + this.#o.lifeMs
+    const endMs = this.#options.clock.wallMs() + this.#options.lifeMs
     return this.#cookieOf(browser, { content: session, endMs })
   }
 
   async #cookieOf(browser: Browser, sealed: Sealed<Session>): Promise<NewCookie> {
     const { content, endMs } = sealed
-    const value = await this.#o.sealer.seal('session', browser.pageSecret, sealed)
-    const lifeMs = endMs - this.#o.clock.wallMs()
+    const value = await this.#options.sealer.seal('session', browser.pageSecret, sealed)
+    const lifeMs = endMs - this.#options.clock.wallMs()
     if (value.length <= cookieValueCharsMax) return { value, lifeMs }
     if (content.type === 'key' || content.refreshToken === undefined) {
       throw unauthenticated('this key or token is too long for a cookie; use an API key')
     }
     // A session that ends with its first token is better than none.
     const fields = { subject: content.subject, refreshTokenChars: content.refreshToken.length }
-    this.#o.warn(
+    this.#options.warn(
       'a sign-in will not be renewed: its refresh token is too long for a cookie',
       fields,
     )
@@ -106,11 +106,11 @@ export class Sessions {
   }
 
   #hasExpired(session: Session): boolean {
-    return session.type === 'user' && session.untilMs <= this.#o.clock.wallMs()
+    return session.type === 'user' && session.untilMs <= this.#options.clock.wallMs()
   }
 
   get #provider(): IdentityProvider {
-    if (this.#o.provider !== undefined) return this.#o.provider
+    if (this.#options.provider !== undefined) return this.#options.provider
     const message = 'this node has no identity provider: set access.oidc (docs/operate/access.md)'
     throw new SchedulerError('NOT_CONFIGURED', message)
   }

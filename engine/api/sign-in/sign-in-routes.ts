@@ -54,17 +54,20 @@ const steps: Readonly<
 type SignInNode = Pick<ApiNode, 'config' | 'environment' | 'quorumBoundedClock' | 'warn'>
 
 export class SignInRoutes {
-  readonly #o: GatewayOptions
+  readonly #options: GatewayOptions
   /** Undefined: access control is off. */
   readonly #sessions: Sessions | undefined
-  readonly #options: object
+  readonly #signInOptions: object
 
   /** Throws a ConfigError for a file that cannot be used. */
   constructor(node: SignInNode, options: GatewayOptions) {
-    this.#o = options
+    this.#options = options
     this.#sessions = sessionsOf(node)
     const rules = options.routes.all.map(({ method }) => [method, shownRuleOf(method)] as const)
-    this.#options = { provider: node.config.access?.oidc?.name, rules: Object.fromEntries(rules) }
+    this.#signInOptions = {
+      provider: node.config.access?.oidc?.name,
+      rules: Object.fromEntries(rules),
+    }
   }
 
   /** Answers a call of the API, in the name of its session if it has one. Never rejects. */
@@ -82,11 +85,11 @@ export class SignInRoutes {
 
   /** Answers a path under /auth/. Never rejects. */
   async handle(request: IncomingMessage, path: string): Promise<HttpAnswer> {
-    if (path === '/auth/options') return ok(this.#options)
+    if (path === '/auth/options') return ok(this.#signInOptions)
     try {
       return await this.#take(request, path)
     } catch (error) {
-      if (!(error instanceof SchedulerError)) this.#o.onError(path, error)
+      if (!(error instanceof SchedulerError)) this.#options.onError(path, error)
       return errorAnswer(richStatusOf(error))
     }
   }
@@ -103,7 +106,8 @@ export class SignInRoutes {
     const step = await stepIn(request)
     const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`
     // Through the API, so that a wrong key is counted and logged like any other.
-    const check = (proof: Proof) => this.#o.answer('AccessService/GetCaller', {}, { peer, proof })
+    const check = (proof: Proof) =>
+      this.#options.answer('AccessService/GetCaller', {}, { peer, proof })
     const browser = { pageSecret, cookie: cookieIn(headers, pageSecret), check }
     const { cookie, body = {} } = await take(this.#sessions, browser, step)
     if (cookie === undefined) return ok(body)

@@ -224,7 +224,7 @@ test('ATTEMPT-2: what a worker held before its restart never counts as not begun
     replicasOf: () => [2 as NodeId],
     remote,
   })
-  await new WorkerGateway({ ...gateway.o, router }).resume(worker, [])
+  await new WorkerGateway({ ...gateway.options, router }).resume(worker, [])
   worker.doubtful.add(soloGroup)
   for (let renewals = 0; renewals < 3; renewals += 1) await gateway.renew(worker)
   await until(() => task('a').lease === undefined)

@@ -50,7 +50,7 @@ export interface GatewayOptions {
 type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
 
 export class WorkerGateway {
-  readonly o: GatewayOptions
+  readonly options: GatewayOptions
   readonly workers = new Map<string, ConnectedWorker>()
   readonly pollers: PollingWorkers
   /** The shard that gave work last comes last, so that a busy one starves no other. */
@@ -60,23 +60,23 @@ export class WorkerGateway {
   isStopping = false
 
   constructor(options: GatewayOptions) {
-    this.o = options
+    this.options = options
     this.pollers = new PollingWorkers(options.clock)
   }
 
   shardOf(key: string): GroupId {
     const { namespace, id } = splitKey(key)
-    return shardOf(namespace, id, this.o.shardCount()) as GroupId
+    return shardOf(namespace, id, this.options.shardCount()) as GroupId
   }
 
   allShards(): GroupId[] {
-    return Array.from({ length: this.o.shardCount() }, (_, at) => (at + 1) as GroupId)
+    return Array.from({ length: this.options.shardCount() }, (_, at) => (at + 1) as GroupId)
   }
 
   link(group: GroupId): ShardLink {
     const known = this.links.get(group)
     if (known !== undefined) return known
-    const { router, clock } = this.o
+    const { router, clock } = this.options
     const link = new ShardLink({
       group,
       router,
@@ -183,7 +183,7 @@ export class WorkerGateway {
       const count = Math.min(worker.room, linkLimits.orderMax)
       const order = {
         sessionId,
-        nodeId: this.o.nodeId,
+        nodeId: this.options.nodeId,
         ttlMs: sessionLifeMs(ttlMs),
         worker: workerId,
         interests,
@@ -195,7 +195,7 @@ export class WorkerGateway {
   }
 
   private async lease(link: ShardLink, orders: readonly Order[]): Promise<void> {
-    const { clock } = this.o
+    const { clock } = this.options
     const requestedAtMs = clock.monotonicMs()
     for (const { worker, order } of orders) worker.reservedCredits += order.count
     try {
@@ -225,13 +225,16 @@ export class WorkerGateway {
     const { token } = lease
     const isHere = this.workers.get(worker.name) === worker && !worker.isDraining
     if (!isHere || lateMs > worker.info.ttlMs * lateShare) {
-      const report = notBegun(this.o.clock.wallMs(), 'its worker had gone, or it came too late')
+      const report = notBegun(
+        this.options.clock.wallMs(),
+        'its worker had gone, or it came too late',
+      )
       link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
       return
     }
     worker.credits -= 1
     worker.hold({ key, token, shard: link.group })
-    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs, this.o.tracer) })
+    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs, this.options.tracer) })
   }
 
   // ---- results and renewals
@@ -279,7 +282,7 @@ export class WorkerGateway {
         isDoubtful = true
         continue
       }
-      const nowMs = this.o.clock.wallMs()
+      const nowMs = this.options.clock.wallMs()
       const report = worker.unresumed.has(link.group)
         ? vanished(nowMs)
         : notBegun(nowMs, 'the grant was confirmed too late')
@@ -326,7 +329,7 @@ export class WorkerGateway {
     for (const { key, token } of standing) {
       if (held.get(key) === token) worker.hold({ key, token, shard })
       else {
-        const result = { key, token, report: vanished(this.o.clock.wallMs()) }
+        const result = { key, token, report: vanished(this.options.clock.wallMs()) }
         link.touch({ type: 'result', result }).catch(() => worker.unresumed.add(shard))
       }
     }
@@ -354,7 +357,7 @@ export class WorkerGateway {
       // No report will come, and the lease would last until the attempt timeout. If this one is
       // lost, the next renewal finds the lease.
       worker.doubtful.add(lease.shard)
-      const report = notBegun(this.o.clock.wallMs(), 'it was cancelled')
+      const report = notBegun(this.options.clock.wallMs(), 'it was cancelled')
       this.report(undefined, { key, token }, report).catch(() => {})
     }
     const taskId = idOf(key)
@@ -366,7 +369,7 @@ export class WorkerGateway {
 
   private scheduleCheck(): void {
     if (this.timer !== undefined) return
-    this.timer = this.o.clock.after(checkIntervalMs, () => {
+    this.timer = this.options.clock.after(checkIntervalMs, () => {
       this.timer = undefined
       this.dropSilent()
       if (this.workers.size > 0) this.scheduleCheck()
@@ -374,7 +377,7 @@ export class WorkerGateway {
   }
 
   private dropSilent(): void {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     for (const worker of [...this.workers.values()]) {
       if (nowMs - worker.heardAtMs <= worker.info.ttlMs) continue
       this.remove(worker)

@@ -58,7 +58,7 @@ export async function leaseTasks(
   const leased = await gateway.pollers.during(worker, ttlMs, () => poll(gateway, wanted, call))
   // A repetition of the call may have found these leases already, and then they must stay.
   if (!wanted.hasHungUp() || wanted.isRepeatable) return leased.map(({ assignment }) => assignment)
-  const report = notBegun(gateway.o.clock.wallMs(), 'its worker had hung up')
+  const report = notBegun(gateway.options.clock.wallMs(), 'its worker had hung up')
   await Promise.all(leased.map((held) => gateway.report(undefined, held, report)))
   return []
 }
@@ -67,9 +67,9 @@ async function poll(gateway: WorkerGateway, wanted: Wanted, call: CallContext): 
   if (wanted.sessions.length === 0) return []
   const found = wanted.isRepeatable ? await leasedBefore(gateway, wanted) : []
   if (found.length > 0) return found
-  const { clock } = gateway.o
+  const { clock } = gateway.options
   for (;;) {
-    const leased = await gateway.o.router.order(async () => {
+    const leased = await gateway.options.router.order(async () => {
       call.assertStillMay?.()
       return await leaseNow(gateway, wanted)
     })
@@ -94,7 +94,7 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, waitSpan)
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, leaseTtlSpan)
   v.check()
-  const { clock, random } = gateway.o
+  const { clock, random } = gateway.options
   // Worker ids contain no newline, so this never names the session of a stream.
   const name =
     requestId === '' ? `${random(0, 2 ** 31)} ${random(0, 2 ** 31)}` : `request ${requestId}`
@@ -119,7 +119,7 @@ const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 
 /** Leases from one shard after another, starting at a random one, until it has enough. */
 async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
-  const { router, random, nodeId } = gateway.o
+  const { router, random, nodeId } = gateway.options
   const shards = gateway.allShards()
   const first = random(0, shards.length)
   const left = [...wanted.sessions]
@@ -164,12 +164,12 @@ function leasedOf(
   shard: number,
   clockMs: number,
 ): Leased {
-  const assignment = assignmentOf(task, shard, clockMs, gateway.o.tracer)
+  const assignment = assignmentOf(task, shard, clockMs, gateway.options.tracer)
   return { key: task.key, token: task.lease?.token ?? 0, assignment }
 }
 
 async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
-  const { router } = gateway.o
+  const { router } = gateway.options
   const sessions = wanted.sessions.map((id) => ({ id }))
   const found = await Promise.all(
     gateway.allShards().map(async (group: GroupId) => {
@@ -198,7 +198,7 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
 
 /** Resolves when work waits at some shard, or the time is over. */
 async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): Promise<void> {
-  const { router, clock } = gateway.o
+  const { router, clock } = gateway.options
   const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))
   const { interests } = wanted
   const request = { interests, leases: [], after: undefined, waitMs }

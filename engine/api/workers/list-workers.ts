@@ -24,7 +24,11 @@ export interface ListedWorker extends Omit<WorkerInfo, 'sessionId' | 'ttlMs' | '
   readonly polls?: boolean
 }
 
-export function workersHere({ workers, pollers, o: { nodeId } }: WorkerGateway): ListedWorker[] {
+export function workersHere({
+  workers,
+  pollers,
+  options: { nodeId },
+}: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
     const { info, credits, leases, heardWallMs, isDraining, overdueCount } = worker
     const { sessionId: _1, ttlMs: _2, reportsStops: _3, ...listed } = info

@@ -88,8 +88,8 @@ export class PollStream {
       this.greet(message.hello).catch((error: unknown) => this.finish(error as Error))
       return
     }
-    worker.heardAtMs = this.gateway.o.clock.monotonicMs()
-    worker.heardWallMs = this.gateway.o.clock.wallMs()
+    worker.heardAtMs = this.gateway.options.clock.monotonicMs()
+    worker.heardWallMs = this.gateway.options.clock.wallMs()
     if (message.credit) this.credit(worker, message.credit.count ?? 0)
     else if (message.report) this.report(worker, message.report)
     else if (message.keepalive) {
@@ -100,7 +100,7 @@ export class PollStream {
   }
 
   private async greet(hello: WireHello): Promise<void> {
-    const { clock } = this.gateway.o
+    const { clock } = this.gateway.options
     // Messages that arrive before the welcome wait.
     this.call.pause()
     const nowMs = clock.monotonicMs()
@@ -122,7 +122,7 @@ export class PollStream {
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
         lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
-        warnings: missingQueues(this.gateway.o.view, info.namespace, info.queues),
+        warnings: missingQueues(this.gateway.options.view, info.namespace, info.queues),
       },
     })
     this.call.resume()
@@ -190,7 +190,7 @@ export class PollStream {
       return
     }
     const v = new Violations()
-    const report = outcomeOf(message, v, gateway.o.clock.wallMs())
+    const report = outcomeOf(message, v, gateway.options.clock.wallMs())
     v.check()
     const { isGood, task } = await gateway.report(worker, held, report)
     if (!isGood) throw staleLease(held, task)

@@ -73,7 +73,7 @@ export interface ShardLinkOptions {
 
 export class ShardLink {
   readonly group: GroupId
-  private readonly o: ShardLinkOptions
+  private readonly options: ShardLinkOptions
   /** Interests with waiting work, each with the `noticeCount` at which the shard reported it. */
   private readonly waiting = new Map<string, number>()
   private noticeCount = 0
@@ -87,7 +87,7 @@ export class ShardLink {
 
   constructor(options: ShardLinkOptions) {
     this.group = options.group
-    this.o = options
+    this.options = options
   }
 
   hasWorkFor(name: string): boolean {
@@ -109,10 +109,10 @@ export class ShardLink {
   }
 
   private async poll(run: number): Promise<void> {
-    const { router, clock, group } = this.o
+    const { router, clock, group } = this.options
     let after: WorkMark | undefined
     for (;;) {
-      const interests = this.o.interests()
+      const interests = this.options.interests()
       if (run !== this.run) return
       if (interests.size === 0) {
         this.run = 0
@@ -125,7 +125,7 @@ export class ShardLink {
       this.polled = new Set(names)
       try {
         const { pollMs: waitMs } = linkLimits
-        const leases = this.o.leases()
+        const leases = this.options.leases()
         const request = { interests: [...interests.values()], leases, after, waitMs }
         const answer = await router.call(
           group,
@@ -144,19 +144,19 @@ export class ShardLink {
   }
 
   private onPolled({ waiting, gone }: AwaitWorkAnswer, names: readonly string[]): void {
-    if (gone.length > 0) this.o.onGone(gone)
+    if (gone.length > 0) this.options.onGone(gone)
     for (const at of waiting) {
       this.noticeCount += 1
       this.waiting.set(names[at] ?? '', this.noticeCount)
     }
-    if (waiting.length > 0) this.o.onWork(this)
+    if (waiting.length > 0) this.options.onWork(this)
   }
 
   /** Leases tasks. An interest whose order is not filled has no work until the next notice. */
   async lease(
     orders: readonly { readonly order: WorkOrder; readonly names: readonly string[] }[],
   ): Promise<LeaseWorkAnswer> {
-    const { router, clock, group } = this.o
+    const { router, clock, group } = this.options
     const { noticeCount } = this
     const leaseWork = { orders: orders.map(({ order }) => order) }
     const deadlineMs = clock.monotonicMs() + linkLimits.leaseTimeoutMs
@@ -180,7 +180,7 @@ export class ShardLink {
       this.queue.push({ touch, resolve, reject })
       if (this.touching || this.scheduled) return
       this.scheduled = true
-      this.o.clock.soon(() => {
+      this.options.clock.soon(() => {
         this.scheduled = false
         this.flush()
       })
@@ -217,7 +217,7 @@ export class ShardLink {
   }
 
   private async send(batch: readonly Waiting[]): Promise<void> {
-    const { router, clock, group } = this.o
+    const { router, clock, group } = this.options
     const of = (type: Touch['type']): Waiting[] => batch.filter(({ touch }) => touch.type === type)
     const [sessions, touches, results] = [of('session'), of('touch'), of('result')]
     const all = batch.map(({ touch }) => touch)

@@ -49,7 +49,11 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
 
   LeaseTasks: async ({ gateway }, request, call) => ({
     assignments: await leaseTasks(gateway, request, call),
-    warnings: missingQueues(gateway.o.view, request.namespace || defaultNamespace, request.queues),
+    warnings: missingQueues(
+      gateway.options.view,
+      request.namespace || defaultNamespace,
+      request.queues,
+    ),
   }),
 
   CompleteTask: (context, request) =>
@@ -80,7 +84,7 @@ async function end(
 ): Promise<object> {
   const v = new Violations()
   const held = heldOf(context, v, request)
-  const report = reportOf(v, context.gateway.o.clock.wallMs())
+  const report = reportOf(v, context.gateway.options.clock.wallMs())
   v.check()
   const touched = await context.gateway.report(undefined, held, report)
   if (touched.task === undefined) throw notFound(held.key)
@@ -132,7 +136,7 @@ async function heartbeat(
   const progress = truncatedProgress(request.progress?.progress)
   if (held.byReceiver === true) return await receiverHeartbeat(context, held, ttlMs, progress)
   const { key, token, shard } = held
-  const { router, clock } = context.gateway.o
+  const { router, clock } = context.gateway.options
   const read = { tasks: [key], schedules: [], stale: false }
   const { tasks } = await router.call(shard, 'read', read, clock.monotonicMs() + call.timeoutMs)
   const [task] = tasks
@@ -175,7 +179,7 @@ async function receiverHeartbeat(
   const touch = { ...attempt, started: true, progress }
   const touches = [link.touch({ type: 'touch', touch })]
   if (ttlMs > 0) {
-    const report = accepted(context.gateway.o.clock.wallMs(), ttlMs)
+    const report = accepted(context.gateway.options.clock.wallMs(), ttlMs)
     touches.push(link.touch({ type: 'result', result: { ...attempt, report } }))
   }
   const { task, clockMs, isGood } = (await Promise.all(touches)).at(-1) as Touched

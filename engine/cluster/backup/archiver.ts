@@ -65,7 +65,7 @@ export interface ArchiverOptions {
 }
 
 export class Archiver {
-  private readonly o: ArchiverOptions
+  private readonly options: ArchiverOptions
   private readonly progress: ArchiveProgress
   private target = new ArchiveTarget()
   /** By group: the log up to here was given up at the bound. */
@@ -82,19 +82,19 @@ export class Archiver {
   private nextWarningMs = 0
 
   constructor(options: ArchiverOptions) {
-    this.o = options
+    this.options = options
     this.progress = new ArchiveProgress(options.store)
   }
 
   /** The index after which a replica must keep its log (ARCHIVE-4). */
   readonly keptAfter = (group: GroupId): number => {
-    if (!this.o.config().continuous) return Infinity
+    if (!this.options.config().continuous) return Infinity
     return Math.max(this.progress.savedIndexOf(group), this.givenUp.get(group) ?? 0)
   }
 
   /** Takes a peer's knowledge, and returns this node's. */
   hear(theirs: ArchiveReach): ArchiveReach {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     for (const group of this.progress.learn(theirs)) this.heardMs.set(group, nowMs)
     return this.progress.reach
   }
@@ -102,8 +102,8 @@ export class Archiver {
   /** Only a new backup can make the archive of use again (ARCHIVE-5). */
   get isChainEnded(): boolean {
     const { base } = this.target
-    if (!this.o.config().continuous || base === undefined) return false
-    if (base.id !== this.o.schedule()?.succeededId) return false
+    if (!this.options.config().continuous || base === undefined) return false
+    if (base.id !== this.options.schedule()?.succeededId) return false
     return base.manifest?.parts.some((part) => this.hasGapAfter(part)) ?? true
   }
 
@@ -123,13 +123,13 @@ export class Archiver {
 
   /** Called every fraction of a second. */
   maintain(): void {
-    const { clock, config, onFatal } = this.o
+    const { clock, config, onFatal } = this.options
     const nowMs = clock.monotonicMs()
     if (nowMs >= this.nextBoundMs) {
       this.nextBoundMs = nowMs + boundEveryMs
       if (config().continuous) this.enforceBound()
       // No flush would do it for a group that is idle, or whose log is too full to take a write.
-      for (const { handle } of this.o.replicas()) handle.releaseLog()
+      for (const { handle } of this.options.replicas()) handle.releaseLog()
     }
     if (!config().continuous) return
     if (nowMs >= this.nextSaveMs) {
@@ -143,13 +143,13 @@ export class Archiver {
 
   /** Writes what is left, so that a cluster which is stopped in good order loses nothing. */
   async stop(): Promise<void> {
-    if (!this.o.config().continuous) return
+    if (!this.options.config().continuous) return
     const last = Promise.resolve(this.writing).then(() => this.round({ isLast: true }))
-    await Promise.race([last, pause(this.o.clock, stopGraceMs)])
+    await Promise.race([last, pause(this.options.clock, stopGraceMs)])
   }
 
   private enforceBound(): void {
-    const { replicas, warn } = this.o
+    const { replicas, warn } = this.options
     if (this.excess() === undefined) return
     // What is archived goes first: it is kept only until that fact is saved.
     for (const { handle } of replicas()) this.giveUp(handle, this.progress.spanOf(handle.id)?.last)
@@ -161,7 +161,7 @@ export class Archiver {
 
   /** The bytes that this node keeps for the archive, if they pass a bound. */
   private excess(): number | undefined {
-    const { replicas, nodeBytesMax = archiveLimits.nodeBytesMax } = this.o
+    const { replicas, nodeBytesMax = archiveLimits.nodeBytesMax } = this.options
     const kept = replicas().map(({ handle }) =>
       bytesOf(handle.appliedEntries(this.keptAfter(handle.id), Infinity)),
     )
@@ -176,7 +176,7 @@ export class Archiver {
 
   /** Never rejects. */
   private async round({ isLast }: { readonly isLast: boolean }): Promise<void> {
-    const { self, clock, random, config, schedule: scheduleNow, openStore, warn } = this.o
+    const { self, clock, random, config, schedule: scheduleNow, openStore, warn } = this.options
     const { location, encryptTo: recipients } = config()
     const schedule = scheduleNow()
     if (schedule === undefined || location === undefined) return
@@ -206,14 +206,14 @@ export class Archiver {
   }
 
   private async exchange(): Promise<void> {
-    const { peers, exchange } = this.o
+    const { peers, exchange } = this.options
     const answers = await Promise.all(peers().map((peer) => exchange(peer, this.progress.reach)))
     for (const answer of answers) if (answer !== undefined) this.hear(answer)
     this.hasAsked = true
   }
 
   private async takeRuns({ isLast }: { readonly isLast: boolean }): Promise<RunWithEntries[]> {
-    const { clock, replicas } = this.o
+    const { clock, replicas } = this.options
     const completeOf = ({ handle }: ArchivedReplica): number =>
       this.progress.spanOf(handle.id)?.completeMs ?? 0
     // The group that waits longest goes first, in case the segment gets full.
@@ -248,7 +248,7 @@ export class Archiver {
   }
 
   private isOwnTurn(handle: GroupHandle, isLast: boolean): boolean {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const quietMs = nowMs - (this.heardMs.get(handle.id) ?? nowMs)
     if (!this.heardMs.has(handle.id)) this.heardMs.set(handle.id, nowMs)
     const span = this.progress.spanOf(handle.id)
@@ -261,7 +261,7 @@ export class Archiver {
 
   /** True once the replica has applied every write that was acknowledged before the call. */
   private isCurrent(handle: GroupHandle): Promise<boolean> {
-    const deadlineMs = this.o.clock.monotonicMs() + readTimeoutMs
+    const deadlineMs = this.options.clock.monotonicMs() + readTimeoutMs
     return new Promise((resolve) =>
       handle.read(deadlineMs, ({ type }) => resolve(type === 'ready')),
     )

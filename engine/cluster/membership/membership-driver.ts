@@ -44,18 +44,18 @@ interface LastStep {
 }
 
 export class MembershipDriver {
-  private readonly o: MembershipDriverOptions
+  private readonly options: MembershipDriverOptions
   private readonly last = new Map<GroupId, LastStep>()
   private readonly reporting = new Set<string>()
   private lookedAtMs = 0
 
   constructor(options: MembershipDriverOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called every fraction of a second. */
   maintain(handles: Iterable<DrivenGroup>): void {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     if (nowMs - this.lookedAtMs < checkEveryMs) return
     this.lookedAtMs = nowMs
     const here = new Set<number>()
@@ -64,8 +64,8 @@ export class MembershipDriver {
       if (handle.isLeader) this.look(handle, nowMs)
       else this.last.delete(handle.id)
     }
-    for (const replica of this.o.leaving()) {
-      const isOurs = replica.node === this.o.self && replica.hasLeft === true
+    for (const replica of this.options.leaving()) {
+      const isOurs = replica.node === this.options.self && replica.hasLeft === true
       if (isOurs && !here.has(replica.group)) this.report('ReplicaGone', replica)
     }
   }
@@ -76,17 +76,17 @@ export class MembershipDriver {
     this.reporting.add(name)
     // A failed report is repeated by the next check.
     const done = (): boolean => this.reporting.delete(name)
-    this.o.propose({ type, group, node }, reportTimeoutMs).then(done, done)
+    this.options.propose({ type, group, node }, reportTimeoutMs).then(done, done)
   }
 
   private look(handle: DrivenGroup, nowMs: number): void {
-    const wanted = this.o.wanted(handle.id)
+    const wanted = this.options.wanted(handle.id)
     if (wanted.voters.length === 0) return
-    const step = nextStep(handle.status(), wanted, this.o.shareMachine)
+    const step = nextStep(handle.status(), wanted, this.options.shareMachine)
     if (step.type === 'wait') {
       // A replica has left only once the wanted membership is committed.
       if (step.reason !== 'settled') return
-      for (const replica of this.o.leaving()) {
+      for (const replica of this.options.leaving()) {
         if (replica.group === handle.id && !replica.hasLeft) this.report('ReplicaLeft', replica)
       }
       return
@@ -98,7 +98,7 @@ export class MembershipDriver {
     const waitMs = isAgain ? Math.min(2 * last.waitMs, tryAgainMsMax) : checkEveryMs
     this.last.set(handle.id, { text, waitMs, notBeforeMs: nowMs + waitMs })
     const result = handle.proposeMembership(step.change)
-    if (result.ok && !isAgain) this.o.onStep(handle.id, text)
+    if (result.ok && !isAgain) this.options.onStep(handle.id, text)
   }
 }
 

@@ -32,19 +32,19 @@ export interface FailureDetectorOptions {
 }
 
 export class FailureDetector {
-  private readonly o: FailureDetectorOptions
+  private readonly options: FailureDetectorOptions
   /** Infinity: this node does not lead. */
   private settledMs = Number.POSITIVE_INFINITY
   private nextMs = 0
   private readonly flight = new SingleFlight()
 
   constructor(options: FailureDetectorOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called now and then. */
   maintain(): void {
-    const { leads, clock, client } = this.o
+    const { leads, clock, client } = this.options
     const nowMs = clock.monotonicMs()
     if (!leads()) {
       this.settledMs = Number.POSITIVE_INFINITY
@@ -56,14 +56,14 @@ export class FailureDetector {
     // Levels do not wait: a node that dies without a recorded one holds back all newer features.
     const { events, signs } =
       nowMs < this.settledMs
-        ? { events: [], signs: { ...this.o.signs(), levels: this.levels() } }
+        ? { events: [], signs: { ...this.options.signs(), levels: this.levels() } }
         : this.look(clock.wallMs())
-    if (isDeepStrictEqual(signs, { levels: [], ...this.o.signs() })) return
+    if (isDeepStrictEqual(signs, { levels: [], ...this.options.signs() })) return
     this.flight.run(() => client.propose({ type: 'Note', events, audits: [], signs }, timeoutMs))
   }
 
   private look(atMs: number): { events: LoggedEvent[]; signs: NodeHealth } {
-    const { nodes, isAlive, offsetMs, signs } = this.o
+    const { nodes, isAlive, offsetMs, signs } = this.options
     const { down, skewed } = signs()
     const events: LoggedEvent[] = []
     const downNow: number[] = []
@@ -89,7 +89,7 @@ export class FailureDetector {
   }
 
   private levels(): readonly NodeLevel[] {
-    const { nodes, levelOf, signs } = this.o
+    const { nodes, levelOf, signs } = this.options
     const before = new Map((signs().levels ?? []).map(({ node, level }) => [node, level]))
     return nodes().flatMap((node) => {
       const level = levelOf(node) ?? before.get(node)

@@ -28,7 +28,7 @@ interface JournalWriterOptions {
 }
 
 export class JournalWriter {
-  private readonly o: JournalWriterOptions
+  private readonly options: JournalWriterOptions
   private waiting: Waiting[] = []
   private dropped = 0
   private writing: Promise<void> | undefined
@@ -36,7 +36,7 @@ export class JournalWriter {
   private stopped = false
 
   constructor(options: JournalWriterOptions) {
-    this.o = options
+    this.options = options
   }
 
   event(event: LoggedEvent): void {
@@ -49,7 +49,8 @@ export class JournalWriter {
 
   private add(note: Waiting): void {
     if (this.waiting.length >= journalLimits.waitingMax) {
-      if (this.dropped === 0) this.o.warn('the journal queue is full: records are being lost', {})
+      if (this.dropped === 0)
+        this.options.warn('the journal queue is full: records are being lost', {})
       this.dropped += 1
       return
     }
@@ -60,7 +61,7 @@ export class JournalWriter {
   private writeSoon(): void {
     if (this.writing !== undefined || this.timer !== undefined || this.stopped) return
     // Records added in the same turn share the entry.
-    this.writing = new Promise<void>((resolve) => this.o.clock.soon(resolve))
+    this.writing = new Promise<void>((resolve) => this.options.clock.soon(resolve))
       .then(() => this.write())
       .finally(() => {
         this.writing = undefined
@@ -73,13 +74,13 @@ export class JournalWriter {
     const events = notes.flatMap((note) => ('event' in note ? [note.event] : []))
     const audits = notes.flatMap((note) => ('audit' in note ? [note.audit] : []))
     try {
-      await this.o.client.propose({ type: 'Note', events, audits }, journalLimits.timeoutMs)
+      await this.options.client.propose({ type: 'Note', events, audits }, journalLimits.timeoutMs)
       this.waiting = this.waiting.slice(notes.length)
       if (this.dropped > 0)
-        this.o.warn('audit records or events were lost', { count: this.dropped })
+        this.options.warn('audit records or events were lost', { count: this.dropped })
       this.dropped = 0
     } catch {
-      this.timer = this.o.clock.after(journalLimits.retryMs, () => {
+      this.timer = this.options.clock.after(journalLimits.retryMs, () => {
         this.timer = undefined
         this.writeSoon()
       })
@@ -88,11 +89,11 @@ export class JournalWriter {
 
   /** Drains the queue, within a time limit. */
   async stop(): Promise<void> {
-    const untilMs = this.o.clock.monotonicMs() + journalLimits.closeGraceMs
-    while (this.writing !== undefined && this.o.clock.monotonicMs() < untilMs) {
+    const untilMs = this.options.clock.monotonicMs() + journalLimits.closeGraceMs
+    while (this.writing !== undefined && this.options.clock.monotonicMs() < untilMs) {
       let timer: Timer | undefined
       const isLate = new Promise<void>((resolve) => {
-        timer = this.o.clock.after(untilMs - this.o.clock.monotonicMs(), resolve)
+        timer = this.options.clock.after(untilMs - this.options.clock.monotonicMs(), resolve)
       })
       await Promise.race([this.writing, isLate])
       timer?.cancel()

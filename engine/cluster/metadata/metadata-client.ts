@@ -36,28 +36,28 @@ export interface MetadataClientOptions {
 }
 
 export class MetadataClient implements ResourceStore {
-  private readonly o: MetadataClientOptions
+  private readonly options: MetadataClientOptions
 
   constructor(options: MetadataClientOptions) {
-    this.o = options
+    this.options = options
   }
 
   get table(): ResourceTable {
-    return this.o.machine.resources
+    return this.options.machine.resources
   }
 
   get topology(): Topology {
-    return this.o.machine.state
+    return this.options.machine.state
   }
 
   /** The time against which invitations expire. */
   wallMs(): number {
-    return this.o.clock.wallMs()
+    return this.options.clock.wallMs()
   }
 
   refresh(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.o.handle.read(this.o.clock.monotonicMs() + timeoutMs, (outcome) => {
+      this.options.handle.read(this.options.clock.monotonicMs() + timeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
         else
           reject(new SchedulerError('NO_LEADER', 'the metadata group has no leader at the moment'))
@@ -66,11 +66,11 @@ export class MetadataClient implements ResourceStore {
   }
 
   assertKnown(field: ResourceField): void {
-    this.o.assertKnown(field)
+    this.options.assertKnown(field)
   }
 
   async change(set: ChangeResources, timeoutMs: number): Promise<ResourceOutcome> {
-    for (const { kind } of set.changes) this.o.assertKnown(kind)
+    for (const { kind } of set.changes) this.options.assertKnown(kind)
     const outcome = await this.propose({ type: 'ChangeResources', set }, timeoutMs)
     if (typeof outcome === 'string' || 'admission' in outcome) {
       throw new SchedulerError('INTERNAL', `answered ${JSON.stringify(outcome)}`)
@@ -82,8 +82,8 @@ export class MetadataClient implements ResourceStore {
 
   /** Committed, and applied at the leader, when it resolves. */
   async propose(command: MetadataCommand, timeoutMs: number): Promise<MetadataOutcome> {
-    const { clock, handle, askLeader } = this.o
-    this.o.assertKnown(command.type)
+    const { clock, handle, askLeader } = this.options
+    this.options.assertKnown(command.type)
     const body = encodeMetadataCommand(command)
     const deadlineMs = clock.monotonicMs() + timeoutMs
     for (;;) {
@@ -103,14 +103,14 @@ export class MetadataClient implements ResourceStore {
 
   /** Handles a proposal forwarded by another node. */
   async serve(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
-    if (!this.o.handle.isLeader) throw noLeader(nodeOf(this.o.handle.leader))
+    if (!this.options.handle.isLeader) throw noLeader(nodeOf(this.options.handle.leader))
     return pack(await this.proposeHere(body, timeoutMs))
   }
 
   private proposeHere(body: Uint8Array, timeoutMs: number): Promise<MetadataOutcome> {
     return new Promise((resolve, reject) => {
-      const deadlineMs = this.o.clock.monotonicMs() + timeoutMs
-      this.o.handle.propose(body, deadlineMs, (outcome) => {
+      const deadlineMs = this.options.clock.monotonicMs() + timeoutMs
+      this.options.handle.propose(body, deadlineMs, (outcome) => {
         if (outcome.type === 'applied') resolve(outcome.result as MetadataOutcome)
         else reject(errorOf(outcome))
       })

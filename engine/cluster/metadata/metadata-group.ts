@@ -75,7 +75,7 @@ export class MetadataGroup {
   readonly handle: GroupHandle
   readonly client: MetadataClient
   readonly journal: JournalWriter
-  private readonly o: MetadataGroupOptions
+  private readonly options: MetadataGroupOptions
   readonly jobs: readonly LeaderJob[]
   private bootstrapAskedMs = 0
   /** Every shard entry needs it, so it is kept until the next metadata entry or `maintain`. */
@@ -102,7 +102,7 @@ export class MetadataGroup {
     state: RestoredState,
   ) {
     const { host, raftConfig, bootstrap, clock, askLeader, warn, isAlive, levelOf } = options
-    this.o = options
+    this.options = options
     this.machine = machine
     this.handle = host.addGroup({
       id: metadataGroupId,
@@ -152,7 +152,7 @@ export class MetadataGroup {
 
   /** Nodes that may receive an entry proposed now. */
   get members(): readonly number[] {
-    return receivingNodes({ state: this.state, isAlive: this.o.isAlive })
+    return receivingNodes({ state: this.state, isAlive: this.options.isAlive })
   }
 
   /** Whether shard commands may carry their newest fields (TOPOLOGY-17). */
@@ -170,7 +170,7 @@ export class MetadataGroup {
 
   get levels(): KnownLevels {
     const { signs, state, resources } = this.machine
-    const { levelOf: heard, isAlive } = this.o
+    const { levelOf: heard, isAlive } = this.options
     return { state, signs, heard, isAlive, finalized: versionInForce(state, resources).level }
   }
 
@@ -180,13 +180,13 @@ export class MetadataGroup {
   maintain(): void {
     this.allowed = undefined
     this.bootstrapIfNeeded()
-    if (!this.isCurrent) this.catchingUp.run(() => this.catchUp().catch(this.o.onFatal))
+    if (!this.isCurrent) this.catchingUp.run(() => this.catchUp().catch(this.options.onFatal))
     this.machine.maintain()
     for (const job of this.jobs) job.maintain()
   }
 
   private async catchUp(): Promise<void> {
-    const { clock, onResources } = this.o
+    const { clock, onResources } = this.options
     this.catchUpUntilMs ??= clock.monotonicMs() + catchUpMaxMs
     try {
       await this.client.refresh(Math.max(1, this.catchUpUntilMs - clock.monotonicMs()))
@@ -200,7 +200,7 @@ export class MetadataGroup {
   /** The first leader's configuration becomes the topology. */
   private bootstrapIfNeeded(): void {
     if (!this.handle.isLeader || this.state.clusterName !== '') return
-    const { cluster, clock } = this.o
+    const { cluster, clock } = this.options
     const nowMs = clock.monotonicMs()
     if (nowMs - this.bootstrapAskedMs < bootstrapEveryMs) return
     this.bootstrapAskedMs = nowMs
@@ -211,13 +211,13 @@ export class MetadataGroup {
 
   /** Records that this node has become a shard's leader. */
   recordLeader(shard: GroupId, term: number): void {
-    const { self, clock } = this.o
+    const { self, clock } = this.options
     const message = `node ${self} leads shard ${shard} in term ${term}`
     this.journal.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
   }
 
   private recordReplacement({ group, from, to }: Replacement): void {
-    const { clock, warn } = this.o
+    const { clock, warn } = this.options
     const message = `node ${from} stays away: node ${to} gets its replica of shard ${group}`
     warn(message, { group, from, to })
     this.journal.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))

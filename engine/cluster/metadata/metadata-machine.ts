@@ -84,7 +84,7 @@ export interface MetadataMachineOptions {
 }
 
 export class MetadataMachine implements StateMachine {
-  private readonly o: MetadataMachineOptions
+  private readonly options: MetadataMachineOptions
   private readonly store: StateStore
   private handle: GroupHandle | undefined
   private current: Stored
@@ -96,7 +96,7 @@ export class MetadataMachine implements StateMachine {
   audits!: AuditLog
 
   private constructor(options: MetadataMachineOptions) {
-    this.o = options
+    this.options = options
     this.store = options.store
     const { bootstrap: membership } = options
     this.current = { index: 0 as LogIndex, term: 0 as Term, membership, state: emptyTopology }
@@ -109,7 +109,7 @@ export class MetadataMachine implements StateMachine {
   }
 
   private async reload(): Promise<void> {
-    const { store, auditKeptDays: keptDays } = this.o
+    const { store, auditKeptDays: keptDays } = this.options
     this.current = load(store) ?? this.current
     const { index, resources = noResources, audits: totals } = this.current
     this.resources = new ResourceTable(resources)
@@ -152,8 +152,8 @@ export class MetadataMachine implements StateMachine {
       results.push(this.applyCommand(command, entry.index))
       this.current = { ...this.current, index: entry.index, term: entry.term }
     }
-    if (this.current.state !== before) this.o.onChange(this.current.state)
-    if (this.resources.generation !== generation) this.o.onResources()
+    if (this.current.state !== before) this.options.onChange(this.current.state)
+    if (this.resources.generation !== generation) this.options.onResources()
     return entries.length
   }
 
@@ -189,7 +189,7 @@ export class MetadataMachine implements StateMachine {
     // Nothing is written before the first entry: an empty disk is how a new node is recognised.
     const isRedacted = index === 0 || this.audits.isRedacted
     if ((index === this.durableIndex && isRedacted) || this.flushing !== undefined) return
-    this.flush().catch(this.o.onFatal)
+    this.flush().catch(this.options.onFatal)
   }
 
   async flush(onDurable: () => void = () => {}): Promise<void> {
@@ -202,7 +202,7 @@ export class MetadataMachine implements StateMachine {
   }
 
   private async flushNow(handle: GroupHandle, onDurable: () => void): Promise<void> {
-    const outdated = await this.audits.outdated(this.o.wallMs())
+    const outdated = await this.audits.outdated(this.options.wallMs())
     const hidden = await this.audits.hidden()
     const meta = handle.appliedMeta()
     // A snapshot is being swapped in, and must not be written over.
@@ -244,7 +244,7 @@ export class MetadataMachine implements StateMachine {
     while (this.flushing !== undefined) await this.flushing
     await installStream(this.store, metadataGroupId, meta)
     await this.reload()
-    this.o.onChange(this.current.state)
-    this.o.onResources()
+    this.options.onChange(this.current.state)
+    this.options.onResources()
   }
 }

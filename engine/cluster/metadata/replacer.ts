@@ -39,19 +39,19 @@ export interface Replacement {
 }
 
 export class Replacer {
-  private readonly o: ReplacerOptions
+  private readonly options: ReplacerOptions
   /** Since when this node has continuously seen each node down. */
   private readonly awaySince = new Map<number, number>()
   private lookedMs = Number.NEGATIVE_INFINITY
   private readonly flight = new SingleFlight()
 
   constructor(options: ReplacerOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called every fraction of a second. */
   maintain(): void {
-    const { afterMs, leads, clock } = this.o
+    const { afterMs, leads, clock } = this.options
     if (afterMs === 0) return
     const nowMs = clock.monotonicMs()
     if (!leads() || nowMs - this.lookedMs > lapseMsMax) this.awaySince.clear()
@@ -64,7 +64,7 @@ export class Replacer {
 
   /** Nodes that have been down long enough and are neither invited nor drained. */
   private gone(nowMs: number): readonly number[] {
-    const { state, isAlive, afterMs } = this.o
+    const { state, isAlive, afterMs } = this.options
     const { awaySince } = this
     const nodes = state().nodes.map(({ id }) => id)
     for (const node of awaySince.keys()) if (!nodes.includes(node)) awaySince.delete(node)
@@ -80,14 +80,14 @@ export class Replacer {
   }
 
   private async replace(gone: readonly number[]): Promise<void> {
-    const { isAlive, isFit, status: fetchStatus, state, propose, onReplaced } = this.o
+    const { isAlive, isFit, status: fetchStatus, state, propose, onReplaced } = this.options
     const all = state().nodes.map(({ id }) => id)
     const living = all.filter(isAlive)
     if (2 * living.length <= all.length || !canMoveAny(state(), gone, isFit)) return
     const status = await fetchStatus(living)
     let room = replacementsMax - this.filling(status)
     for (let group = 1; group <= state().shards; group += 1) {
-      if (room <= 0 || !this.o.leads()) return
+      if (room <= 0 || !this.options.leads()) return
       // Each move sees the previous one; otherwise all would pick the same node.
       const move = replacementIn(state(), group, { gone, status, isFit })
       if (move === undefined) continue
@@ -102,7 +102,7 @@ export class Replacer {
 
   /** Counts the shards in which a live wanted member does not vote yet. */
   private filling(status: ReportedGroupStatus): number {
-    const { state, isAlive } = this.o
+    const { state, isAlive } = this.options
     const groups = state().placement.map((_, position) => position + 1)
     return groups.filter((group) => !areVoting(state(), group, status, isAlive)).length
   }

@@ -75,7 +75,7 @@ interface PeerLinkOptions {
 }
 
 export class PeerLink {
-  readonly o: PeerLinkOptions
+  readonly options: PeerLinkOptions
   /** Identifies this node and its cluster on every call. */
   private readonly origin = new Metadata()
   private client: Client
@@ -92,7 +92,7 @@ export class PeerLink {
   readonly sent: LinkTraffic = { frames: 0, messages: 0, bytes: 0, dropped: 0 }
 
   constructor(options: PeerLinkOptions) {
-    this.o = options
+    this.options = options
     this.origin.set(originKey, encodeURIComponent(options.clusterId))
     this.origin.set(senderKey, `${options.self}.${options.incarnation}`)
     this.heardMs = options.clock.monotonicMs()
@@ -104,12 +104,12 @@ export class PeerLink {
     this.sequence = 0
     this.framesInFlight = 0
     this.bytesInFlight = 0
-    const { clusterId, self, incarnation, node, address, security } = this.o
+    const { clusterId, self, incarnation, node, address, security } = this.options
     const socket = security.connect({ ...hostAndPort(address), node })
     const stream = openFrames(socket, { clusterId, node: self, incarnation }, (isRefused) => {
       if (this.stream !== stream) return
       this.stream = undefined
-      this.o.onLost(isRefused)
+      this.options.onLost(isRefused)
       this.reopenTimer = setTimeout(() => this.open(), reopenDelayMs)
     })
     this.stream = stream
@@ -117,19 +117,19 @@ export class PeerLink {
 
   /** The peer answered. */
   heard(): void {
-    this.heardMs = this.o.clock.monotonicMs()
+    this.heardMs = this.options.clock.monotonicMs()
   }
 
   /** Called periodically: drops the connections to a silent peer. */
   watch(): void {
-    if (this.o.clock.monotonicMs() - this.heardMs < silentMsMax) return
+    if (this.options.clock.monotonicMs() - this.heardMs < silentMsMax) return
     this.heard()
     this.stream?.close()
     // Keepalive watches a channel that is connected. One that is connecting has no timeout, and
     // resolves the name again only after a failure, which a vanished machine never causes.
     if (this.client.getChannel().getConnectivityState(false) === connectivityState.READY) return
     this.client.close()
-    this.client = clientFor(this.o)
+    this.client = clientFor(this.options)
   }
 
   queue(message: WireMessage): void {
@@ -177,7 +177,7 @@ export class PeerLink {
     this.sent.messages += messages.length
     this.framesInFlight += 1
     this.bytesInFlight += bytes
-    const { self: from, node: to } = this.o
+    const { self: from, node: to } = this.options
     const frame = encodeFrame({ from, to, sequence: this.sequence, messages, beat })
     this.sent.bytes += frame.length
     stream.write(frame, () => {
@@ -202,7 +202,7 @@ export class PeerLink {
 
   private unary<Q, A>(method: MethodDefinition<Q, A>, request: Q, timeoutMs: number): Promise<A> {
     return new Promise((resolve, reject) => {
-      const deadline = this.o.clock.wallMs() + timeoutMs
+      const deadline = this.options.clock.wallMs() + timeoutMs
       const done = (error: ServiceError | null, value?: A): void => {
         if (error !== null) reject(error)
         else if (value === undefined) reject(new Error('the peer answered nothing'))
@@ -271,7 +271,7 @@ export class PeerLink {
       requestSerialize,
       responseDeserialize,
       this.origin,
-      { deadline: this.o.clock.wallMs() + timeoutMs },
+      { deadline: this.options.clock.wallMs() + timeoutMs },
       (error, value) => {
         if (error !== null || value === undefined) resolve(undefined)
         else resolve({ staged: value.staged, chunks: value.resumeIndex })
@@ -288,8 +288,8 @@ export class PeerLink {
   ) {
     return {
       group: route.group,
-      from: this.o.self,
-      to: this.o.node,
+      from: this.options.self,
+      to: this.options.node,
       meta,
       format: 1,
       term,

@@ -124,7 +124,7 @@ export interface PeerNetwork extends Transport {
 }
 
 export class PeerTransport implements PeerNetwork {
-  private readonly o: PeerTransportOptions
+  private readonly options: PeerTransportOptions
   private readonly links = new Map<NodeId, PeerLink>()
   /** Shared by gRPC and frame streams. */
   private readonly listener: SocketServer
@@ -140,7 +140,7 @@ export class PeerTransport implements PeerNetwork {
   private closed = false
 
   constructor(options: PeerTransportOptions) {
-    this.o = options
+    this.options = options
     this.security = options.security ?? openPeers
     this.setPeers(options.peers)
     this.server = new Server(peerChannelOptions)
@@ -163,7 +163,7 @@ export class PeerTransport implements PeerNetwork {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    const isCurrent = ({ o: { node, address } }: PeerLink): boolean =>
+    const isCurrent = ({ options: { node, address } }: PeerLink): boolean =>
       peers.some((peer) => peer.node === node && peer.address === address)
     for (const [node, link] of this.links) {
       if (isCurrent(link)) continue
@@ -171,9 +171,9 @@ export class PeerTransport implements PeerNetwork {
       link.close()
     }
     for (const { node, address } of peers) {
-      if (node === this.o.self || this.links.has(node)) continue
+      if (node === this.options.self || this.links.has(node)) continue
       const onLost = (isRefused: boolean): void => this.handler?.onUnreachable(node, isRefused)
-      const link = new PeerLink({ ...this.o, security: this.security, node, address, onLost })
+      const link = new PeerLink({ ...this.options, security: this.security, node, address, onLost })
       this.links.set(node, link)
       if (this.handler !== undefined) link.open()
     }
@@ -182,7 +182,7 @@ export class PeerTransport implements PeerNetwork {
   listen(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.listener.once('error', reject)
-      this.listener.listen(hostAndPort(this.o.listen), resolve)
+      this.listener.listen(hostAndPort(this.options.listen), resolve)
     })
   }
 
@@ -262,14 +262,14 @@ export class PeerTransport implements PeerNetwork {
       const { code, details } = error as ServiceError
       const tombstone = tombstoneOf(error)
       if (tombstone !== undefined) return { refusal: details, tombstone }
-      this.o.onPingFailed?.(peer, { reason: details })
+      this.options.onPingFailed?.(peer, { reason: details })
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
     }
   }
 
   private ping(link: PeerLink): void {
-    const { clock, onPong, onPingFailed } = this.o
-    const { node } = link.o
+    const { clock, onPong, onPingFailed } = this.options
+    const { node } = link.options
     const sentMs = clock.monotonicMs()
     link.ping(this.pingRequest(), pingTimeoutMs).then(
       (pong) => {
@@ -283,22 +283,22 @@ export class PeerTransport implements PeerNetwork {
       (error: unknown) => {
         onPingFailed?.(node, { reason: (error as ServiceError).details ?? String(error) })
         const tombstone = tombstoneOf(error)
-        if (tombstone !== undefined && !this.closed) this.o.onTombstone(tombstone)
+        if (tombstone !== undefined && !this.closed) this.options.onTombstone(tombstone)
       },
     )
   }
 
   /** Returns the reason if the version is refused. */
   private noteVersion(peer: NodeId, version: string): string | undefined {
-    const reason = this.o.versionRefusal?.(peer, version)
+    const reason = this.options.versionRefusal?.(peer, version)
     if (reason === undefined) return void this.outdated.delete(peer)
     this.outdated.set(peer, reason)
-    this.o.onPingFailed?.(peer, { reason, version })
+    this.options.onPingFailed?.(peer, { reason, version })
     return reason
   }
 
   private pingRequest(): WirePing {
-    const { clock, self, clusterId, version, sessionId, incarnation } = this.o
+    const { clock, self, clusterId, version, sessionId, incarnation } = this.options
     return {
       from: self,
       wallMs: clock.wallMs(),
@@ -316,11 +316,11 @@ export class PeerTransport implements PeerNetwork {
   private serveFrames(socket: Socket, named: NodeId | undefined): void {
     this.streams.add(socket)
     socket.on('close', () => this.streams.delete(socket))
-    const { warn } = this.o
+    const { warn } = this.options
     readFrames(socket, {
       hello: ({ clusterId, node, incarnation }) => {
-        const isOurs = clusterId === this.o.clusterId && (named ?? node) === node
-        const tombstone = this.o.tombstoneFor(node as NodeId, incarnation)
+        const isOurs = clusterId === this.options.clusterId && (named ?? node) === node
+        const tombstone = this.options.tombstoneFor(node as NodeId, incarnation)
         if (!isOurs || tombstone !== undefined) return undefined
         return (frame) => this.takeFrame(decodeFrame(frame), node, () => socket.destroy())
       },
@@ -330,18 +330,18 @@ export class PeerTransport implements PeerNetwork {
 
   private takeFrame(frame: WireFrame, sender: number, refuse: () => void): void {
     const from = frame.from as NodeId
-    if (frame.to !== this.o.self || from !== sender || !this.links.has(from)) {
-      this.o.warn('a Raft frame for someone else was refused', { from, to: frame.to })
+    if (frame.to !== this.options.self || from !== sender || !this.links.has(from)) {
+      this.options.warn('a Raft frame for someone else was refused', { from, to: frame.to })
       refuse()
       return
     }
     if (this.outdated.has(from)) return
     try {
-      const { messages, beat } = frameFromWire(frame, from, this.o.self)
+      const { messages, beat } = frameFromWire(frame, from, this.options.self)
       if (beat !== undefined) this.handler?.onBeat(from, beat)
       if (messages.length > 0) this.handler?.onMessages(from, messages)
     } catch (error) {
-      this.o.warn('a Raft frame was dropped', { from, error: String(error) })
+      this.options.warn('a Raft frame was dropped', { from, error: String(error) })
     }
   }
 
@@ -354,13 +354,13 @@ export class PeerTransport implements PeerNetwork {
   }
 
   private checkCluster(theirs: string): void {
-    const ours = this.o.clusterId
+    const ours = this.options.clusterId
     if (theirs !== ours)
       throw new Refusal(`this node belongs to cluster "${ours}", not "${theirs}"`)
   }
 
   private checkNotGone(node: number, incarnation: number): void {
-    const tombstone = this.o.tombstoneFor(node as NodeId, incarnation)
+    const tombstone = this.options.tombstoneFor(node as NodeId, incarnation)
     if (tombstone) throw new Refusal(`node ${node} was ${tombstone}`, tombstoneCodes[tombstone])
   }
 
@@ -378,7 +378,7 @@ export class PeerTransport implements PeerNetwork {
     const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<WireSnapshotChunk>
     const opening = await chunks.next()
     const header = opening.done === true ? undefined : opening.value.header
-    if (header === undefined || header === null || header.to !== this.o.self) return nothing
+    if (header === undefined || header === null || header.to !== this.options.self) return nothing
     if (this.names.impostorIn(stream, header.from) !== undefined) return nothing
     const { name, first, asks } = header
     const head = { meta: snapshotFromWire(header.meta), term: header.term as Term, name }
@@ -401,7 +401,7 @@ export class PeerTransport implements PeerNetwork {
     this.checkSender(call.metadata)
     refuseIf(this.names.impostorIn(call, call.request.from))
     this.checkNotGone(call.request.from, 0)
-    return await this.o.onCall(call.request)
+    return await this.options.onCall(call.request)
   }
 
   private async servePing(call: ServerUnaryCall<WirePing, unknown>): Promise<WirePong> {
@@ -410,16 +410,16 @@ export class PeerTransport implements PeerNetwork {
     refuseIf(this.names.impostorIn(call, ping.from))
     this.checkNotGone(ping.from, ping.incarnation)
     refuseIf(this.noteVersion(ping.from as NodeId, ping.version))
-    refuseIf(await this.o.admit(ping.from as NodeId, ping.incarnation))
+    refuseIf(await this.options.admit(ping.from as NodeId, ping.incarnation))
     return {
-      node: this.o.self,
-      wallMs: this.o.clock.wallMs(),
+      node: this.options.self,
+      wallMs: this.options.clock.wallMs(),
       monotonicUs: ping.monotonicUs,
-      version: this.o.version,
+      version: this.options.version,
       clockErrorMs: 0,
-      draining: this.o.isDraining(),
-      surplusShards: this.o.backlogged(), // released name
-      sessionId: this.o.sessionId,
+      draining: this.options.isDraining(),
+      surplusShards: this.options.backlogged(), // released name
+      sessionId: this.options.sessionId,
       commandLevel,
     }
   }

@@ -42,14 +42,14 @@ interface Known {
 const testTimeoutMsMax = 10_000
 
 export class ConnectionRegistry implements SettingsSource {
-  private readonly o: ConnectionRegistryOptions
+  private readonly options: ConnectionRegistryOptions
   private readonly view: ResourceView
   private readonly known = new Map<string, Known>()
   private readonly guard: AddressGuard
   private readonly resolve: Resolve
 
   constructor(options: ConnectionRegistryOptions) {
-    this.o = options
+    this.options = options
     const { resources, clock } = options
     this.view = new ResourceView({
       get table() {
@@ -62,10 +62,10 @@ export class ConnectionRegistry implements SettingsSource {
 
   settingsOf(namespace: string, id: string): PublishQueueSettings | string {
     const key = joinKey(namespace, id)
-    const table = this.o.resources()
+    const table = this.options.resources()
     const { generation } = table
     const known = this.known.get(key)
-    const networks = this.o.allowNetworks()
+    const networks = this.options.allowNetworks()
     const isChecked = known?.generation === generation && known.table === table
     if (isChecked && known.networks === networks) return known.settings
     const message = this.view.connection(namespace, id)?.message
@@ -81,7 +81,7 @@ export class ConnectionRegistry implements SettingsSource {
     const credential =
       message.credential === ''
         ? undefined
-        : brokerCredential(this.o.secrets, { namespace, id: message.credential }, hosts)
+        : brokerCredential(this.options.secrets, { namespace, id: message.credential }, hosts)
     if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const { tls, options } = message
     const signature = JSON.stringify([kind, addresses, tls, options, credential, networks])

@@ -27,7 +27,7 @@ interface Options {
 }
 
 export class Connections {
-  private readonly o: Options
+  private readonly options: Options
   private readonly origins = new Map<string, Origin>()
   /** In the order in which they became idle. */
   private readonly idle = new Set<Connection>()
@@ -35,7 +35,7 @@ export class Connections {
   perOriginMax: number
 
   constructor(options: Options) {
-    this.o = options
+    this.options = options
     this.perOriginMax = options.perOriginMax
   }
 
@@ -59,9 +59,9 @@ export class Connections {
     const connection = origin.idle.pop()
     if (connection !== undefined) {
       this.idle.delete(connection)
-      connection.send(delivery, this.o.clock.monotonicMs())
+      connection.send(delivery, this.options.clock.monotonicMs())
     } else if (origin.connectionCount < this.perOriginMax) {
-      this.connect(origin).send(delivery, this.o.clock.monotonicMs())
+      this.connect(origin).send(delivery, this.options.clock.monotonicMs())
     } else origin.enqueue(delivery)
   }
 
@@ -80,14 +80,14 @@ export class Connections {
 
   /** Closes all connections; their attempts fail. */
   stop(): void {
-    this.o.connector.stop()
+    this.options.connector.stop()
     for (const origin of this.origins.values()) {
       for (const connection of origin.connections) this.close(connection)
     }
   }
 
   private connect(origin: Origin): Connection {
-    const { connector } = this.o
+    const { connector } = this.options
     const { certificate } = origin.destination
     const client = new Client(origin.destination.origin, {
       connect: certificate === undefined ? connector.connect : connector.connectAs(certificate),
@@ -122,12 +122,12 @@ export class Connections {
     }
     const next = origin.dequeue()
     if (next !== undefined) {
-      connection.send(next, this.o.clock.monotonicMs())
+      connection.send(next, this.options.clock.monotonicMs())
       return
     }
     origin.idle.push(connection)
     this.idle.add(connection)
-    if (this.idle.size > this.o.idleMax) this.closeOldest()
+    if (this.idle.size > this.options.idleMax) this.closeOldest()
   }
 
   private refill(origin: Origin): void {
@@ -136,7 +136,7 @@ export class Connections {
     if (next === undefined) return
     // The origin was forgotten if this was its last connection.
     this.origins.set(origin.name, origin)
-    this.connect(origin).send(next, this.o.clock.monotonicMs())
+    this.connect(origin).send(next, this.options.clock.monotonicMs())
   }
 
   private closeOldest(): void {

@@ -38,7 +38,7 @@ export interface SpanExportOptions {
 }
 
 export class SpanExport {
-  private readonly o: SpanExportOptions
+  private readonly options: SpanExportOptions
   private readonly provider: TracerProvider
   private readonly tracer: Tracer
   /** The SDK takes ids from a generator only; it is asked while this span is being started. */
@@ -48,7 +48,7 @@ export class SpanExport {
   private loggedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: SpanExportOptions) {
-    this.o = options
+    this.options = options
     const processor = new BatchSpanProcessor({
       exporter: this.counting(options.exporter),
       maxQueueSize: spansPendingMax,
@@ -87,15 +87,15 @@ export class SpanExport {
 
   lose(count: number, cause: string): void {
     this.lostCount += count
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     if (nowMs - this.loggedAtMs < lossLogIntervalMs) return
     this.loggedAtMs = nowMs
-    this.o.warn(`spans are being dropped: ${cause}`, { spansDropped: this.lostCount })
+    this.options.warn(`spans are being dropped: ${cause}`, { spansDropped: this.lostCount })
   }
 
   async close(): Promise<void> {
     const { promise: late, resolve } = Promise.withResolvers<void>()
-    const timer = this.o.clock.after(spanFlushMsMax, resolve)
+    const timer = this.options.clock.after(spanFlushMsMax, resolve)
     // A failed export has been counted already.
     await Promise.race([this.provider.shutdown().catch(() => {}), late])
     timer.cancel()

@@ -86,7 +86,7 @@ interface CachedPlan {
 }
 
 export class ShardForecaster {
-  readonly #o: Options
+  readonly #options: Options
   readonly #meter: ThroughputMeter
   readonly #plans = new Map<string, CachedPlan>()
   #buildCount = 0
@@ -97,7 +97,7 @@ export class ShardForecaster {
 
   constructor(options: Options) {
     const { replica, limits, isSlowStart = () => false } = options
-    this.#o = options
+    this.#options = options
     this.#meter = new ThroughputMeter({
       isLimited: (queue) =>
         [queue, siblingKey(queue, '')].some((scope) => limits?.limitOf(scope) !== undefined),
@@ -110,7 +110,7 @@ export class ShardForecaster {
   }
 
   async answer(query: ForecastQuery): Promise<ShardForecast> {
-    const { replica, store, clock } = this.#o
+    const { replica, store, clock } = this.#options
     this.#askedMs = clock.monotonicMs()
     await replica.written()
     if (this.#tasks?.isValid !== true || this.#isRecountDue(this.#tasks, query)) {
@@ -147,7 +147,7 @@ export class ShardForecaster {
   }
 
   #flushed(changes: readonly RecordChange[]): void {
-    if (this.#o.clock.monotonicMs() - this.#askedMs > shardForecastLimits.unaskedMaxMs) {
+    if (this.#options.clock.monotonicMs() - this.#askedMs > shardForecastLimits.unaskedMaxMs) {
       this.#tasks = undefined
       this.#plans.clear()
     }
@@ -166,7 +166,8 @@ export class ShardForecaster {
     const cached = this.#plans.get(name) ?? {}
     setBounded(this.#plans, name, cached, shardForecastLimits.plansMax)
     const { built } = cached
-    const isFresh = query.focus !== undefined || this.#o.clock.wallMs() < (built?.freshUntilMs ?? 0)
+    const isFresh =
+      query.focus !== undefined || this.#options.clock.wallMs() < (built?.freshUntilMs ?? 0)
     if (built !== undefined && isFresh && built.span.untilMs >= query.untilMs) return cached
     if (cached.building !== undefined || this.#buildCount >= shardForecastLimits.buildsMax) {
       return cached
@@ -182,7 +183,7 @@ export class ShardForecaster {
   }
 
   async #build(query: ForecastQuery): Promise<BuiltPlan> {
-    const { replica, store, clock, timeSources: sources = plainSources } = this.#o
+    const { replica, store, clock, timeSources: sources = plainSources } = this.#options
     const { freshWorkMax, reuseMsPerWork, reuseMaxMs } = shardForecastLimits
     const pacer = pacerOf(clock)
     const span = { fromMs: clock.wallMs(), untilMs: query.untilMs + reuseMaxMs }
@@ -199,7 +200,7 @@ export class ShardForecaster {
     let slotCount = found.reduce((sum, { slots }) => sum + slots.length, 0)
     for (const namespace of query.focus === undefined ? sampled.namespaces() : []) {
       if (!matches({ ...query, queue: '' }, namespace)) continue
-      await nextTurn(this.#o.clock)
+      await nextTurn(this.#options.clock)
       for (const slots of sampled.read(namespace, query)) {
         if (!matches(query, slots.queue)) continue
         slotCount += slots.slots.length
@@ -218,7 +219,7 @@ export class ShardForecaster {
     if (counts === undefined || query.focus !== undefined) return { found, isWhole: true }
     for (const [at, queue] of counts.queues().entries()) {
       if (!matches(query, queue)) continue
-      if (at % queuesPerTurn === queuesPerTurn - 1) await nextTurn(this.#o.clock)
+      if (at % queuesPerTurn === queuesPerTurn - 1) await nextTurn(this.#options.clock)
       const slots = counts.read(queue, query)
       slotCount += slots.slots.length
       if (slotCount > shardForecastLimits.slotsMax) return { found, isWhole: false }

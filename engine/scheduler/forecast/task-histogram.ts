@@ -46,7 +46,7 @@ interface SampledSpan extends Span {
 }
 
 export class TaskHistogram {
-  readonly #o: Sources
+  readonly #options: Sources
   readonly #limits: CountLimits
   readonly #machine: Machine
   readonly #namer = new QueueNamer()
@@ -61,7 +61,7 @@ export class TaskHistogram {
   #hasFailed = false
 
   constructor(sources: Sources) {
-    this.#o = sources
+    this.#options = sources
     this.#limits = sources.limits ?? countLimits
     this.#machine = sources.replica.machine
     this.sampled = new SampledCounts(this.#limits.sampleEvery)
@@ -79,7 +79,7 @@ export class TaskHistogram {
   /** False after a snapshot replaced the state or a scan failed: only a new histogram helps. */
   get isValid(): boolean {
     const isWorn = this.#sampledSpans.length > sampledSpansMax
-    return !this.#hasFailed && !isWorn && this.#machine === this.#o.replica.machine
+    return !this.#hasFailed && !isWorn && this.#machine === this.#options.replica.machine
   }
 
   /** Resolves when the span is counted. The scan goes on even if nobody waits for it. */
@@ -126,7 +126,7 @@ export class TaskHistogram {
     try {
       while (this.isValid && this.#scannedUntilMs < this.#wantedUntilMs) {
         const span = { fromMs: this.#scannedUntilMs, untilMs: this.#wantedUntilMs }
-        await this.#o.pacer.exclusively(() => this.#countSpan(span))
+        await this.#options.pacer.exclusively(() => this.#countSpan(span))
       }
     } catch (error) {
       this.#hasFailed = true
@@ -135,7 +135,7 @@ export class TaskHistogram {
   }
 
   async #countSpan(span: Span): Promise<void> {
-    const { replica, store, pacer } = this.#o
+    const { replica, store, pacer } = this.#options
     const { group } = replica
     const isFew = await this.#isFew(span)
     let cut: { view: ReadView; plan: QueuePlan } | undefined
@@ -159,7 +159,7 @@ export class TaskHistogram {
 
   /** Whether reading the record of every task in the span is cheap. */
   async #isFew(span: Span): Promise<boolean> {
-    const { replica, store, pacer } = this.#o
+    const { replica, store, pacer } = this.#options
     const { recordsMax } = this.#limits
     const busy = busyQueues(replica.durable.shard.counts ?? [])
     if (busy.reduce((sum, queue) => sum + queue.waitingCount, 0) <= recordsMax) return true

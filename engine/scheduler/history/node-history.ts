@@ -46,7 +46,7 @@ interface Options {
 }
 
 export class NodeHistory {
-  readonly #o: Options
+  readonly #options: Options
   readonly #shards = new Map<number, ShardHistory>()
   readonly #replicas = new Map<number, { replica: Followed; isCurrent: () => boolean }>()
   #saving: Promise<void> | undefined
@@ -57,7 +57,7 @@ export class NodeHistory {
   #hasWarned = false
 
   private constructor(options: Options) {
-    this.#o = options
+    this.#options = options
   }
 
   static open(options: Options): NodeHistory {
@@ -80,7 +80,7 @@ export class NodeHistory {
     replica.listen({
       applied: (entry, atMs, measurements) => {
         if (history.isBehind(entry.index)) {
-          const nowMs = Math.max(atMs, this.#o.clock.wallMs())
+          const nowMs = Math.max(atMs, this.#options.clock.wallMs())
           history.skipTo({ term: replica.appliedTerm, index: entry.index - 1 }, nowMs)
         }
         history.note(entry, atMs, measurements)
@@ -104,7 +104,7 @@ export class NodeHistory {
   async read(query: HistoryQuery, shards: readonly ShardSteps[]): Promise<HistoryPart> {
     const sums = new HistorySums(query)
     for (const { group, stepsMs } of shards) {
-      await nextTurn(this.#o.clock)
+      await nextTurn(this.#options.clock)
       const { steps, droppedUntilMs } = this.#shard(group).tierAt(query.tier)
       for (const fromMs of stepsMs) {
         if (fromMs < droppedUntilMs) sums.markIncomplete(fromMs)
@@ -116,7 +116,7 @@ export class NodeHistory {
 
   /** Called every fraction of a second. The first change after a lull is saved at once. */
   maintain(): void {
-    const { clock } = this.#o
+    const { clock } = this.#options
     const nowMs = clock.monotonicMs()
     if (nowMs - this.#trimmedMs >= trimEveryMs) {
       this.#trimmedMs = nowMs
@@ -132,7 +132,7 @@ export class NodeHistory {
   }
 
   #save(): Promise<void> | undefined {
-    const { file, clock } = this.#o
+    const { file, clock } = this.#options
     if (file === undefined || this.#saving !== undefined) return this.#saving
     const changed = [...this.#shards].filter(([, history]) => history.hasUnsaved)
     if (changed.length === 0) return undefined
@@ -160,13 +160,13 @@ export class NodeHistory {
     this.#appendedBytes = Infinity
     for (const history of this.#shards.values()) history.hasUnsaved = true
     const message = 'the history could not be saved; a restart would leave a gap in it'
-    if (!this.#hasWarned) this.#o.warn(message, { error: String(error) })
+    if (!this.#hasWarned) this.#options.warn(message, { error: String(error) })
     this.#hasWarned = true
   }
 
   /** A snapshot, or a state that was flushed later than the history, stands for unseen entries. */
   #catchUp({ group, appliedTerm: term, appliedIndex: index }: Followed): void {
-    this.#shard(group).skipTo({ term, index }, this.#o.clock.wallMs())
+    this.#shard(group).skipTo({ term, index }, this.#options.clock.wallMs())
   }
 
   #shard(group: number): ShardHistory {

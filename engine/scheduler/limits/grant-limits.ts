@@ -50,7 +50,7 @@ interface Balance {
 }
 
 export class GrantLimits {
-  private readonly o: GrantLimitsOptions
+  private readonly options: GrantLimitsOptions
   private readonly balances = new Map<LimitScope, Balance>()
   /** Homes with a request in flight. */
   private readonly requesting = new Set<GroupId>()
@@ -60,7 +60,7 @@ export class GrantLimits {
   private countedHosts: ReadonlySet<LimitScope> = noHosts
 
   constructor(options: GrantLimitsOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** Called when a leadership begins or ends (LIMIT-5). */
@@ -75,15 +75,15 @@ export class GrantLimits {
   /** Starts a plan. The starts of the previous one are by now leased or requeued. */
   begin(): void {
     for (const balance of this.balances.values()) balance.taken = 0
-    const hosts = this.o.view.limitedHosts()
+    const hosts = this.options.view.limitedHosts()
     if (hosts === this.countedHosts || hosts.size + this.countedHosts.size === 0) return
     this.countedHosts = hosts
-    this.o.setLeaseScope?.((task) => this.hostScopeOf(task))
+    this.options.setLeaseScope?.((task) => this.hostScopeOf(task))
   }
 
   /** The scope of the task's host, if that has a limit. */
   hostScopeOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitScope | undefined {
-    const hosts = this.o.view.limitedHosts()
+    const hosts = this.options.view.limitedHosts()
     if (hosts.size === 0) return undefined
     const scope = scopeOfHost(hostOfTask(task))
     return hosts.has(scope) ? scope : undefined
@@ -91,7 +91,7 @@ export class GrantLimits {
 
   /** The limited scopes of a task, the narrowest first. */
   scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
-    return this.o.view.scopesOf(taskKey, queue, concurrencyKey)
+    return this.options.view.scopesOf(taskKey, queue, concurrencyKey)
   }
 
   /** Takes a token from each scope for a task that starts (LIMIT-4). */
@@ -105,12 +105,12 @@ export class GrantLimits {
 
   /** The weight that an operator gave to a key within its queue; 0: none. */
   weightOf(queue: LimitScope, key: string): number {
-    return this.o.view.weightOf(queue, key)
+    return this.options.view.weightOf(queue, key)
   }
 
   /** How many tasks may be released from the scope's wait list now. */
   roomAt(scope: LimitScope): number {
-    const limit = this.o.view.limitOf(scope)
+    const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return Number.POSITIVE_INFINITY
     const { tokens, share } = this.validAllowance(scope, limit)
     return Math.max(0, Math.min(tokens, share - this.usedAt(scope)))
@@ -118,7 +118,7 @@ export class GrantLimits {
 
   /** The limit that blocks the scope now, if any. */
   blockedAt(scope: LimitScope): LimitKind | undefined {
-    const limit = this.o.view.limitOf(scope)
+    const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return undefined
     const { tokens, share } = this.validAllowance(scope, limit)
     const kind = this.usedAt(scope) >= share ? 'concurrency' : tokens < 1 ? 'rate' : undefined
@@ -128,17 +128,18 @@ export class GrantLimits {
 
   /** Why the scope's wait list waits, also in the moment between room and the next release. */
   waitReasonAt(scope: LimitScope): LimitKind {
-    if (this.o.view.limitOf(scope)?.ratePerSecond === Infinity) return 'concurrency'
+    if (this.options.view.limitOf(scope)?.ratePerSecond === Infinity) return 'concurrency'
     return this.blockedAt(scope) ?? this.balances.get(scope)?.blockedBy ?? 'rate'
   }
 
   private usedAt(scope: LimitScope): number {
-    return this.o.used(scope) + this.balanceOf(scope).taken
+    return this.options.used(scope) + this.balanceOf(scope).taken
   }
 
   private validAllowance(scope: LimitScope, limit: ScopeLimit): Allowance {
     const balance = this.balanceOf(scope)
-    const { tokens, share } = this.o.clock.monotonicMs() < balance.untilMs ? balance : noAllowance
+    const { tokens, share } =
+      this.options.clock.monotonicMs() < balance.untilMs ? balance : noAllowance
     return {
       tokens: limit.ratePerSecond === Infinity ? Infinity : tokens,
       // A lowered limit applies at once.
@@ -161,17 +162,17 @@ export class GrantLimits {
    * which it must be called again; Infinity: only when something changes.
    */
   requestAllowances(): number {
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const byHome = new Map<GroupId, AllowanceDemand[]>()
     let againMs = Number.POSITIVE_INFINITY
     for (const [scope, balance] of this.balances) {
-      const wanted = this.o.waiting(scope)
+      const wanted = this.options.waiting(scope)
       const used = this.usedAt(scope)
       if (wanted === 0 && used === 0) {
         if (nowMs >= balance.untilMs) this.balances.delete(scope)
         continue
       }
-      const home = this.o.homeOf(scope)
+      const home = this.options.homeOf(scope)
       const dueMs = Math.max(
         this.nextRequestMs.get(home) ?? 0,
         wanted > 0 ? 0 : balance.untilMs - allowanceLimits.validMs + allowanceLimits.reportMs,
@@ -213,16 +214,16 @@ export class GrantLimits {
         const scope = demands[position]?.place
         if (scope !== undefined) this.received(scope, answer, nowMs)
       }
-      this.o.onAllowance()
+      this.options.onAllowance()
     }
     // While the home has no leader, the current allowances expire and nothing starts.
-    this.o.request(home, demands).then(settle, () => settle([]))
+    this.options.request(home, demands).then(settle, () => settle([]))
   }
 
   private received(scope: LimitScope, answer: Allowance, requestedMs: number): void {
     const { tokens, share, growsForMs = 0 } = answer
     const balance = this.balanceOf(scope)
-    const nowMs = this.o.clock.monotonicMs()
+    const nowMs = this.options.clock.monotonicMs()
     const wasValid = nowMs < balance.untilMs
     balance.growsFromMs = nowMs - growsForMs
     balance.reportedMs = growsForMs === 0 ? Number.NEGATIVE_INFINITY : nowMs

@@ -41,18 +41,18 @@ export interface ScheduleDriverOptions {
 }
 
 export class ScheduleDriver {
-  private readonly o: ScheduleDriverOptions
+  private readonly options: ScheduleDriverOptions
   /** By key: the version whose failure was logged. */
   private readonly poisoned = new Map<string, number>()
 
   constructor(options: ScheduleDriverOptions) {
-    this.o = options
+    this.options = options
   }
 
   /** The returned schedules stay out of the due lane until their entry is settled. */
   plan(asOfMs: number): PlannedSchedules {
     const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
-    const machine = this.o.machine()
+    const machine = this.options.machine()
     const commands: CommandFields[] = []
     const schedules: ScheduleRecord[] = []
     let bytes = 0
@@ -72,7 +72,7 @@ export class ScheduleDriver {
         nowMs: asOfMs,
         runsMax: runsMax - runs,
         looksMax: Math.min(looksMax - looks, stepLimits.looksMax),
-        allowsOwedRuns: this.o.allowsOwedRuns(),
+        allowsOwedRuns: this.options.allowsOwedRuns(),
       })
       if (planned === undefined) continue
       const { step } = planned
@@ -88,7 +88,7 @@ export class ScheduleDriver {
   /** SCHEDULE-8. */
   private tryStep(schedule: ScheduleRecord, bounds: StepBounds): PlannedStep | undefined {
     try {
-      const planned = planStep(schedule, this.o.cache.timesOf(schedule), bounds)
+      const planned = planStep(schedule, this.options.cache.timesOf(schedule), bounds)
       this.poisoned.delete(schedule.key)
       return planned
     } catch (cause) {
@@ -98,14 +98,16 @@ export class ScheduleDriver {
   }
 
   private quarantine({ key, version }: ScheduleRecord, cause: unknown): void {
-    const { clock, warn } = this.o
+    const { clock, warn } = this.options
     if (this.poisoned.get(key) !== version) {
       const fields = { key, version, error: cause instanceof Error ? cause.message : String(cause) }
       warn('a schedule can not be evaluated on this node; its occurrences wait', fields)
     }
     setBounded(this.poisoned, key, version, scheduleDriverLimits.poisonedLoggedMax)
     // The schedule stays out of the due lane meanwhile, or the leader would spin on it.
-    clock.after(scheduleDriverLimits.poisonedWaitMs, () => this.o.machine().putBackSchedule(key))
+    clock.after(scheduleDriverLimits.poisonedWaitMs, () =>
+      this.options.machine().putBackSchedule(key),
+    )
   }
 }
 

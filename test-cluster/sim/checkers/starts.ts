@@ -20,16 +20,16 @@ export interface StartsOptions {
 }
 
 export class StartChecker {
-  private readonly o: StartsOptions
+  private readonly options: StartsOptions
   private readonly violated: Violated
 
   constructor(options: StartsOptions, violated: Violated) {
-    this.o = options
+    this.options = options
     this.violated = violated
   }
 
   arrived(story: TaskStory, arrival: Arrival): void {
-    const granted = this.o.granted(arrival.key, arrival.token)
+    const granted = this.options.granted(arrival.key, arrival.token)
     const { queue, concurrencyKey } = story
     this.checkHold('queue', queue, { arrival, granted })
     if (concurrencyKey !== '') {
@@ -42,7 +42,7 @@ export class StartChecker {
         (write) => write.type === 'redrive' && write.invokedMs >= answeredMs,
       )
       if (isRedriven) continue
-      this.o.history.saw('bulk cancel against grants')
+      this.options.history.saw('bulk cancel against grants')
       if (granted.fromMs <= answeredMs) continue
       this.violated(
         `${arrival.key}: attempt ${arrival.attempt} was granted after an operation had ended ` +
@@ -56,12 +56,13 @@ export class StartChecker {
     name: string,
     start: { readonly arrival: Arrival; readonly granted: Span },
   ): void {
-    const { queues, keys } = this.o.history
+    const { queues, keys } = this.options.history
     const story = (kind === 'queue' ? queues : keys).get(name)
     const { arrival, granted } = start
     for (const { fromMs, untilMs } of story?.spans ?? []) {
-      this.o.history.saw(`hold of a ${kind}`)
-      if (granted.fromMs <= fromMs + this.o.holdLagMs() || granted.untilMs >= untilMs) continue
+      this.options.history.saw(`hold of a ${kind}`)
+      if (granted.fromMs <= fromMs + this.options.holdLagMs() || granted.untilMs >= untilMs)
+        continue
       const when = granted.fromMs.toFixed(1)
       this.violated(
         `${arrival.key}: attempt ${arrival.attempt} was granted at ${when}, and ${kind} ` +
