@@ -96,9 +96,4 @@ describe('repository', () => {
   })
 })
 
-const namesFiles = [
-  'docs/internals/invariants.md',
-  'README.md',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-]
+const namesFiles = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md']

@@ -98,6 +98,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   },
   'deploy/': { mayImport: [], outside: true },
   'scripts/': { mayImport: [], outside: true },
+  'scripts/pages/': everything,
   'clients/conformance/': everything,
   'docs/': everything,
   'bench/': everything,
@@ -114,6 +115,7 @@ const relativeAcrossFolders = [
   'test-cluster/',
   'bench/',
   'docs/',
+  'scripts/pages/',
   '',
 ]
 

@@ -345,7 +345,7 @@ describe('repository', () => {
   test('documents that name missing files are found', () => {
     const text = 'R1: `raft/core/raft.ts`\nW1: `engine/machine/wheel.ts`, see https://a.b/docs/x.md'
     const exists = (path: string): boolean => path === 'raft/core/raft.ts'
-    const findings = checkNamedFiles({ path: 'docs/internals/invariants.md', text }, exists)
+    const findings = checkNamedFiles({ path: 'ARCHITECTURE.md', text }, exists)
     assert.deepEqual(
       findings.map((finding) => finding.line),
       [2],

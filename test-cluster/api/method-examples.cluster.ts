@@ -1,6 +1,6 @@
 // If this breaks: a reader copies an example from docs/reference/methods.md, and the server does
 // not know its path or refuses a field; or the OpenAPI document describes another exchange.
-// Covers: proto/ engine/api/ docs/method-examples.ts
+// Covers: proto/ engine/api/ scripts/pages/method-examples.ts
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'node:test'
 import { OpenApiChecker } from '#engine/api/testing/openapi-checker'
-import { type ApiMethod, apiServices } from '../../docs/list-methods.ts'
+import { type ApiMethod, apiServices } from '../../scripts/pages/list-methods.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'

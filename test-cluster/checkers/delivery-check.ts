@@ -1,6 +1,6 @@
 // What was acknowledged against what arrived and what is on record: the judge of cluster tests.
 // Owns: the rules. It is pure.  Does not: talk to anyone.
-// The rules carry the numbers of docs/internals/invariants.md as far as a witness outside can see
+// The rules carry the numbers of the invariants as far as a witness outside can see
 // them: nothing lost, never early, no repetition but of an attempt whose executor died with it.
 
 import type { Arrival } from '../receiver/receiver-arrivals.ts'

@@ -4,7 +4,7 @@
 export interface Mutant {
   readonly id: string
   /**
-   * What it breaks: a rule of the head of a file (docs/internals/invariants.md), or a class of bugs
+   * What it breaks: an invariant at the head of a file, or a class of bugs
    * that others have had (docs/internals/mutation-tests.md).
    */
   readonly rule: string

@@ -1,21 +1,17 @@
-// If this breaks, an invariant's number means two things or nothing, or the page is out of date.
+// If this breaks, an invariant's number means two things or nothing.
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { readTree } from '../scripts/tidy/tree.ts'
-import { allRules, citationsIn, invariantsPage, page, partOf, rulesOf } from './list-invariants.ts'
+import { readTree } from '../tidy/tree.ts'
+import { allRules, citationsIn, listOf, partOf, rulesOf } from './list-invariants.ts'
 
-const { files } = readTree(join(import.meta.dirname, '..'))
+const { files } = readTree(join(import.meta.dirname, '../..'))
 const rules = allRules(files)
 const numbers = rules.map(({ number }) => number)
 
-test('the page is what the files say', () => {
-  assert.ok(
-    readFileSync(page, 'utf8') === invariantsPage(files),
-    'run: node docs/list-invariants.ts',
-  )
+test('the list has the invariants of the files, with their owners and tests', () => {
+  assert.match(listOf(files, 'LEASE'), /^LEASE-2\. .+\n +stated in engine\/.+\n +cited by /m)
   for (const number of ['RAFT-1', 'HOST-1', 'STORAGE-1', 'WHEEL-1', 'LEASE-1', 'CLOCK-1']) {
     assert.ok(numbers.includes(number), `${number} is listed`)
   }

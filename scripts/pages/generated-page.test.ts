@@ -11,7 +11,7 @@ import { methodsPage } from './list-methods.ts'
 
 for (const page of [errorsPage, limitsPage, commandsPage, methodsPage]) {
   test(`${page.path} is up to date`, () => {
-    assert.equal(committedTextOf(page), textOf(page), `run: node docs/${page.generator}`)
+    assert.equal(committedTextOf(page), textOf(page), `run: node scripts/pages/${page.generator}`)
   })
 }
 

@@ -8,7 +8,11 @@ import { allSettings } from '#engine/kernel/config-settings'
 import { page, settingsPage } from './list-settings.ts'
 
 test('the page is what the schema says', () => {
-  assert.equal(readFileSync(page, 'utf8'), settingsPage(), 'run: node docs/list-settings.ts')
+  assert.equal(
+    readFileSync(page, 'utf8'),
+    settingsPage(),
+    'run: node scripts/pages/list-settings.ts',
+  )
   assert.match(settingsPage(), /`timing.tickMs` \| 10 to 1000 \| `50` \|/)
   assert.match(settingsPage(), /`cluster.nodes\[\].peer` \| text \| required \|/)
 })

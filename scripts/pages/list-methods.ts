@@ -57,7 +57,7 @@ const firstServices = ['TaskService', 'ScheduleService', 'QueueService', 'Worker
 
 export function apiServices(): ApiService[] {
   const rank = ({ name }: ApiService): string => `${firstServices.indexOf(name) + 1 || 9}${name}`
-  return readdirSync(join(import.meta.dirname, '../proto/sched/v1'))
+  return readdirSync(join(import.meta.dirname, '../../proto/sched/v1'))
     .flatMap(servicesIn)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }

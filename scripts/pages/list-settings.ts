@@ -1,12 +1,12 @@
 // Generates the tables of docs/reference/configuration.md from the schema, below the page's marker.
-// Run `node docs/list-settings.ts`; a test checks the page.
+// Run `node scripts/pages/list-settings.ts`; a test checks the page.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { allSettings, type Setting, type SettingSchema } from '#engine/kernel/config-settings'
 
-export const page = join(import.meta.dirname, 'reference', 'configuration.md')
-const marker = '<!-- Generated from here on: node docs/list-settings.ts -->'
+export const page = join(import.meta.dirname, '../../docs/reference/configuration.md')
+const marker = '<!-- Generated from here on: node scripts/pages/list-settings.ts -->'
 
 export function settingsPage(): string {
   const [head = ''] = readFileSync(page, 'utf8').split(marker)

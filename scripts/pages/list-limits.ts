@@ -17,7 +17,8 @@ export function filledIn(text: string): string {
   return text.replaceAll(/\{(?:([\w/-]+)#)?(\w+)\}/g, (all, file?: string, name = '') => {
     const folder = file?.startsWith('cli/') ? '' : 'engine/'
     const value = file === undefined ? values[name] : numberIn(`${folder}${file}.ts`, name)
-    if (value === undefined) throw new Error(`docs/limits-text.ts: there is no limit ${all}`)
+    if (value === undefined)
+      throw new Error(`scripts/pages/limits-text.ts: there is no limit ${all}`)
     return show(name, value)
   })
 }
