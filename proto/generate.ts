@@ -2,6 +2,7 @@
 // run this script; the output is not committed. It needs no network.
 //   gen/sched, gen/google   TypeScript types of messages and services (proto-loader-gen-types)
 //   gen/types.ts            their index; its first line is the stamp, a hash of all inputs
+//   gen/field-types.ts      the types of the fields in fields.ts
 //   gen/schema.json         the public and internal schema, in the form protobufjs loads fastest
 //   gen/files.json          the public file descriptors, for gRPC reflection
 //   gen/comments.json       the public comments, for the OpenAPI document
@@ -15,6 +16,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import protobuf from 'protobufjs'
 import { describeSources } from './describe-sources.ts'
+import { fieldTypesSource } from './field-types-source.ts'
 
 const protoFolder = import.meta.dirname
 const projectRoot = dirname(protoFolder)
@@ -22,7 +24,7 @@ const gen = join(protoFolder, 'gen')
 const buf = join(projectRoot, 'node_modules/.bin/buf')
 const require = createRequire(import.meta.url)
 
-const generators = ['generate.ts', 'describe-sources.ts']
+const generators = ['generate.ts', 'describe-sources.ts', 'field-types-source.ts']
 /** No file imports them, but errors carry their messages. */
 const errorFiles = ['google/rpc/error_details.proto', 'google/rpc/code.proto']
 
@@ -124,6 +126,7 @@ const index = join(gen, 'types.ts')
 if (!fs.existsSync(index) || !fs.readFileSync(index, 'utf8').startsWith(stamp)) {
   const root = readSchema()
   writeMessageTypes()
+  write('field-types.ts', fieldTypesSource(root))
   write('schema.json', `${JSON.stringify(root.toJSON())}\n`)
   const described = describeSources(emptyRoot(), [...sources('sched/v1/*.proto'), ...errorFiles])
   write('files.json', `${JSON.stringify(described.files)}\n`)

@@ -45,6 +45,7 @@ function engineRule(height: number): FolderRule {
     'storage/index.ts',
     'storage/dump.ts',
     'proto/index.ts',
+    'proto/field-list.ts',
     'proto/limits.ts',
     'engine/machine/index.ts',
   ]
@@ -72,6 +73,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
       'base/',
       'sdk/index.ts',
       'proto/index.ts',
+      'proto/field-list.ts',
       'proto/read/index.ts',
       'engine/index.ts',
       'engine/kernel/free-ports.ts',
@@ -92,7 +94,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   },
   'examples/': { mayImport: ['sdk/index.ts', 'sdk/receiver/index.ts'], outside: true },
   'web/': {
-    mayImport: ['proto/gen/types.ts', 'cli/resource-documents.ts'],
+    mayImport: ['proto/gen/types.ts', 'proto/field-list.ts', 'cli/resource-documents.ts'],
     typesOnly: ['proto/gen/types.ts'],
     outside: true,
   },
