@@ -2,7 +2,7 @@
 
 import { StateDamageError } from './state-errors.ts'
 
-export class ByteReader {
+export class LevelDbReader {
   private at = 0
   private readonly content: Buffer
   private readonly file: string

@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { codeOf, nodeFiles } from './files.ts'
-import { ByteReader } from './state-bytes.ts'
+import { LevelDbReader } from './state-bytes.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
 import { checkBlock, checkStructure, type TableFile, userKey } from './state-table-file.ts'
@@ -148,7 +148,7 @@ const tags = {
 } as const
 
 function applyEdit(manifest: Manifest, record: Buffer, file: string, seen: Set<number>): void {
-  const reader = new ByteReader(record, file)
+  const reader = new LevelDbReader(record, file)
   while (!reader.atEnd) {
     const tag = reader.varint()
     seen.add(tag)
@@ -163,17 +163,17 @@ function applyEdit(manifest: Manifest, record: Buffer, file: string, seen: Set<n
   }
 }
 
-function skipLevelAndText(reader: ByteReader): void {
+function skipLevelAndText(reader: LevelDbReader): void {
   reader.varint()
   reader.text()
 }
 
-function numberAfterLevel(reader: ByteReader): number {
+function numberAfterLevel(reader: LevelDbReader): number {
   reader.varint()
   return reader.varint()
 }
 
-function addTable(reader: ByteReader, tables: Manifest['tables']): void {
+function addTable(reader: LevelDbReader, tables: Manifest['tables']): void {
   const level = reader.varint()
   const number = reader.varint()
   const size = reader.varint()

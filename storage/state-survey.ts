@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { whenLost } from './files.ts'
-import { ByteReader } from './state-bytes.ts'
+import { LevelDbReader } from './state-bytes.ts'
 import {
   liveLogs,
   type Manifest,
@@ -121,7 +121,7 @@ interface Batch {
 
 function readBatch(record: Buffer, file: string): Batch | undefined {
   try {
-    const reader = new ByteReader(record, file)
+    const reader = new LevelDbReader(record, file)
     const sequence = reader.fixed(4) + reader.fixed(4) * 2 ** 32
     const count = reader.fixed(4)
     const rows: TableRow[] = []

@@ -3,7 +3,7 @@
 // value's own checksum detects none of that.
 //   STORAGE-10. Blocks are contiguous from the first byte to the footer; each matches its CRC.
 
-import { ByteReader } from './state-bytes.ts'
+import { LevelDbReader } from './state-bytes.ts'
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
 
@@ -42,13 +42,13 @@ export function checkStructure(table: TableFile): readonly Block[] {
   return dataBlocks
 }
 
-function footerOf({ bytes, file }: TableFile): ByteReader {
+function footerOf({ bytes, file }: TableFile): LevelDbReader {
   const footerAt = bytes.length - footerBytes
   if (footerAt < 0) throw new StateDamageError('a table is too short', { file })
-  return new ByteReader(bytes.subarray(footerAt, footerAt + 40), file)
+  return new LevelDbReader(bytes.subarray(footerAt, footerAt + 40), file)
 }
 
-function readHandle(reader: ByteReader): Block {
+function readHandle(reader: LevelDbReader): Block {
   return { offset: reader.varint(), size: reader.varint() }
 }
 
@@ -81,18 +81,18 @@ function blockHandles(table: TableFile, block: Block): Block[] {
     const keyBytes = reader.varint()
     const valueBytes = reader.varint()
     reader.bytes(keyBytes)
-    handles.push(readHandle(new ByteReader(reader.bytes(valueBytes), table.file)))
+    handles.push(readHandle(new LevelDbReader(reader.bytes(valueBytes), table.file)))
   }
   return handles
 }
 
 /** A block's rows, without its restart points. */
-function rowsOf({ bytes, file }: TableFile, { offset, size }: Block): ByteReader {
+function rowsOf({ bytes, file }: TableFile, { offset, size }: Block): LevelDbReader {
   const stored = bytes.subarray(offset, offset + size)
   const isPacked = bytes.readUInt8(offset + size) === 1
   const content = isPacked ? unpackSnappy(stored, file) : stored
   const restarts = content.readUInt32LE(content.length - 4)
-  return new ByteReader(content.subarray(0, content.length - 4 - 4 * restarts), file)
+  return new LevelDbReader(content.subarray(0, content.length - 4 - 4 * restarts), file)
 }
 
 /** Keys and values of a block that was checked before. */
@@ -155,7 +155,7 @@ export function* salvageTable(
   for (const { key, value } of blockRows(table, index)) {
     const until = userKey(key)
     try {
-      const block = readHandle(new ByteReader(value, file))
+      const block = readHandle(new LevelDbReader(value, file))
       checkBlock(table, block)
       for (const row of blockRows(table, block)) {
         const own = userKey(row.key)
@@ -184,7 +184,7 @@ function whatOf(error: unknown): string {
 
 /** Snappy's block format: literals and copies from what was already unpacked. */
 function unpackSnappy(stored: Buffer, file: string): Buffer {
-  const reader = new ByteReader(stored, file)
+  const reader = new LevelDbReader(stored, file)
   const unpacked = Buffer.alloc(reader.varint())
   let at = 0
   while (!reader.atEnd) {

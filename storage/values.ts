@@ -9,7 +9,7 @@
 import { assert, defined } from '#base/assert'
 import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { Entry, EntryKind, HardState, Membership, SnapshotMeta } from '#raft/core'
-import { type ByteReader, type ByteWriter, DecodeError } from './wal-bytes.ts'
+import { type WalFieldReader, type WalFieldWriter, DecodeError } from './wal-bytes.ts'
 
 /** A larger member count in a record means corruption. */
 export const membersMax = 1024
@@ -19,20 +19,20 @@ export const entryRowBytes = 16
 const u32Max = 0xffff_ffff
 const entryKinds: readonly EntryKind[] = ['command', 'empty', 'membership']
 
-export function writeHardState(writer: ByteWriter, hardState: HardState): void {
+export function writeHardState(writer: WalFieldWriter, hardState: HardState): void {
   assert(hardState.vote <= u32Max, 'node ids fit four bytes')
   writer.u64(hardState.term)
   writer.u32(hardState.vote)
   writer.u64(hardState.commit)
 }
 
-export function readHardState(reader: ByteReader): HardState {
+export function readHardState(reader: WalFieldReader): HardState {
   const read = term(reader.u64())
   const vote = reader.u32()
   return { term: read, vote: vote === 0 ? 0 : nodeId(vote), commit: logIndex(reader.u64()) }
 }
 
-export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void {
+export function writeSnapshotMeta(writer: WalFieldWriter, meta: SnapshotMeta): void {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = meta.membership
   writer.u64(meta.index)
   writer.u64(meta.term)
@@ -47,7 +47,7 @@ export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void 
   }
 }
 
-export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
+export function readSnapshotMeta(reader: WalFieldReader): SnapshotMeta {
   const index = logIndex(reader.u64())
   const read = term(reader.u64())
   const autoLeave = reader.u8()
@@ -62,14 +62,14 @@ export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   return { index, term: read, membership }
 }
 
-function readNodeIds(reader: ByteReader): readonly NodeId[] {
+function readNodeIds(reader: WalFieldReader): readonly NodeId[] {
   const count = reader.u32()
   if (count > membersMax) throw new DecodeError(`${count} members`)
   return Array.from({ length: count }, () => nodeId(reader.u32()))
 }
 
 /** Writes count, first index and table. The caller appends the payloads. */
-export function writeEntryTable(writer: ByteWriter, entries: readonly Entry[]): void {
+export function writeEntryTable(writer: WalFieldWriter, entries: readonly Entry[]): void {
   writer.u32(entries.length)
   writer.u64(defined(entries[0], 'a run of entries is never empty').index)
   for (const entry of entries) {
@@ -83,7 +83,7 @@ export function writeEntryTable(writer: ByteWriter, entries: readonly Entry[]): 
 }
 
 /** Reads a run of entries. The payloads are copied out, one copy for the whole run. */
-export function readEntries(reader: ByteReader): readonly Entry[] {
+export function readEntries(reader: WalFieldReader): readonly Entry[] {
   const count = reader.u32()
   const first = reader.u64()
   if (count === 0) throw new DecodeError('a run of no entries')

@@ -7,7 +7,7 @@ export class DecodeError extends Error {
 
 const two32 = 0x1_0000_0000
 
-export class ByteWriter {
+export class WalFieldWriter {
   bytes: Buffer<ArrayBuffer>
   #view: DataView
   length = 0
@@ -70,7 +70,7 @@ export class ByteWriter {
   }
 }
 
-export class ByteReader {
+export class WalFieldReader {
   readonly bytes: Uint8Array
   readonly #view: DataView
   position = 0

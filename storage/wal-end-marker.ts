@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { groupId, type GroupId } from '#base/brand'
 import { type FilePort, isLost, type OpenFile } from './files.ts'
-import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
+import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import type { Trail } from './wal-format.ts'
 
 export const endMarkerName = 'roll-call' // released name
@@ -96,7 +96,7 @@ export class EndMarkerFile {
 
 function encode({ number, crc, frames }: EndMarker): Uint8Array {
   const rows: Trail = frames !== undefined && frames.size <= endMarkerGroupsMax ? frames : new Map()
-  const writer = new ByteWriter(headBytes + rows.size * rowBytes + 4)
+  const writer = new WalFieldWriter(headBytes + rows.size * rowBytes + 4)
   writer.raw(magic)
   writer.u32(version)
   writer.u64(number)
@@ -115,7 +115,7 @@ const noRows = 0xffff_ffff
 
 function decode(slot: Uint8Array): EndMarker | undefined {
   try {
-    const reader = new ByteReader(slot)
+    const reader = new WalFieldReader(slot)
     if (!magic.equals(reader.raw(8)) || reader.u32() !== version) return undefined
     const number = reader.u64()
     const crc = reader.u32()

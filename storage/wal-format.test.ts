@@ -11,7 +11,7 @@ import type { GroupWrite } from '#raft/host/ports'
 import { dumpWal } from './dump-wal.ts'
 import { HandClock } from './testing/log-fixture.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
-import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
+import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import {
   decodeBody,
   decodeFrameHead,
@@ -133,7 +133,7 @@ describe('the format of the log', () => {
     fc.assert(
       fc.property(fc.oneof(bytes, plausible), (input) => {
         for (const read of [
-          () => readPart(new ByteReader(input)),
+          () => readPart(new WalFieldReader(input)),
           () => decodeFrameHead(input),
           () => decodeSegmentHeader(input),
         ]) {
@@ -164,13 +164,13 @@ describe('the format of the log', () => {
   it('keeps safe integers exact and refuses larger ones', () => {
     fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
-        const writer = new ByteWriter(4)
+        const writer = new WalFieldWriter(4)
         writer.u64(value)
-        assert.equal(new ByteReader(writer.bytes.subarray(0, 8)).u64(), value)
+        assert.equal(new WalFieldReader(writer.bytes.subarray(0, 8)).u64(), value)
       }),
       { seed: 3 },
     )
-    assert.throws(() => new ByteReader(new Uint8Array(8).fill(255)).u64(), DecodeError)
+    assert.throws(() => new WalFieldReader(new Uint8Array(8).fill(255)).u64(), DecodeError)
   })
 })
 
@@ -216,7 +216,7 @@ function anyPart(): fc.Arbitrary<WalPart> {
 
 // A round whose snapshot meta straddles the end of the encoder's buffer stops the node.
 it('writes a single byte that makes the buffer grow', () => {
-  const writer = new ByteWriter(4)
+  const writer = new WalFieldWriter(4)
   writer.u32(1)
   writer.u8(7)
   assert.deepEqual([...writer.bytes.subarray(0, writer.length)], [0, 0, 0, 1, 7])

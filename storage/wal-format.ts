@@ -13,7 +13,7 @@
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
 import { groupId, type GroupId } from '#base/brand'
-import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
+import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import { readPart, type WalPart, writePart } from './wal-parts.ts'
 
 export const formatVersion = 2
@@ -47,7 +47,7 @@ export interface SegmentHeader {
 }
 
 export function encodeSegmentHeader(header: SegmentHeader): Buffer {
-  const writer = new ByteWriter(segmentHeaderBytes)
+  const writer = new WalFieldWriter(segmentHeaderBytes)
   writer.raw(magic)
   writer.u32(header.version)
   writer.u32(header.mark)
@@ -64,10 +64,10 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
 
 /** Magic, version and checksum keep their place in every version to come. */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader {
-  const reader = new ByteReader(bytes)
+  const reader = new WalFieldReader(bytes)
   if (bytes.length < segmentHeaderBytes) throw new DecodeError('the segment header is cut short')
   if (!magic.equals(reader.raw(8))) throw new DecodeError('this is no segment of ours (magic)')
-  const checksum = new ByteReader(bytes.subarray(60, 64)).u32()
+  const checksum = new WalFieldReader(bytes.subarray(60, 64)).u32()
   if (crc32(bytes.subarray(0, 60)) !== checksum) throw new DecodeError('segment header checksum')
   const version = reader.u32()
   const mark = reader.u32()
@@ -113,7 +113,7 @@ export interface FrameHead {
 
 /** Reads a head. Throws DecodeError for one that cannot be ours, whatever its checksum. */
 export function decodeFrameHead(bytes: Uint8Array): FrameHead {
-  const reader = new ByteReader(bytes)
+  const reader = new WalFieldReader(bytes)
   const mark = reader.u32()
   const crc = reader.u32()
   const bodyBytes = reader.u32()
@@ -143,7 +143,7 @@ export interface FrameBody {
 /** `version` is that of the segment. */
 export function decodeBody(head: FrameHead, frame: Uint8Array, version: number): FrameBody {
   if (version !== formatVersion) throw new DecodeError(`a frame of format version ${version}`)
-  const reader = new ByteReader(frame.subarray(frameHeadBytes))
+  const reader = new WalFieldReader(frame.subarray(frameHeadBytes))
   if (head.partCount > reader.rest) throw new DecodeError(`${head.partCount} parts do not fit`)
   const parts = Array.from({ length: head.partCount }, () => readPart(reader))
   const trail = readTrail(reader)
@@ -154,7 +154,7 @@ export function decodeBody(head: FrameHead, frame: Uint8Array, version: number):
 /** Bytes of one row of a trail. */
 const trailRowBytes = 12
 
-function readTrail(reader: ByteReader): Trail {
+function readTrail(reader: WalFieldReader): Trail {
   const count = reader.u32()
   if (count > reader.rest / trailRowBytes) throw new DecodeError(`a trail of ${count} groups`)
   const trail = new Map<GroupId, number>()
@@ -171,7 +171,7 @@ const scratchKeepBytesMax = 1024 * 1024
  * ones are referenced. The buffers are valid until the next `encode()`.
  */
 export class FrameEncoder {
-  readonly #writer = new ByteWriter(64 * 1024)
+  readonly #writer = new WalFieldWriter(64 * 1024)
   readonly #inlineBytesMax: number
   /** Payloads that are not copied, and the position in the scratch where each belongs. */
   readonly #outside: { at: number; bytes: Uint8Array }[] = []

@@ -12,7 +12,7 @@ import {
   writeHardState,
   writeSnapshotMeta,
 } from './values.ts'
-import { type ByteReader, type ByteWriter, DecodeError } from './wal-bytes.ts'
+import { type WalFieldReader, type WalFieldWriter, DecodeError } from './wal-bytes.ts'
 
 /** Longer reasons of damage are cut when they are written. */
 export const reasonBytesMax = 1000
@@ -53,7 +53,7 @@ const partKinds = [
 
 /** Entry payloads are passed to `payload`, which appends them to the frame. */
 export function writePart(
-  writer: ByteWriter,
+  writer: WalFieldWriter,
   part: WalPart,
   payload: (bytes: Uint8Array) => void,
 ): void {
@@ -84,7 +84,7 @@ export function writePart(
   }
 }
 
-export function readPart(reader: ByteReader): WalPart {
+export function readPart(reader: WalFieldReader): WalPart {
   const type = partKinds[reader.u8() - 1]
   reader.zeros(3)
   const group = groupId(reader.u32())
@@ -118,13 +118,13 @@ export function groupsOf(parts: readonly WalPart[]): readonly GroupId[] {
   return [...new Set(parts.map((part) => part.group))]
 }
 
-function writeReason(writer: ByteWriter, reason: string): void {
+function writeReason(writer: WalFieldWriter, reason: string): void {
   const bytes = Buffer.from(reason).subarray(0, reasonBytesMax)
   writer.u32(bytes.length)
   writer.raw(bytes)
 }
 
-function readReason(reader: ByteReader): string {
+function readReason(reader: WalFieldReader): string {
   const length = reader.u32()
   if (length > reasonBytesMax) throw new DecodeError(`a reason of ${length} bytes`)
   return Buffer.from(reader.raw(length)).toString()

@@ -200,11 +200,11 @@ test('the leader here is asked here; without any replica known nobody leads', as
 })
 
 test('TOPOLOGY-17: a leader of an older build is not sent what it does not know', async () => {
-  const claim = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
+  const reservation = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const
   const create = { ...named, definition: anyDefinition }
-  const known = commandToFields({ ...create, claim })
-  const newer = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
+  const known = commandToFields({ ...create, reservation })
+  const newer = commandToFields({ ...create, reservation: { ...reservation, maxWaitMs: 3 } })
   for (const allowsNewFields of [false, true]) {
     const { asked, clock, router } = routerTo(() => answer, new Map(), {
       allows: () => allowsNewFields,

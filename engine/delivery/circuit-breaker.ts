@@ -131,9 +131,9 @@ export class CircuitBreakers {
   }
 
   /** Another node runs the attempt. */
-  moveAway(pass: HostPermit): void {
-    if (pass.isElsewhere) return
-    pass.isElsewhere = true
+  moveAway(permit: HostPermit): void {
+    if (permit.isElsewhere) return
+    permit.isElsewhere = true
     this.inFlight -= 1
   }
 
@@ -190,30 +190,31 @@ export class CircuitBreakers {
   }
 
   /** The attempt ended or never started (NONE). `retryAfterMs` is the host's requested delay. */
-  leave(pass: HostPermit, sign: HostSignal, nowMs: number, retryAfterMs = 0): void {
-    const host = this.hosts.get(pass.host)
+  leave(permit: HostPermit, signal: HostSignal, nowMs: number, retryAfterMs = 0): void {
+    const host = this.hosts.get(permit.host)
     assert(
       host !== undefined && host.inFlight > 0,
       'an attempt enters before it leaves',
-      () => pass,
+      () => permit,
     )
     host.inFlight -= 1
-    if (!pass.isElsewhere) this.inFlight -= 1
-    if (pass.isProbe) {
+    if (!permit.isElsewhere) this.inFlight -= 1
+    if (permit.isProbe) {
       this.probes -= 1
       if (host.open !== undefined) host.open.isProbing = false
     }
-    if (sign === 'NONE') return
-    if (sign === 'ANSWERED') {
-      answered(host, pass, nowMs)
+    if (signal === 'NONE') return
+    if (signal === 'ANSWERED') {
+      answered(host, permit, nowMs)
       return
     }
-    if (sign === 'THROTTLED') halve(host, pass, nowMs)
+    if (signal === 'THROTTLED') halve(host, permit, nowMs)
     // Attempts that were in flight when the breaker opened add no information.
-    if (host.open !== undefined && !pass.isProbe) return
-    const tookMs = Math.min(nowMs - pass.atMs, hostLimits.tookMsMax)
-    const pauseMs = sign === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
-    failed(host, sign, pauseMs, nowMs)
+    if (host.open !== undefined && !permit.isProbe) return
+    const tookMs = Math.min(nowMs - permit.atMs, hostLimits.tookMsMax)
+    const pauseMs =
+      signal === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
+    failed(host, signal, pauseMs, nowMs)
   }
 
   private roomOf(host: Host | undefined, nowMs: number): number {
@@ -260,11 +261,11 @@ export class CircuitBreakers {
   }
 }
 
-function answered(host: Host, pass: HostPermit, nowMs: number): void {
+function answered(host: Host, permit: HostPermit, nowMs: number): void {
   advanceWindow(host, nowMs)
   host.answered += 1
   // This attempt started before the host requested a pause, so it does not close the breaker.
-  if (host.open?.reason === 'THROTTLED' && !pass.isProbe) return
+  if (host.open?.reason === 'THROTTLED' && !permit.isProbe) return
   host.failures = 0
   host.open = undefined
   if (host.share === Infinity) return
@@ -276,27 +277,27 @@ function answered(host: Host, pass: HostPermit, nowMs: number): void {
 const wideShare = 32
 
 /** Halves once for all attempts that were in flight at the first throttling (LIMIT-9). */
-function halve(host: Host, pass: HostPermit, nowMs: number): void {
-  if (pass.atMs <= host.sharedAtMs) return
+function halve(host: Host, permit: HostPermit, nowMs: number): void {
+  if (permit.atMs <= host.sharedAtMs) return
   host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
   host.sharedAtMs = nowMs
 }
 
 /** `pauseMs` is the duration of a SILENT attempt, or the delay that a THROTTLED one requested. */
-function failed(host: Host, sign: OpenState['reason'], pauseMs: number, nowMs: number): void {
+function failed(host: Host, signal: OpenState['reason'], pauseMs: number, nowMs: number): void {
   const { open } = host
   const { failureThreshold, failureWeightMax, slowFailureMs } = hostLimits
   const slow = 1 + Math.floor(pauseMs / slowFailureMs)
-  host.failures += sign === 'THROTTLED' ? failureWeightMax : Math.min(slow, failureWeightMax)
+  host.failures += signal === 'THROTTLED' ? failureWeightMax : Math.min(slow, failureWeightMax)
   if (open === undefined && host.failures < failureThreshold) return
   const pauses = (open?.pauses ?? 0) + 1
   const growingMs = Math.min(
     hostLimits.pauseMs * 2 ** Math.min(pauses - 1, 16),
     hostLimits.pauseMsMax,
   )
-  const untilMs = nowMs + (sign === 'SILENT' ? growingMs + pauseMs : Math.max(growingMs, pauseMs))
+  const untilMs = nowMs + (signal === 'SILENT' ? growingMs + pauseMs : Math.max(growingMs, pauseMs))
   const sinceMs = open?.sinceMs ?? nowMs
-  host.open = { reason: sign, sinceMs, untilMs, pauses, isProbing: false }
+  host.open = { reason: signal, sinceMs, untilMs, pauses, isProbing: false }
 }
 
 function answeredLately(host: Host, nowMs: number): number {

@@ -18,7 +18,7 @@ export interface InFlightAttempt {
   /** The shutdown grace period has ended. */
   stop(): void
   /** Passes the report to the caller's callback. */
-  tell(): void
+  emitReport(): void
 }
 
 /** How late a deadline may be noticed. */
@@ -71,13 +71,13 @@ export class InFlightAttempts<One extends InFlightAttempt> {
       last.position = one.position
     }
     // Deferred: this may run inside a client library that swallows exceptions (DELIVERY-1).
-    if (this.finished.push(one) === 1) queueMicrotask(this.tell)
+    if (this.finished.push(one) === 1) queueMicrotask(this.emitReport)
   }
 
-  private readonly tell = (): void => {
+  private readonly emitReport = (): void => {
     const { finished } = this
     this.finished = []
-    for (const one of finished) one.tell()
+    for (const one of finished) one.emitReport()
     if (this.running.length === 0) this.drained?.()
   }
 

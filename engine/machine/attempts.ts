@@ -188,7 +188,7 @@ function release(
     t.nextAttemptAtMs = isPending ? dueAtMs(t.definition) : decision.atMs
     const { token, outcome, worker } = attempt
     if (worker !== undefined && (outcome === 'SNOOZED' || outcome === 'NOT_SENT')) {
-      addExtra(t, { undone: { token, outcome } })
+      addExtra(t, { released: { token, outcome } })
     }
     if (outcome === 'SNOOZED') addExtra(t, { snoozeCount: (t.extra?.snoozeCount ?? 0) + 1 })
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })

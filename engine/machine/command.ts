@@ -54,7 +54,7 @@ export interface CreateTask {
   /** 0: the client gave no request id. */
   readonly requestHash: number
   /** The dedupe key to reserve. Absent: only its own key makes the task unique. */
-  readonly claim?: Reservation | undefined
+  readonly reservation?: Reservation | undefined
   /** If the dedupe key's holder is returned: how long repetitions get that same response. */
   readonly memoryMs?: number | undefined
 }

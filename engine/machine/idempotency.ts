@@ -105,7 +105,7 @@ export function wasCreated(state: State, key: string, hash: number): boolean {
 
 /** Frees the dedupe key of an ended task, unless the reservation has a window. */
 export function releaseReservation(state: State, task: TaskRecord): void {
-  const reservation = task.extra?.claim
+  const reservation = task.extra?.reservation
   if (reservation === undefined) return
   const held = state.reservations.read(reservation.key)
   if (held?.task === task.key && held.untilMs === 0) removeReservation(state, held)
@@ -114,9 +114,9 @@ export function releaseReservation(state: State, task: TaskRecord): void {
 
 /** Ends the window of a task that never reached its target: nothing could be a duplicate of it. */
 export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord): void {
-  if (extra?.claim === undefined || attempts.length > 0 || extra.snoozeCount > 0) return
+  if (extra?.reservation === undefined || attempts.length > 0 || extra.snoozeCount > 0) return
   if (!follows(state, 'unusedKeysAreFreed')) return
-  const held = state.reservations.read(extra.claim.key)
+  const held = state.reservations.read(extra.reservation.key)
   if (held?.task === key) removeReservation(state, held)
 }
 

@@ -147,28 +147,28 @@ test('runs in doubt, also one that was under way, are no failures in a row', () 
 
 test('an edit does not clear the doubt', () => {
   const later = { ...once, fireAtMs: 8_000 }
-  const claiming = (
+  const reserving = (
     key: string,
     onConflict: 'REPLACE' | 'DEBOUNCE',
     definition = once,
   ): Command => {
-    const claim = { key: `n/q/${onConflict}`, windowMs: 0, onConflict, maxWaitMs: 0 }
-    return { type: 'CreateTask', key, definition, claim, requestHash: 0 }
+    const reservation = { key: `n/q/${onConflict}`, windowMs: 0, onConflict, maxWaitMs: 0 }
+    return { type: 'CreateTask', key, definition, reservation, requestHash: 0 }
   }
   const machine = restoredAfter([
     create('n/a', { fireAtMs: 2_000 }),
     create('n/b', { fireAtMs: 2_000 }),
-    claiming('n/c', 'REPLACE', { ...once, fireAtMs: 2_000 }),
-    claiming('n/d', 'DEBOUNCE', { ...once, fireAtMs: 2_000 }),
+    reserving('n/c', 'REPLACE', { ...once, fireAtMs: 2_000 }),
+    reserving('n/d', 'DEBOUNCE', { ...once, fireAtMs: 2_000 }),
     create('n/sure', { fireAtMs: 6_000 }),
   ])
   const answers = tryApply(
     machine,
     { type: 'RescheduleTask', key: 'n/a', fireAtMs: 8_000, ...asked },
     { type: 'UpdateTask', key: 'n/b', definition: later, ...asked },
-    claiming('n/c2', 'REPLACE', later),
-    claiming('n/d2', 'DEBOUNCE', later),
-    claiming('n/d3', 'DEBOUNCE', later),
+    reserving('n/c2', 'REPLACE', later),
+    reserving('n/d2', 'DEBOUNCE', later),
+    reserving('n/d3', 'DEBOUNCE', later),
     { type: 'RescheduleTask', key: 'n/sure', fireAtMs: 8_000, ...asked },
   ).map((outcome) => (outcome.ok ? (outcome.existingTask ?? 'ok') : outcome.code))
   assert.deepEqual(answers, ['TASK_ENDED', 'TASK_ENDED', 'DEDUPE_KEY_HELD', 'ok', 'n/d2', 'ok'])

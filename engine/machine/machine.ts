@@ -91,7 +91,7 @@ export interface Change<R, P, T extends string> {
 
 export type RecordChange =
   | Readonly<Change<TaskRecord, StoredTaskPart, 'task'>>
-  | Readonly<Change<ReservationRecord, undefined, 'claim'>>
+  | Readonly<Change<ReservationRecord, undefined, 'reservation'>>
   | Readonly<Change<ScheduleRecord, undefined, 'schedule'>>
 
 export interface EntryPosition {

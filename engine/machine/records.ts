@@ -268,13 +268,13 @@ export interface TaskExtra {
   /** Attempts that the retry policy does not count: interrupted, or before a redrive. */
   readonly attemptsBefore: number
   /** The dedupe key reservation that the task was created with. */
-  readonly claim: Reservation | undefined
+  readonly reservation: Reservation | undefined
   /** The event that this callback reports; undefined: the task is no callback. */
   readonly cause: CallbackCause | undefined
   /** A later task replaces this one: the attempt in flight is its last. */
   readonly isReplaced?: boolean | undefined
   /** The last attempt that a worker snoozed or released, to recognise a repeated report. */
-  readonly undone?: ReleasedAttempt | undefined
+  readonly released?: ReleasedAttempt | undefined
   /** Restarts the maximum age: set by a snooze, a debounced edit and a late first attempt. */
   readonly agesFromMs?: number | undefined
 }

@@ -142,7 +142,7 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
     assert.deepEqual(world.replica.records.meta, world.leader.records.meta)
     assert.deepEqual(world.replica.records.tasks(), world.leader.records.tasks())
     assert.deepEqual(world.replica.records.schedules(), world.leader.records.schedules())
-    assert.deepEqual(world.replica.records.claims(), world.leader.records.claims())
+    assert.deepEqual(world.replica.records.reservations(), world.leader.records.reservations())
   })
 })
 
@@ -152,7 +152,7 @@ function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   const rows = [
     ...tasks.map(timerOfTask),
     ...records.schedules().flatMap((schedule) => timerOfSchedule(schedule) ?? []),
-    ...records.claims().flatMap((claim) => timerOfReservation(claim) ?? []),
+    ...records.reservations().flatMap((reservation) => timerOfReservation(reservation) ?? []),
   ]
   rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
   assert.deepEqual(records.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
@@ -190,15 +190,19 @@ function assertRunsAreCounted(records: MemoryRecords): void {
 function assertReservationsHold(records: MemoryRecords): void {
   const holders = new Map<string, string>()
   for (const task of records.tasks()) {
-    const claim = task.extra?.claim
-    if (claim === undefined || claim.windowMs > 0 || hasEnded(task)) continue
-    assert.equal(holders.get(claim.key), undefined, `DEDUPE-1: one holder of ${claim.key}`)
-    holders.set(claim.key, task.key)
-    const held = records.readReservation(claim.key)
+    const reservation = task.extra?.reservation
+    if (reservation === undefined || reservation.windowMs > 0 || hasEnded(task)) continue
+    assert.equal(
+      holders.get(reservation.key),
+      undefined,
+      `DEDUPE-1: one holder of ${reservation.key}`,
+    )
+    holders.set(reservation.key, task.key)
+    const held = records.readReservation(reservation.key)
     assert.equal(held?.task, task.key)
     assert.equal(held?.untilMs, 0)
   }
-  for (const { key, task, untilMs } of records.claims()) {
+  for (const { key, task, untilMs } of records.reservations()) {
     if (untilMs === 0) assert.equal(holders.get(key), task, 'DEDUPE-1: an end sets its key free')
   }
 }

@@ -61,7 +61,7 @@ export interface State extends QueueState {
   readonly digest: Digest
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
-  readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>
+  readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
   readonly counts: TaskCounts
   readonly sessions: SessionTable
   /** One lane. */
@@ -124,9 +124,9 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
-    reservations: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>(
+    reservations: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>(
       {
-        type: 'claim',
+        type: 'reservation',
         timerOf: tasks.timerOfReservation,
         partOf: () => undefined,
         bytesOf: () => reservationBytes,

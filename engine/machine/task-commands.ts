@@ -50,7 +50,7 @@ import {
 import { dueAtMs, hasEnded, isWaiting, plainTask } from './tasks.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
-  const { key, requestHash, claim } = command
+  const { key, requestHash, reservation } = command
   const existing = state.tasks.read(key)
   if (existing !== undefined) {
     const previous = findRequest(existing, requestHash)
@@ -59,25 +59,28 @@ export function createTask(state: State, command: CreateTask): Outcome {
     return reuseRefusal(existing, requestHash) ?? taken
   }
   if (wasCreated(state, key, requestHash)) return ok(0, true)
-  if (claim === undefined) return insertNew(state, command)
+  if (reservation === undefined) return insertNew(state, command)
   // The holder that this request changed may have ended and freed the key since. A repetition must
   // still not create a second task.
-  const before = remembered(state, claim.key, requestHash)
+  const before = remembered(state, reservation.key, requestHash)
   if (before !== undefined) {
     const version = state.tasks.read(before.task)?.version ?? 0
     return { ...ok(version, true), existingTask: before.task }
   }
-  const holder = holderOf(state, claim.key)
-  if (holder !== undefined) return resolveConflict(state, command, claim, holder)
+  const holder = holderOf(state, reservation.key)
+  if (holder !== undefined) return resolveConflict(state, command, reservation, holder)
   return insertNew(state, command)
 }
 
 /** Inserts the task, which takes over its dedupe key from any previous holder. */
-function insertNew(state: State, { key, definition, requestHash, claim }: CreateTask): Outcome {
+function insertNew(
+  state: State,
+  { key, definition, requestHash, reservation }: CreateTask,
+): Outcome {
   const requests = withRequest([], { hash: requestHash, version: 1, attempt: 0 })
-  const extra = claim === undefined ? undefined : { ...plainTask, claim }
+  const extra = reservation === undefined ? undefined : { ...plainTask, reservation }
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
-  if (claim !== undefined) reserve(state, claim, key)
+  if (reservation !== undefined) reserve(state, reservation, key)
   return ok(task.version)
 }
 
@@ -85,7 +88,7 @@ function insertNew(state: State, { key, definition, requestHash, claim }: Create
 function resolveConflict(
   state: State,
   command: CreateTask,
-  claim: Reservation,
+  reservation: Reservation,
   holder: ReservationRecord,
 ): Outcome {
   const task = state.tasks.read(holder.task)
@@ -93,45 +96,46 @@ function resolveConflict(
   const refused: Outcome = { ok: false, code: 'DEDUPE_KEY_HELD', version, heldBy: holder.task }
   // The holder's record was removed within the window, so there is no task to return. A new task
   // with the same id does not hold the key and must not be changed.
-  const isLost = task?.extra?.claim?.key !== claim.key
-  if (isLost && isFollowed(claim)) return insertNew(state, command)
+  const isLost = task?.extra?.reservation?.key !== reservation.key
+  if (isLost && isFollowed(reservation)) return insertNew(state, command)
   if (isLost) return refused
   const previous = findRequest(task, command.requestHash)
   // Every repetition gets this holder, even after it has ended (DEDUPE-1).
   const { requestHash: hash, memoryMs = 0 } = command
-  const answered = { key: claim.key, task: task.key, hash, memoryMs }
+  const answered = { key: reservation.key, task: task.key, hash, memoryMs }
   const returned = (version: number): Outcome => {
-    if (claim.onConflict === 'RETURN_EXISTING') rememberRequest(state, answered)
+    if (reservation.onConflict === 'RETURN_EXISTING') rememberRequest(state, answered)
     return { ...ok(version, true), existingTask: task.key }
   }
   if (previous !== undefined) return returned(previous.version)
   const reused = reuseRefusal(task, command.requestHash)
   if (reused !== undefined) return reused
-  switch (claim.onConflict) {
+  switch (reservation.onConflict) {
     case 'REJECT':
       return refused
     case 'RETURN_EXISTING':
       return returned(version)
     case 'REPLACE':
     case 'DEBOUNCE': {
-      if (failIfInDoubt(state, task) && !isFollowed(claim)) {
+      if (failIfInDoubt(state, task) && !isFollowed(reservation)) {
         return { ...refused, version: task.version }
       }
-      if (isFollowed(claim) && !isWaiting(task)) {
+      if (isFollowed(reservation) && !isWaiting(task)) {
         // A retry of the old content must not arrive after the new task, which takes the key.
         if (!hasEnded(task)) {
           changeTask(state, task, task.state, (t) =>
-            addExtra(t, { isReplaced: true, claim: undefined }),
+            addExtra(t, { isReplaced: true, reservation: undefined }),
           )
         }
         return insertNew(state, command)
       }
-      if (!isWaiting(task) || (task.attemptCount > 0 && !isFollowed(claim))) return refused
+      if (!isWaiting(task) || (task.attemptCount > 0 && !isFollowed(reservation))) return refused
       const definition = bounded(command, task)
       redefine(state, task, { definition, hash, resetsRetries: task.attemptCount > 0 })
       rememberRequest(state, answered)
       // Renew with the holder's own window: a duplicate does not change the reservation's terms.
-      if (claim.onConflict === 'DEBOUNCE') reserve(state, task.extra?.claim ?? claim, task.key)
+      if (reservation.onConflict === 'DEBOUNCE')
+        reserve(state, task.extra?.reservation ?? reservation, task.key)
       return { ...ok(task.version), existingTask: task.key }
     }
   }
@@ -144,10 +148,10 @@ function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
 
 /** Continuous edits postpone a debounced task by at most `maxWaitMs`; a retry keeps its wait. */
 function bounded(
-  { definition, claim }: CreateTask,
+  { definition, reservation }: CreateTask,
   { createdAtMs, nextAttemptAtMs }: TaskRecord,
 ): TaskDefinition {
-  const { maxWaitMs = 0 } = claim ?? {}
+  const { maxWaitMs = 0 } = reservation ?? {}
   const latestMs = Math.max(createdAtMs + maxWaitMs, nextAttemptAtMs)
   if (maxWaitMs === 0 || definition.fireAtMs <= latestMs) return definition
   return { ...definition, fireAtMs: latestMs }
@@ -297,15 +301,15 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     addExtra(t, { redriveCount, attemptsBefore: t.attemptCount, endNote: '' })
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
-  const claim = task.extra?.claim
-  if (claim?.windowMs === 0) reserve(state, claim, task.key)
+  const reservation = task.extra?.reservation
+  if (reservation?.windowMs === 0) reserve(state, reservation, task.key)
   return ok(task.version)
 }
 
 /** The task's end freed its dedupe key, and another task may hold it by now. */
 function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  const claim = task.extra?.claim
-  const holder = claim === undefined ? undefined : holderOf(state, claim.key)
+  const reservation = task.extra?.reservation
+  const holder = reservation === undefined ? undefined : holderOf(state, reservation.key)
   if (holder === undefined || holder.task === task.key) return undefined
   return { ok: false, code: 'DEDUPE_KEY_HELD', version: task.version, heldBy: holder.task }
 }

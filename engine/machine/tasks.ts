@@ -73,7 +73,7 @@ export const plainTask: TaskExtra = {
   snoozeCount: 0,
   redriveCount: 0,
   attemptsBefore: 0,
-  claim: undefined,
+  reservation: undefined,
   cause: undefined,
 }
 

@@ -44,7 +44,7 @@ export class HealthMonitor {
       isAlive: (peer) => node.isAlive(peer),
       failureOf: (peer) => node.peers.failureOf(peer)?.reason,
       replicaOf: (group) => this.replicaOf(group),
-      tell: (event) => logEvent(logger, event),
+      emit: (event) => logEvent(logger, event),
     })
   }
 

@@ -73,12 +73,12 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     shardCount: () => group.state.shards,
     workers: () =>
       allWorkers({ cluster, nodeIds: () => group.state.nodes.map(({ id }) => id as NodeId) }),
-    tell: (event: LoggedEvent) => group.journal.event(event),
+    emit: (event: LoggedEvent) => group.journal.event(event),
   }
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
-    onCompleted: (backupId, location) => node.tell({ type: 'backupCompleted', backupId, location }),
+    onCompleted: (backupId, location) => node.emit({ type: 'backupCompleted', backupId, location }),
     topology: () => group.state,
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
@@ -94,7 +94,7 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     }),
     new Trimmer(context),
     new QueueWatch(context),
-    new ForecastWatch({ ...context, mayTell: () => isKnown(group.levels, 'FORECAST_LATE') }),
+    new ForecastWatch({ ...context, mayEmit: () => isKnown(group.levels, 'FORECAST_LATE') }),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
     new AcknowledgementSweeper(context),

@@ -74,7 +74,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     compact: ({ group }) => compact(node, group),
     workers: () => ({ workers: node.cluster.workersHere() }),
     recover: ({ order }) => storeOrder(node.store, order),
-    restart: () => void clock.after(restartAfterMs, () => node.tell({ type: 'restart' })),
+    restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
     revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
   }

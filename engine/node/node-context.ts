@@ -60,7 +60,7 @@ export interface NodeContext {
   readonly allows: (feature: ShardFeature) => boolean
   /** The newest format that no rollback would have to read (FORMAT-1). */
   readonly stateFormat: () => StateFormat
-  readonly tell: (event: NodeEvent) => void
+  readonly emit: (event: NodeEvent) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   readonly onFatal: (error: unknown) => void
   /** All known nodes of the cluster, including this one. */

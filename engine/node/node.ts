@@ -80,7 +80,7 @@ export class SchedNode implements NodeParts {
   readonly files: DataDirectory
   readonly store: StateStore
   private readonly log: LogStore
-  readonly tell: (event: NodeEvent) => void
+  readonly emit: (event: NodeEvent) => void
   readonly environment: NodeEnvironment
   readonly transport: PeerNetwork
   readonly wakeups: WakeupScheduler
@@ -119,7 +119,7 @@ export class SchedNode implements NodeParts {
     this.config = config
     this.environment = environment
     this.clock = clock
-    this.tell = options.onEvent
+    this.emit = options.onEvent
     this.files = options.directory
     this.store = options.store
     this.log = options.log
@@ -203,7 +203,7 @@ export class SchedNode implements NodeParts {
       refresh: () => this.resources.refresh(refreshTimeoutMs),
       isStopping: () => this.stopping,
       onFatal: this.onFatal,
-      note: (group, message) => this.tell({ type: 'replica', group, message }),
+      note: (group, message) => this.emit({ type: 'replica', group, message }),
       warn: this.warn,
     })
   }
@@ -235,7 +235,7 @@ export class SchedNode implements NodeParts {
       clock: this.clock,
       wanted: (group) => wantedIn(this.topology, group),
       shareMachine: (one, other) => shareMachine(this.topology, one, other),
-      onStep: (group, step) => this.tell({ type: 'members', group, step }),
+      onStep: (group, step) => this.emit({ type: 'members', group, step }),
       leaving: () => this.topology.leaving ?? [],
       propose: this.propose,
     })
@@ -287,7 +287,7 @@ export class SchedNode implements NodeParts {
   }
 
   readonly warn: NodeParts['warn'] = (message, fields) => {
-    this.tell({ type: 'warning', message, fields })
+    this.emit({ type: 'warning', message, fields })
   }
 
   ownAddress(): NodeConfig['cluster']['nodes'][number] {
@@ -340,7 +340,7 @@ export class SchedNode implements NodeParts {
       })
       let entries = 0
       for (const group of this.recovered.values()) entries += group.entries.length
-      this.tell({ type: 'recovered', groups: this.recovered.size, entries })
+      this.emit({ type: 'recovered', groups: this.recovered.size, entries })
       await this.follow(this.topology)
       this.host.start()
       this.maintainLater()
@@ -375,7 +375,7 @@ export class SchedNode implements NodeParts {
   private topologyChanged(state: Topology): void {
     if (state.clusterName !== '' && !this.wasBootstrapped) {
       this.wasBootstrapped = true
-      this.tell({ type: 'bootstrapped', shards: state.shards })
+      this.emit({ type: 'bootstrapped', shards: state.shards })
     }
     this.follow(state).catch(this.onFatal)
   }
@@ -417,7 +417,7 @@ export class SchedNode implements NodeParts {
       this.leaderships.maintain()
       if (!this.ready && this.shards.areLed(this.topology)) {
         this.ready = true
-        this.tell({ type: 'ready' })
+        this.emit({ type: 'ready' })
       }
     } catch (error) {
       this.onFatal(error)
@@ -435,7 +435,7 @@ export class SchedNode implements NodeParts {
   readonly onFatal = (error: unknown): void => {
     if (this.failed) return
     this.failed = true
-    this.tell({ type: 'fatal', error })
+    this.emit({ type: 'fatal', error })
   }
 
   /** Transfers leaderships, finishes running attempts, flushes and closes. */

@@ -29,7 +29,7 @@ function watched() {
       const leader = leaders[group]
       return leader === undefined ? undefined : { leader, voters: placement[group - 1] ?? ids }
     },
-    tell: (event) => void events.push(event),
+    emit: (event) => void events.push(event),
   })
   let nowMs = 0
   /** The events of this span of time. */

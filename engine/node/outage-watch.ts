@@ -24,7 +24,7 @@ export interface Watched {
   readonly failureOf: (node: NodeId) => string | undefined
   /** Undefined: no replica runs here. */
   readonly replicaOf: (group: GroupId) => GroupView | undefined
-  readonly tell: (event: OutageEvent) => void
+  readonly emit: (event: OutageEvent) => void
 }
 
 interface Outage {
@@ -52,7 +52,7 @@ export class OutageWatch {
   }
 
   private lookAtPeers(nowMs: number): void {
-    const { self, peers, topology, isAlive, failureOf, tell } = this.options
+    const { self, peers, topology, isAlive, failureOf, emit } = this.options
     const expected = peers().filter(({ node }) => node !== self && !invitationOf(topology(), node))
     for (const peer of this.silentPeers.keys()) {
       if (!expected.some(({ node }) => node === peer)) this.silentPeers.delete(peer)
@@ -62,18 +62,18 @@ export class OutageWatch {
       const seconds = secondsOf(outage, nowMs)
       if (isAlive(peer)) {
         this.silentPeers.delete(peer)
-        if (outage.toldMs !== undefined) tell({ type: 'peerBack', peer, address, seconds })
+        if (outage.toldMs !== undefined) emit({ type: 'peerBack', peer, address, seconds })
         continue
       }
       this.silentPeers.set(peer, outage)
       if (!isDue(outage, nowMs)) continue
       outage.toldMs = nowMs
-      tell({ type: 'peerLost', peer, address, seconds, error: failureOf(peer) ?? 'no answer' })
+      emit({ type: 'peerLost', peer, address, seconds, error: failureOf(peer) ?? 'no answer' })
     }
   }
 
   private lookAtGroups(nowMs: number): void {
-    const { topology, tell } = this.options
+    const { topology, emit } = this.options
     const all = Array.from({ length: topology().shards + 1 }, (_, group) => group as GroupId)
     const leaderless = all.filter((group) => !this.isLed(group))
     this.leaderlessSinceMs = new Map(
@@ -85,7 +85,7 @@ export class OutageWatch {
     const { told } = this
     if (groups.length === 0) {
       this.told = undefined
-      if (told !== undefined) tell({ type: 'leadersBack', seconds: secondsOf(told, nowMs) })
+      if (told !== undefined) emit({ type: 'leadersBack', seconds: secondsOf(told, nowMs) })
       return
     }
     // Leaders go and return one by one; a line for each would hide the rest of the log.
@@ -93,7 +93,7 @@ export class OutageWatch {
     if (nowMs - (told?.toldMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
     const sinceMs = told?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
     this.told = { sinceMs, toldMs: nowMs, groups: groups.join() }
-    tell({ type: 'leadersLost', groups, seconds: secondsOf(this.told, nowMs) })
+    emit({ type: 'leadersLost', groups, seconds: secondsOf(this.told, nowMs) })
   }
 
   private isLed(group: GroupId): boolean {

@@ -204,7 +204,7 @@ export class ShardSet {
         if (leading) replica.ledTerm = term
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
-        options.tell({ type: 'leader', group, leading, term })
+        options.emit({ type: 'leader', group, leading, term })
         if (leading) options.metadata.recordLeader(group, term)
         pump()
       },
@@ -309,10 +309,10 @@ export class ShardSet {
     return new GrantLimits({
       view: this.limits,
       clock,
-      homeOf: (place) => shardOf('', place, options.topology.shards) as GroupId,
-      used: (place) => replica.machine.leasesAt(place),
-      waiting: (place) => replica.machine.heldCount(limitWaitList(place)),
-      setLeaseScope: (pausedScopeOf) => replica.machine.setLeaseScope(pausedScopeOf),
+      homeOf: (scope) => shardOf('', scope, options.topology.shards) as GroupId,
+      used: (scope) => replica.machine.leasesAt(scope),
+      waiting: (scope) => replica.machine.heldCount(limitWaitList(scope)),
+      setLeaseScope: (scopeOf) => replica.machine.setLeaseScope(scopeOf),
       request: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
         const request = { shard: group, asks }
@@ -435,14 +435,14 @@ export class ShardSet {
     { hosts, keys }: { readonly hosts: ResourceQueues; readonly keys: ResourceQueues },
   ): WaitReasons {
     return {
-      isThrottledKey: (place) => keys.reasonAt(place) !== undefined,
+      isThrottledKey: (scope) => keys.reasonAt(scope) !== undefined,
       throttledUntilMs: (key) => {
         const nowMs = this.options.clock.monotonicMs()
         const untilMs = this.keyBreakers.openUntilMs(key)
         return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (scope) => limits.waitReasonAt(scope),
-      hostReasonAt: (place) => hosts.reasonAt(place),
+      hostReasonAt: (scope) => hosts.reasonAt(scope),
       receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.options.clock.wallMs()),
       hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.options.clock.wallMs()),
     }

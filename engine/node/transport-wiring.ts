@@ -23,7 +23,7 @@ export function connectPeers(
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
     const error = await acceptTombstone(store, self, tombstone)
     // A removed node may still be running stolen attempts, so it stops gracefully.
-    if (tombstone === 'removed') node.tell({ type: 'removed', message: error.message })
+    if (tombstone === 'removed') node.emit({ type: 'removed', message: error.message })
     else onFatal(error)
   }
   return node.environment.connectPeers({
@@ -60,7 +60,7 @@ export function connectPeers(
       node.shards.stealer.hear(pong.surplusShards) // released name
       const process = node.peers.heard(peer, pong, times.receivedMs)
       if (process !== 'same') node.shards.sessionsChanged()
-      if (process === 'restarted') node.tell({ type: 'peerRestarted', node: peer })
+      if (process === 'restarted') node.emit({ type: 'peerRestarted', node: peer })
     },
   })
 }

@@ -17,7 +17,7 @@ import { LimitView } from './limits/limit-view.ts'
 import { RateLimiterHome } from './limits/rate-limiter.ts'
 import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
-import { playPlaces, taskOfKey } from './testing/limit-simulation.ts'
+import { playScopes, taskOfKey } from './testing/limit-simulation.ts'
 
 const taskCount = 3_000
 const attemptMs = 100
@@ -45,7 +45,7 @@ function viewOf({ queue, key, host }: Limits): LimitView {
     assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
   }
   const slowStart = { seconds: '0' }
-  const { queue: queuePlace, key: keyPlace, host: hostPlace } = playPlaces
+  const { queue: queuePlace, key: keyPlace, host: hostPlace } = playScopes
   put('queue', queuePlace, apiCodec('Queue').encode({ rateLimit: queue ?? null, slowStart }))
   if (key !== undefined) put('key', keyPlace, apiCodec('Key').encode({ limit: key }))
   if (host !== undefined) put('hostLimit', hostPlace, apiCodec('HostLimit').encode({ limit: host }))

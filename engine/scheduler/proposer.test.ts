@@ -299,10 +299,10 @@ test(
 
 test('TOPOLOGY-17: while an older node is there, the log says nothing that it does not know', async (t) => {
   const { handle, clock, machine } = await start(t, { leads: true })
-  const claim = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
+  const reservation = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const
-  const create = { ...named, definition: anyDefinition, claim }
-  const withNewFields = { ...create, claim: { ...claim, maxWaitMs: 3 } }
+  const create = { ...named, definition: anyDefinition, reservation }
+  const withNewFields = { ...create, reservation: { ...reservation, maxWaitMs: 3 } }
   for (const allowsNewFields of [false, true]) {
     const proposer = new Proposer(handle, clock, () => allowsNewFields)
     const options = { bytes: 10, deadlineMs: clock.monotonicMs() + 1e9 }

@@ -51,7 +51,11 @@ async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
 }
 
 /** Whether it counts. */
-async function tell(shard: SoloMatcher, task: TaskRecord, report: AttemptReport): Promise<boolean> {
+async function sendReport(
+  shard: SoloMatcher,
+  task: TaskRecord,
+  report: AttemptReport,
+): Promise<boolean> {
   const results = [{ key: task.key, token: task.lease?.token ?? 0, report }]
   const answer = await shard.matcher.touch({ sessions: [], touches: [], results }, 1_000)
   return answer.results[0] === true
@@ -65,15 +69,15 @@ test('LEADER-7: a repeated snooze or release changes nothing', async (t) => {
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const first = await leased(shard, 'a')
-  assert.equal(await tell(shard, first, notBegun(now, '')), true)
-  assert.equal(await tell(shard, first, notBegun(now, '')), true, 'the answer was lost')
+  assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
+  assert.equal(await sendReport(shard, first, notBegun(now, '')), true, 'the answer was lost')
   const second = await leased(shard, 'a')
   // Another one has it by now: the report before is still the same one.
-  assert.equal(await tell(shard, first, notBegun(now, '')), true)
-  assert.equal(await tell(shard, first, completed({}, now)), false, 'it had given it back')
+  assert.equal(await sendReport(shard, first, notBegun(now, '')), true)
+  assert.equal(await sendReport(shard, first, completed({}, now)), false, 'it had given it back')
   const later = snoozed({ delay: { seconds: '1', nanos: 0 } }, v, now)
-  assert.equal(await tell(shard, second, later), true)
-  assert.equal(await tell(shard, second, later), true, 'the answer was lost')
+  assert.equal(await sendReport(shard, second, later), true)
+  assert.equal(await sendReport(shard, second, later), true, 'the answer was lost')
   const task = shard.replica.machine.readTask('default/a')
   assert.deepEqual([task?.attemptCount, task?.extra?.snoozeCount], [0, 1])
 })
@@ -89,11 +93,11 @@ test('a worker that puts a task off may have its attempts reset', async (t) => {
     await matcher.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
     return await leased(shard, 'a')
   }
-  await tell(shard, await leased(shard, 'a'), failed({}, v, now))
-  await tell(shard, await again(), snoozed({ delay: second, resetAttempts: true }, v, now))
-  await tell(shard, await again(), failed({}, v, now))
+  await sendReport(shard, await leased(shard, 'a'), failed({}, v, now))
+  await sendReport(shard, await again(), snoozed({ delay: second, resetAttempts: true }, v, now))
+  await sendReport(shard, await again(), failed({}, v, now))
   assert.equal(shard.replica.machine.readTask('default/a')?.state, 'RETRYING')
-  await tell(shard, await again(), failed({}, v, now))
+  await sendReport(shard, await again(), failed({}, v, now))
   assert.equal(shard.replica.machine.readTask('default/a')?.state, 'FAILED')
 })
 
@@ -101,7 +105,7 @@ test('a worker may put a task off for longer than it is retried, and the task sh
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const delay = { seconds: String(7 * 86_400), nanos: 0 }
-  await tell(shard, await leased(shard, 'a'), snoozed({ delay }, v, now))
+  await sendReport(shard, await leased(shard, 'a'), snoozed({ delay }, v, now))
   const { machine } = shard.replica
   const task = machine.readTask('default/a')
   assert.ok(task !== undefined && task.state === 'RETRYING', task?.endReason)
@@ -117,7 +121,7 @@ test('a lease says when it runs out, and an attempt that has ended names its wor
   assert.ok(lease !== undefined)
   const endsMs = shard.replica.machine.clockMs + order.ttlMs
   assert.equal(Number(leaseToWire(lease).leaseExpireTime?.seconds), Math.floor(endsMs / 1_000))
-  await tell(shard, task, completed({}, now))
+  await sendReport(shard, task, completed({}, now))
   const done = shard.replica.machine.readTask('default/a') as TaskRecord
   const [attempt] = done.attempts
   assert.ok(attempt !== undefined)

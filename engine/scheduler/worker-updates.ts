@@ -158,8 +158,8 @@ function judged(task: TaskRecord, report: AttemptReport): AttemptReport {
  * Of snoozed and released attempts only the last is known.
  */
 function wasRecorded(task: TaskRecord | undefined, token: number, report: AttemptReport): boolean {
-  const undone = task?.extra?.undone
-  if (undone?.token === token) return undone.outcome === report.outcome
+  const released = task?.extra?.released
+  if (released?.token === token) return released.outcome === report.outcome
   const attempt = task?.attempts.find((one) => one.token === token)
   if (task === undefined || attempt === undefined) return false
   return attempt.outcome === judged(task, report).outcome

@@ -81,7 +81,7 @@ test('FORMAT-2: leader and followers apply what was proposed', () => {
 
 test('FORMAT-2: they also agree on text that UTF-8 cannot hold', () => {
   const half = 'a\ud83d'
-  const claim = { key: half, windowMs: 0, onConflict: 'REJECT' } as const
+  const reservation = { key: half, windowMs: 0, onConflict: 'REJECT' } as const
   const results = [
     { ...success, error: half },
     { ...snooze, details: { ...details, errorType: half } },
@@ -89,7 +89,7 @@ test('FORMAT-2: they also agree on text that UTF-8 cannot hold', () => {
   const commands = [
     create({ queue: half }),
     { ...create(), key: half },
-    { ...create(), claim },
+    { ...create(), reservation },
     ...results.map((one) => ({ type: 'CompleteAttempts', sessionId: 1, results: [one] })),
   ] as Command[]
   const { payload, onLeader } = propose(commands)

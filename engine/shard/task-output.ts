@@ -71,7 +71,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
-    dedupe: extra?.claim === undefined ? null : dedupeToWire(extra.claim),
+    dedupe: extra?.reservation === undefined ? null : dedupeToWire(extra.reservation),
     jitter: spec.jitter,
     retention: toDuration(definition.retentionMs),
     callbacks: spec.callbacks.map((callback) => ({

@@ -78,8 +78,8 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'debounced-state-retried',
     rule: 'DEDUPE-1',
     file: 'engine/machine/task-commands.ts',
-    find: 'addExtra(t, { isReplaced: true, claim: undefined })',
-    replace: 'addExtra(t, { claim: undefined })',
+    find: 'addExtra(t, { isReplaced: true, reservation: undefined })',
+    replace: 'addExtra(t, { reservation: undefined })',
     effect: 'a retry brings the receiver the state before the last one, after the last one',
   },
   {

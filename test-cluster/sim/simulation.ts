@@ -476,7 +476,7 @@ const leavesMajorityKnown: readonly FaultKind[] = [
 export function callSlackMs({ clockOffsetMsMax, faults }: SimulationPlan): number {
   const mayLie = faults.includes('clockJump') || faults.includes('clockRate')
   if (!mayLie) return 2 * clockOffsetMsMax + 50
-  // One that has just started, or is cut off, goes by its own clock (found by seed 4061).
+  // One that has just started, or is cut off, goes by its own clock.
   const isKept = faults.every((kind) => leavesMajorityKnown.includes(kind))
   return isKept ? 2 * (clockOffsetMsMax + clockErrorMaxMs) : jumpMsMax
 }

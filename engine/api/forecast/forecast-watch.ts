@@ -27,9 +27,9 @@ export interface ForecastWatchOptions
   extends LeaderJobContext,
     ShardContext,
     Omit<CapacityContext, 'limits'> {
-  readonly tell: (event: LoggedEvent) => void
+  readonly emit: (event: LoggedEvent) => void
   /** Whether every node understands the event. */
-  readonly mayTell: () => boolean
+  readonly mayEmit: () => boolean
 }
 
 export class ForecastWatch {
@@ -63,7 +63,7 @@ export class ForecastWatch {
   }
 
   async round(): Promise<void> {
-    const { clock, tell, mayTell } = this.#options
+    const { clock, emit, mayEmit } = this.#options
     const nowMs = clock.wallMs()
     const fromMs = nowMs - (nowMs % minuteMs)
     const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
@@ -76,8 +76,8 @@ export class ForecastWatch {
       // A pause is somebody's decision, and has an event of its own.
       if (period.isPaused || late.has(scope) || late.size >= forecastLimits.listedMax) continue
       late.set(scope, period)
-      if (this.#late.has(scope) || !mayTell()) continue
-      tell(metadataEvent('FORECAST_LATE', nowMs, { key: scope, message: messageOf(period) }))
+      if (this.#late.has(scope) || !mayEmit()) continue
+      emit(metadataEvent('FORECAST_LATE', nowMs, { key: scope, message: messageOf(period) }))
     }
     // While a new shard leader is still counting, what was late may only seem to fit.
     this.#late = isLowerBound(span, parts) ? new Map([...this.#late, ...late]) : late

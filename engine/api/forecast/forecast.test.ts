@@ -256,11 +256,11 @@ test('a bad request names its field', async (t) => {
 test('FORECAST-3: the event is raised once until it fits, and only if all nodes know it', async (t) => {
   const { fixture, tasks } = await start(t)
   const told: string[] = []
-  const watchOf = (mayTell: boolean) =>
+  const watchOf = (mayEmit: boolean) =>
     new ForecastWatch({
       ...(fixture.calendarOptions as unknown as ForecastWatchOptions),
-      tell: ({ type, message }) => told.push(`${type} ${message}`),
-      mayTell: () => mayTell,
+      emit: ({ type, message }) => told.push(`${type} ${message}`),
+      mayEmit: () => mayEmit,
     })
   const [watch, silent] = [watchOf(true), watchOf(false)]
   const limitTo = async (maxDispatchesPerSecond: number): Promise<void> => {

@@ -90,9 +90,9 @@ export function checkChannel(v: Violations, next: ChannelMessage, current?: Chan
   }
 }
 
-function checkUrl(place: FieldPath, text: string): void {
-  const { v, field } = place
-  checkText(place, text, apiLimits.urlCharsMax)
+function checkUrl(path: FieldPath, text: string): void {
+  const { v, field } = path
+  checkText(path, text, apiLimits.urlCharsMax)
   const url = URL.parse(text)
   if (text === '') v.add(field, 'is required')
   else if (url === null || !/^https?:$/.test(url.protocol) || /\s/.test(text)) {
@@ -102,9 +102,9 @@ function checkUrl(place: FieldPath, text: string): void {
   }
 }
 
-function checkEmail(place: FieldPath, email: NonNullable<ChannelMessage['email']>): void {
+function checkEmail(path: FieldPath, email: NonNullable<ChannelMessage['email']>): void {
   const { relay, security, from, to, username, password, caPem } = email
-  const refuse = (field: string, why: string): void => place.v.add(`${place.field}.${field}`, why)
+  const refuse = (field: string, why: string): void => path.v.add(`${path.field}.${field}`, why)
   if (!isAddress(relay) || !relayForm.test(relay)) {
     refuse('relay', 'must be host:port, for example smtp.example.com:587')
   }
@@ -118,8 +118,8 @@ function checkEmail(place: FieldPath, email: NonNullable<ChannelMessage['email']
     refuse('to', `must have 1 to ${recipientsMax} addresses`)
   }
   for (const [position, address] of to.entries()) checkAddress(`to[${position}]`, address)
-  checkText(within(place, 'username'), username, loginCharsMax)
-  checkText(within(place, 'password'), password, loginCharsMax)
+  checkText(within(path, 'username'), username, loginCharsMax)
+  checkText(within(path, 'password'), password, loginCharsMax)
   if (username === '' && password !== '') refuse('username', 'is required with a password')
   if (username !== '' && password === '') {
     refuse('password', 'is required with a user name, and again whenever the relay or CA changes')
@@ -127,7 +127,7 @@ function checkEmail(place: FieldPath, email: NonNullable<ChannelMessage['email']
   if (username !== '' && security === 'SMTP_SECURITY_NONE') {
     refuse('security', 'must be STARTTLS or TLS: a password is never sent unencrypted')
   }
-  checkText(within(place, 'ca_pem'), caPem, caCharsMax)
+  checkText(within(path, 'ca_pem'), caPem, caCharsMax)
   if (caPem !== '' && !isCertificate(caPem)) refuse('ca_pem', 'is not a certificate in PEM')
 }
 

@@ -129,7 +129,7 @@ test("viewers read; only the namespace's admins write or send samples", () => {
 })
 
 test('TOPOLOGY-18: notifications wait until the upgrade to level 7 is finalized', () => {
-  const levels = { state: emptyTopology, signs: {}, heard: () => 7, isAlive: () => true }
+  const levels = { state: emptyTopology, health: {}, heard: () => 7, isAlive: () => true }
   for (const kind of ['channel', 'rule', 'ruleState'] as const) {
     assert.throws(() => assertKnown({ ...levels, finalized: 6 }, kind), /cluster finalize/)
     assertKnown({ ...levels, finalized: 7 }, kind)

@@ -243,7 +243,7 @@ function afterPage(record: OperationRecord, page: PageResult, nowMs: number): Op
 
 /**
  * An error that every node would get. Damaged data or a bug may affect one node alone: that node
- * stops, and another replica still has the data (found by seed 2168).
+ * stops, and another replica still has the data.
  */
 function isHopeless(error: unknown): boolean {
   if (!(error instanceof SchedulerError)) return false

@@ -26,7 +26,7 @@ const failure = 'queues could not be checked; the next round tries again'
 
 export interface QueueWatchOptions extends LeaderJobContext, ShardContext {
   readonly store: ResourceStore
-  readonly tell: (event: LoggedEvent) => void
+  readonly emit: (event: LoggedEvent) => void
 }
 
 export class QueueWatch {
@@ -68,7 +68,7 @@ export class QueueWatch {
     const { key, ...name } = resourceName(namespace, queueId)
     const boundMs = durationMs(overdueAfter) ?? 0
     if (boundMs === 0) return
-    const { clock, tell } = this.options
+    const { clock, emit } = this.options
     const { timeoutMs } = queueWatchLimits
     const { oldestDueMs } = await readQueueNumbers(this.options, name, { timeoutMs })
     const nowMs = clock.wallMs()
@@ -78,7 +78,7 @@ export class QueueWatch {
       this.late.add(key)
       const message = `a task of queue ${key} has been due for ${seconds(waitMs)}; `
       const bound = `overdue_after is ${seconds(boundMs)}`
-      tell(metadataEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
+      emit(metadataEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
     }
   }
 }

@@ -41,7 +41,7 @@ async function startShards(t: TestContext, maxCount: number) {
   })
   const shardCount = (): number => shards.length
   const warn = (message: string): void => assert.fail(message)
-  const leading = { leads: () => true, warn, tell: () => {} }
+  const leading = { leads: () => true, warn, emit: () => {} }
   const trimmer = new Trimmer({ store, view, router, clock, shardCount, ...leading })
   return { clock, shards, trimmer }
 }

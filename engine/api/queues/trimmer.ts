@@ -38,7 +38,7 @@ export interface TrimmerOptions extends LeaderJobContext {
   readonly store: ResourceStore
   readonly router: Pick<Router, 'call'>
   readonly shardCount: () => number
-  readonly tell: (event: LoggedEvent) => void
+  readonly emit: (event: LoggedEvent) => void
 }
 
 export class Trimmer {
@@ -61,25 +61,25 @@ export class Trimmer {
     const answers = await Promise.all(
       shards.map((shard) => this.query(shard, { type: 'crowds', shardCount })),
     )
-    const places = new Map<string, RetentionScope>()
+    const scopes = new Map<string, RetentionScope>()
     for (const { crowds } of answers) {
-      for (const place of crowds) places.set(`${place.type} ${place.namespace}/${place.id}`, place)
+      for (const scope of crowds) scopes.set(`${scope.type} ${scope.namespace}/${scope.id}`, scope)
     }
-    for (const place of places.values()) await this.trim(place)
+    for (const scope of scopes.values()) await this.trim(scope)
   }
 
-  private async trim(place: RetentionScope): Promise<void> {
+  private async trim(scope: RetentionScope): Promise<void> {
     const { options } = this
     for (let step = 0; step < trimLimits.stepsMax && this.job.isActive; step += 1) {
-      const shards = shardsOf(place, options.shardCount())
-      const request = { type: 'oldest', place, limit: trimLimits.stepMax } as const
+      const shards = shardsOf(scope, options.shardCount())
+      const request = { type: 'oldest', place: scope, limit: trimLimits.stepMax } as const
       const parts = await Promise.all(shards.map((shard) => this.query(shard, request)))
       const count = parts.reduce((sum, part) => sum + part.count, 0)
       const max = Math.min(...parts.map((part) => part.max))
-      if (count >= max && this.bounds.stopsWhenFull(place)) return await this.stopQueue(place, max)
+      if (count >= max && this.bounds.stopsWhenFull(scope)) return await this.stopQueue(scope, max)
       const excess = oldestOf(parts, count - max)
       if (excess.length === 0) return
-      if (step === 0 && place.type === 'dead') this.emitFull(place, `the oldest go beyond ${max}`)
+      if (step === 0 && scope.type === 'dead') this.emitFull(scope, `the oldest go beyond ${max}`)
       const tasksOf = (i: number) => excess.filter(({ part }) => part === i).map(({ task }) => task)
       await Promise.all(shards.map((shard, i) => this.remove(shard, tasksOf(i))))
     }
@@ -115,7 +115,7 @@ export class Trimmer {
 
   private emitFull({ namespace, id }: Omit<RetentionScope, 'type'>, message: string): void {
     const key = `${namespace}/${id}`
-    this.options.tell(
+    this.options.emit(
       metadataEvent('DEAD_LETTERS_FULL', this.options.clock.wallMs(), { key, message }),
     )
   }

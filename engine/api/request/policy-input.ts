@@ -58,12 +58,12 @@ export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], ma
   }
 }
 
-export function checkRateLimit(place: FieldPath, limit: MessageOutputs['RateLimit'] | null): void {
+export function checkRateLimit(path: FieldPath, limit: MessageOutputs['RateLimit'] | null): void {
   if (limit === null) return
   const range = { min: 0, max: apiLimits.dispatchesPerSecondMax }
-  checkRange(within(place, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
-  checkRange(within(place, 'max_burst_size'), limit.maxBurstSize, range)
-  checkRange(within(place, 'max_concurrent_dispatches'), limit.maxConcurrentDispatches, range)
+  checkRange(within(path, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
+  checkRange(within(path, 'max_burst_size'), limit.maxBurstSize, range)
+  checkRange(within(path, 'max_concurrent_dispatches'), limit.maxConcurrentDispatches, range)
 }
 
 const retryRanges = {
@@ -76,45 +76,45 @@ const retryRanges = {
   ruleBackoff: { min: 0, max: apiLimits.maxBackoffMsMax },
 }
 
-export function checkRetryPolicy(place: FieldPath, policy: WireRetryPolicy | null): void {
+export function checkRetryPolicy(path: FieldPath, policy: WireRetryPolicy | null): void {
   if (policy === null) return
-  const { v, field } = place
+  const { v, field } = path
   const { maxAttempts = 0, backoffMultiplier = 0 } = policy
   const { attemptsUnlimited, attemptsMax } = apiLimits
-  checkRules(policy.rules ?? [], within(place, 'rules'))
-  checkDuration(within(place, 'max_retry_after'), policy.maxRetryAfter, retryRanges.maxRetryAfter)
+  checkRules(policy.rules ?? [], within(path, 'rules'))
+  checkDuration(within(path, 'max_retry_after'), policy.maxRetryAfter, retryRanges.maxRetryAfter)
   if (!Number.isInteger(maxAttempts) || maxAttempts < -1 || maxAttempts > attemptsMax) {
     const rule = `must be 1 to ${attemptsMax}, or -1 for no bound but max_age`
     v.add(`${field}.max_attempts`, `${rule} (the first try counts)`)
   }
-  checkDuration(within(place, 'max_age'), policy.maxAge, retryRanges.maxAge)
+  checkDuration(within(path, 'max_age'), policy.maxAge, retryRanges.maxAge)
   if (maxAttempts === attemptsUnlimited && !policy.maxAge) {
     v.add(`${field}.max_age`, 'is required when max_attempts is -1 (no limit)')
   }
   if (backoffMultiplier !== 0) {
-    checkRange(within(place, 'backoff_multiplier'), backoffMultiplier, retryRanges.multiplier)
+    checkRange(within(path, 'backoff_multiplier'), backoffMultiplier, retryRanges.multiplier)
   }
-  checkRange(within(place, 'jitter'), policy.jitter, retryRanges.jitter)
-  checkDuration(within(place, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
-  checkDuration(within(place, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
+  checkRange(within(path, 'jitter'), policy.jitter, retryRanges.jitter)
+  checkDuration(within(path, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
+  checkDuration(within(path, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
 }
 
 export function checkRetention(
-  place: FieldPath,
+  path: FieldPath,
   retention: MessageOutputs['RetentionPolicy'] | null,
 ): void {
   if (retention === null) return
   const counts = { min: 0, max: apiLimits.keptCountMax }
-  checkDuration(within(place, 'max_age'), retention.maxAge, ages)
-  checkRange(within(place, 'max_count'), retention.maxCount, counts)
+  checkDuration(within(path, 'max_age'), retention.maxAge, ages)
+  checkRange(within(path, 'max_count'), retention.maxCount, counts)
   const named = new Set<string>()
   for (const [i, { state, maxAge }] of retention.byState.entries()) {
-    const at = within(place, `by_state[${i}]`)
+    const at = within(path, `by_state[${i}]`)
     const field = `${at.field}.state`
-    if (!endStates.includes(state)) place.v.add(field, `must be one of ${endStates.join(', ')}`)
-    else if (named.has(state)) place.v.add(field, 'is a duplicate; name each state once')
+    if (!endStates.includes(state)) path.v.add(field, `must be one of ${endStates.join(', ')}`)
+    else if (named.has(state)) path.v.add(field, 'is a duplicate; name each state once')
     named.add(state)
-    if (maxAge === null) place.v.add(`${at.field}.max_age`, 'is required')
+    if (maxAge === null) path.v.add(`${at.field}.max_age`, 'is required')
     checkDuration(within(at, 'max_age'), maxAge, ages)
   }
 }
@@ -124,13 +124,13 @@ const endStates: readonly string[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIR
 )
 
 export function checkDeadLetterPolicy(
-  place: FieldPath,
+  path: FieldPath,
   policy: MessageOutputs['DeadLetterPolicy'] | null,
 ): void {
   if (policy === null) return
-  checkDuration(within(place, 'retention'), policy.retention, ages)
+  checkDuration(within(path, 'retention'), policy.retention, ages)
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }
-  checkRange(within(place, 'max_count'), policy.maxCount, counts)
+  checkRange(within(path, 'max_count'), policy.maxCount, counts)
 }
 
 function checkRules(rules: readonly WireRetryRule[], { v, field }: FieldPath): void {

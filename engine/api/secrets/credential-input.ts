@@ -103,20 +103,20 @@ export function expiryMsOf({ tls }: CredentialMessage): number {
   return tls ? new X509Certificate(tls.certificatePem).validToDate.getTime() : 0
 }
 
-function checkCertificate(place: FieldPath, pem: string): X509Certificate | undefined {
-  return parsed(place, 'a certificate in PEM', () => new X509Certificate(pem))
+function checkCertificate(path: FieldPath, pem: string): X509Certificate | undefined {
+  return parsed(path, 'a certificate in PEM', () => new X509Certificate(pem))
 }
 
 function refuse({ v, field }: FieldPath, why: string): void {
   v.add(field, why)
 }
 
-function parsed<T>(place: FieldPath, what: string, parse: () => T): T | undefined {
+function parsed<T>(path: FieldPath, what: string, parse: () => T): T | undefined {
   try {
     return parse()
   } catch {
     // The parser's message may quote part of the secret.
-    refuse(place, `is not ${what}`)
+    refuse(path, `is not ${what}`)
     return undefined
   }
 }

@@ -1,5 +1,5 @@
 // If this breaks: one request, repeated after a lost answer, is carried out twice: once by the task
-// that held the dedupe key, once by a second one (found by seeds 2173, 30485 and 50158).
+// that held the dedupe key, once by a second one.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

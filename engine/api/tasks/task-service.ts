@@ -236,7 +236,7 @@ function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violat
   const command =
     reservation === undefined
       ? plain
-      : { ...plain, claim: reservation, ...memoryOf(reservation, requestId) }
+      : { ...plain, reservation, ...memoryOf(reservation, requestId) }
   return { origin, name, command, warnings: v.any ? [] : taskWarnings(path, task, definition) }
 }
 
@@ -264,11 +264,11 @@ async function admit(context: TaskContext, tasks: NewTask[], call: CallContext):
 /** What the task adds to the quotas: nothing if it exists. */
 async function unlessKnown(context: TaskContext, task: NewTask, call: CallContext) {
   const { name, command, origin } = task
-  const { claim } = command
-  const read = { tasks: [name.key], dedupeKeys: claim === undefined ? [] : [claim.key] }
+  const { reservation } = command
+  const read = { tasks: [name.key], dedupeKeys: reservation === undefined ? [] : [reservation.key] }
   const [own, holder] = (await readShard(context, name.shard, read, call)).tasks
   // An edit that comes too late for the holder becomes a task of its own.
-  const isDuplicate = holder && (claim?.onConflict !== 'DEBOUNCE' || isWaiting(holder))
+  const isDuplicate = holder && (reservation?.onConflict !== 'DEBOUNCE' || isWaiting(holder))
   return own === undefined ? [{ ...origin.references, isDuplicate: isDuplicate === true }] : []
 }
 

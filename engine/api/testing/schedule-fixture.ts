@@ -111,11 +111,11 @@ export class ScheduleFixture {
     const leading = { store, clock, warn, leads: () => true }
     const steps = operationSteps({ ...context, ...aloneInTheCluster })
     this.runner = new OperationRunner({ ...leading, steps })
-    const tell = ({ type }: LoggedEvent): void => {
+    const emit = ({ type }: LoggedEvent): void => {
       this.told.push(type)
     }
-    this.queueWatch = new QueueWatch({ ...leading, view, router, shardCount, tell })
-    this.trimmer = new Trimmer({ ...leading, view, router, shardCount, tell })
+    this.queueWatch = new QueueWatch({ ...leading, view, router, shardCount, emit })
+    this.trimmer = new Trimmer({ ...leading, view, router, shardCount, emit })
     this.calendarOptions = { ...leading, view, router, shardCount }
     this.calendarChanges = new CalendarChanges(this.calendarOptions)
   }

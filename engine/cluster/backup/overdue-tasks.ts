@@ -14,9 +14,9 @@ const startDeadlineMs = 1
 export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) => Row {
   let clockMs: number | undefined
   return (row) => {
-    const place = keys.parseKey(keys.liveKey(group, row.key))
-    if (place?.type === 'meta') clockMs = decodeMeta(row.value).shard.clockMs
-    if (place?.type !== 'task') return row
+    const parsed = keys.parseKey(keys.liveKey(group, row.key))
+    if (parsed?.type === 'meta') clockMs = decodeMeta(row.value).shard.clockMs
+    if (parsed?.type !== 'task') return row
     // Tasks that were already due at the backup are left alone.
     const sinceMs = defined(clockMs, 'the head of a part comes before its tasks')
     const task = decodeTask(row.value)

@@ -92,7 +92,7 @@ export async function readPart(place: PartPlace, reading: PartReading = {}): Pro
   const { identities, take } = reading
   const path = pathOf(place.store, place.backupId, place.file)
   const stored = bytesOf(place)
-  await using file = new ByteReader(identities ? decrypted(stored, identities, path) : stored)
+  await using file = new PartFileReader(identities ? decrypted(stored, identities, path) : stored)
   const readExactly = async (length: number): Promise<Buffer> => {
     const read = await file.read(length)
     if (read.length < length) throw flaw(path, 'it breaks off')
@@ -203,7 +203,7 @@ class FileDigest {
 }
 
 /** Reads given lengths from chunks of any size. */
-class ByteReader {
+class PartFileReader {
   private readonly chunks: AsyncGenerator<Uint8Array>
   private rest: Uint8Array = new Uint8Array(0)
 

@@ -123,8 +123,8 @@ export class AuditLog {
     for await (const page of this.store.scan({ from, until, limitRows })) {
       for (const { key, value } of page) {
         looked += 1
-        const place = keys.parseKey(key)
-        if (place?.type === 'audit') last = place.index
+        const parsed = keys.parseKey(key)
+        if (parsed?.type === 'audit') last = parsed.index
         const record = unpack(value) as AuditRecord
         const without = withoutHeaderValue(record)
         if (without !== record) rows.push([key, pack(without)])
@@ -205,10 +205,10 @@ export class AuditLog {
     let looked = 0
     for await (const page of this.store.scan({ from, until: end, reverse: true, limitRows })) {
       for (const { key, value } of page) {
-        const place = keys.parseKey(key)
-        if (place?.type !== 'audit') continue
+        const parsed = keys.parseKey(key)
+        if (parsed?.type !== 'audit') continue
         looked += 1
-        yield { ...place, record: unpack(value) as AuditRecord }
+        yield { ...parsed, record: unpack(value) as AuditRecord }
       }
     }
     if (looked === limitRows) yield undefined

@@ -10,17 +10,17 @@ import { allHealthy, type Note } from './journal.ts'
 
 test('a new leader records levels at once, and silence only after it has settled', async () => {
   let nowMs = 0
-  let signs = allHealthy
+  let health = allHealthy
   const detector = new FailureDetector({
     client: {
       propose: async (command) => {
-        signs = (command as Note).signs ?? signs
+        health = (command as Note).signs ?? health
         return undefined as never
       },
     },
     clock: { ...systemClock, monotonicMs: () => nowMs, wallMs: () => nowMs },
     leads: () => true,
-    signs: () => signs,
+    health: () => health,
     nodes: () => [1, 2],
     isAlive: (node) => node === 1,
     levelOf: () => 7,
@@ -35,6 +35,6 @@ test('a new leader records levels at once, and silence only after it has settled
     nowMs = atMs
     detector.maintain()
     await turn()
-    assert.deepEqual(signs, { down, skewed: [], levels }, `at ${atMs} ms`)
+    assert.deepEqual(health, { down, skewed: [], levels }, `at ${atMs} ms`)
   }
 })

@@ -22,7 +22,7 @@ export interface FailureDetectorOptions {
   readonly client: Pick<MetadataClient, 'propose'>
   readonly clock: Clock
   readonly leads: () => boolean
-  readonly signs: () => NodeHealth
+  readonly health: () => NodeHealth
   readonly nodes: () => readonly number[]
   readonly isAlive: (node: number) => boolean
   /** The node's feature level (TOPOLOGY-13); undefined if it has not answered. */
@@ -54,17 +54,19 @@ export class FailureDetector {
     if (nowMs < this.nextMs || this.flight.isRunning) return
     this.nextMs = nowMs + intervalMs
     // Levels do not wait: a node that dies without a recorded one holds back all newer features.
-    const { events, signs } =
+    const { events, health } =
       nowMs < this.settledMs
-        ? { events: [], signs: { ...this.options.signs(), levels: this.levels() } }
+        ? { events: [], health: { ...this.options.health(), levels: this.levels() } }
         : this.look(clock.wallMs())
-    if (isDeepStrictEqual(signs, { levels: [], ...this.options.signs() })) return
-    this.flight.run(() => client.propose({ type: 'Note', events, audits: [], signs }, timeoutMs))
+    if (isDeepStrictEqual(health, { levels: [], ...this.options.health() })) return
+    this.flight.run(() =>
+      client.propose({ type: 'Note', events, audits: [], signs: health }, timeoutMs),
+    )
   }
 
-  private look(atMs: number): { events: LoggedEvent[]; signs: NodeHealth } {
-    const { nodes, isAlive, offsetMs, signs } = this.options
-    const { down, skewed } = signs()
+  private look(atMs: number): { events: LoggedEvent[]; health: NodeHealth } {
+    const { nodes, isAlive, offsetMs, health } = this.options
+    const { down, skewed } = health()
     const events: LoggedEvent[] = []
     const downNow: number[] = []
     const skewedNow: number[] = []
@@ -85,12 +87,12 @@ export class FailureDetector {
         events.push(metadataEvent('CLOCK_SKEW', atMs, { message }))
       }
     }
-    return { events, signs: { down: downNow, skewed: skewedNow, levels: this.levels() } }
+    return { events, health: { down: downNow, skewed: skewedNow, levels: this.levels() } }
   }
 
   private levels(): readonly NodeLevel[] {
-    const { nodes, levelOf, signs } = this.options
-    const before = new Map((signs().levels ?? []).map(({ node, level }) => [node, level]))
+    const { nodes, levelOf, health } = this.options
+    const before = new Map((health().levels ?? []).map(({ node, level }) => [node, level]))
     return nodes().flatMap((node) => {
       const level = levelOf(node) ?? before.get(node)
       return level === undefined ? [] : [{ node, level }]

@@ -25,7 +25,7 @@ const state: Topology = {
 function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, number> }) {
   const { levels = { 1: commandLevel, 2: commandLevel, 3: commandLevel } } = more
   const heard = (node: number): number | undefined => levels[node]
-  return { state, signs: {}, heard, isAlive: () => true, finalized: commandLevel, ...more }
+  return { state, health: {}, heard, isAlive: () => true, finalized: commandLevel, ...more }
 }
 
 test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
@@ -42,9 +42,9 @@ test('TOPOLOGY-13: a command waits until every node has said that it knows it', 
 test('TOPOLOGY-13: a down node counts with its last level, a removed one does not', () => {
   const levels = { 1: commandLevel, 2: commandLevel }
   const isAlive = (node: number): boolean => node !== 3
-  const signs = { levels: [{ node: 3, level: commandLevel }] }
+  const health = { levels: [{ node: 3, level: commandLevel }] }
   assert.deepEqual(nodesWithout(known({ levels, isAlive }), 'ics_url'), [3])
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, signs }), 'ics_url'), [])
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, health }), 'ics_url'), [])
   const drains = [{ node: 3, reason: '', sinceMs: 1, leaves: true }] as const
   const leaving = { ...state, drains }
   assert.deepEqual(nodesWithout(known({ levels, isAlive, state: leaving }), 'ics_url'), [])

@@ -69,7 +69,7 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
 
 export interface KnownLevels {
   readonly state: Topology
-  readonly signs: Pick<NodeHealth, 'levels'>
+  readonly health: Pick<NodeHealth, 'levels'>
   /** The level in the node's last ping answer to this process, if any. */
   readonly heard: (node: number) => number | undefined
   readonly isAlive: (node: number) => boolean
@@ -113,10 +113,10 @@ export function receivingNodes({
 }
 
 function nodesBelow(known: KnownLevels, level: number): number[] {
-  const { signs, heard } = known
+  const { health, heard } = known
   if (level === 0) return []
   const levelOf = (node: number): number =>
-    heard(node) ?? signs.levels?.find((each) => each.node === node)?.level ?? 0
+    heard(node) ?? health.levels?.find((each) => each.node === node)?.level ?? 0
   return receivingNodes(known).filter((id) => levelOf(id) < level)
 }
 

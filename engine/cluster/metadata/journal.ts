@@ -27,7 +27,7 @@ export interface Note {
   readonly type: 'Note'
   readonly events: readonly LoggedEvent[]
   readonly audits: readonly AuditRecord[]
-  /** Node health after these events. Absent: unchanged. */
+  /** Node health after these events, stored under this name. Absent: unchanged. */
   readonly signs?: NodeHealth
 }
 

@@ -126,7 +126,7 @@ export class MetadataGroup {
       leads,
       isAlive,
       levelOf,
-      signs: () => machine.signs,
+      health: () => machine.health,
       nodes: () => machine.state.nodes.map((node) => node.id),
       offsetMs: options.clockOffsetMs,
     })
@@ -169,9 +169,9 @@ export class MetadataGroup {
   }
 
   get levels(): KnownLevels {
-    const { signs, state, resources } = this.machine
+    const { health, state, resources } = this.machine
     const { levelOf: heard, isAlive } = this.options
-    return { state, signs, heard, isAlive, finalized: versionInForce(state, resources).level }
+    return { state, health, heard, isAlive, finalized: versionInForce(state, resources).level }
   }
 
   readonly leads = (): boolean => this.handle.isLeader && this.state.clusterName !== ''

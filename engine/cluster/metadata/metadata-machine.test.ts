@@ -120,7 +120,7 @@ test('queue and node events are recorded and survive a restart', async (t) => {
     client,
     clock,
     leads: () => true,
-    signs: () => machine.signs,
+    health: () => machine.health,
     nodes: () => [1, 2],
     isAlive: (node) => alive.has(node),
     levelOf: () => undefined,
@@ -131,7 +131,7 @@ test('queue and node events are recorded and survive a restart', async (t) => {
     const before = machine.appliedIndex
     watch.maintain()
     const down = [1, 2].filter((node) => !alive.has(node))
-    if (!isDeepStrictEqual(machine.signs.down, down)) {
+    if (!isDeepStrictEqual(machine.health.down, down)) {
       await until(() => machine.appliedIndex > before)
     }
   }
@@ -252,7 +252,7 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
     client,
     clock,
     leads: () => true,
-    signs: () => machine.signs,
+    health: () => machine.health,
     nodes: () => nodes,
     isAlive: () => true,
     levelOf: (node) => heard.get(node),
@@ -263,7 +263,7 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
     await until(() => {
       clock.pass(10_000)
       watch.maintain()
-      return JSON.stringify(machine.signs.levels) === JSON.stringify(expected)
+      return JSON.stringify(machine.health.levels) === JSON.stringify(expected)
     })
   }
   await look([
@@ -280,11 +280,11 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
   await look([[1, 2]])
 })
 
-test('an entry is what every version reads: a note without signs leaves them', async (t) => {
+test('an entry is what every version reads: a note without health leaves them', async (t) => {
   const { machine, client } = await open(t)
-  const signs = { down: [2], skewed: [] }
-  await client.propose({ type: 'Note', events: [], audits: [], signs }, 1_000)
+  const health = { down: [2], skewed: [] }
+  await client.propose({ type: 'Note', events: [], audits: [], signs: health }, 1_000)
   await client.propose({ type: 'Note', events: [], audits: [] }, 1_000)
-  assert.deepEqual(machine.signs, signs)
+  assert.deepEqual(machine.health, health)
   assert.ok(encodeMetadataCommand({ type: 'Note', events: [], audits: [] }).length > 0)
 })

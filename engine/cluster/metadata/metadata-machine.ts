@@ -34,6 +34,7 @@ export type Propose = (command: MetadataCommand, timeoutMs: number) => Promise<M
 interface Stored extends SnapshotMeta {
   readonly state: Topology
   readonly resources?: StoredResources
+  /** Stored under this name. */
   readonly signs?: NodeHealth
   readonly audits?: AuditTotals
 }
@@ -122,7 +123,7 @@ export class MetadataMachine implements StateMachine {
     return this.current.state
   }
 
-  get signs(): NodeHealth {
+  get health(): NodeHealth {
     return this.current.signs ?? allHealthy
   }
 

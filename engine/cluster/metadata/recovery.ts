@@ -56,8 +56,8 @@ function withFirst(
   lost: readonly GivenUp[],
 ): readonly number[] {
   if (nodes.includes(node)) return [node, ...nodes.filter((other) => other !== node)]
-  const place = nodes.findIndex((other) => lost.some((one) => one.node === other))
-  return [node, ...nodes.filter((_, position) => position !== place)]
+  const replaced = nodes.findIndex((other) => lost.some((one) => one.node === other))
+  return [node, ...nodes.filter((_, position) => position !== replaced)]
 }
 
 /** The node has no incarnation until it returns with an empty disk (TOPOLOGY-4). */

@@ -74,9 +74,9 @@ export function mutualTlsPeers(
 function providerOf(certificate: NodeCertificate): experimental.CertificateProvider {
   const watched = new Map<unknown, () => void>()
   const add = <U>(listener: (update: U) => void, updateOf: (material: Material) => U): void => {
-    const tell = (material: Material): void => listener(updateOf(material))
-    watched.set(listener, certificate.watch(tell))
-    queueMicrotask(() => tell(certificate.material))
+    const emit = (material: Material): void => listener(updateOf(material))
+    watched.set(listener, certificate.watch(emit))
+    queueMicrotask(() => emit(certificate.material))
   }
   const remove = (listener: unknown): void => {
     watched.get(listener)?.()

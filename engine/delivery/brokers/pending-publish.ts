@@ -89,7 +89,7 @@ export class PendingPublish implements RunningAttempt {
   }
 
   /** Passes the report to the attempt's callback. */
-  tell(): void {
+  emitReport(): void {
     this.done(defined(this.report, 'the attempt has a report'))
   }
 

@@ -153,8 +153,8 @@ export class Connections {
     connection.isClosed = true
     const { origin, client } = connection
     this.idle.delete(connection)
-    const place = origin.idle.indexOf(connection)
-    if (place !== -1) origin.idle.splice(place, 1)
+    const position = origin.idle.indexOf(connection)
+    if (position !== -1) origin.idle.splice(position, 1)
     origin.connections.delete(connection)
     this.openCount -= 1
     if (origin.connectionCount === 0 && origin.isQueueEmpty) this.origins.delete(origin.name)

@@ -108,7 +108,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     }
   }
 
-  tell(): void {
+  emitReport(): void {
     this.done(defined(this.report, 'the report exists before it is passed on'))
   }
 

@@ -76,8 +76,8 @@ function start(fields: StartFields): void {
     executor.start(attemptOfFields(fields, deadlineOf(fields)), (report) => {
       running.delete(run)
       reports.push(reportFieldsOf(run, report))
-      if (running.size === 0) tell(false)
-      else gathering ??= setTimeout(tell, gatherMs, false)
+      if (running.size === 0) emitReports(false)
+      else gathering ??= setTimeout(emitReports, gatherMs, false)
     }),
   )
 }
@@ -89,7 +89,7 @@ function deadlineOf([, number, run]: StartFields): LeaseDeadline | undefined {
   return { session, run }
 }
 
-function tell(isStopped: boolean): void {
+function emitReports(isStopped: boolean): void {
   clearTimeout(gathering)
   gathering = undefined
   const packed = pack(reports)
@@ -100,6 +100,6 @@ function tell(isStopped: boolean): void {
 
 async function stop(graceMs: number): Promise<void> {
   await executor.stop(graceMs)
-  tell(true)
+  emitReports(true)
   port.close()
 }

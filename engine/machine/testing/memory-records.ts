@@ -18,7 +18,7 @@ import { deadRowOf } from '../tasks.ts'
 export class MemoryRecords implements RecordReader {
   readonly #tasks = new Map<string, TaskRecord>()
   readonly #schedules = new Map<string, ScheduleRecord>()
-  readonly #claims = new Map<string, ReservationRecord>()
+  readonly #reservations = new Map<string, ReservationRecord>()
   readonly #due = new Map<string, DueRow>()
   readonly #dead = new Map<string, DeadRow>()
   meta: ShardMeta = emptyShardMeta
@@ -32,13 +32,13 @@ export class MemoryRecords implements RecordReader {
   }
 
   readReservation(key: string): ReservationRecord | undefined {
-    return copyOf(this.#claims.get(key))
+    return copyOf(this.#reservations.get(key))
   }
 
   /** Ascending by key. */
-  claims(): ReservationRecord[] {
-    const claims = [...this.#claims.values()].sort((a, b) => compareText(a.key, b.key))
-    return claims.map((claim) => ({ ...claim }))
+  reservations(): ReservationRecord[] {
+    const reservations = [...this.#reservations.values()].sort((a, b) => compareText(a.key, b.key))
+    return reservations.map((reservation) => ({ ...reservation }))
   }
 
   /** By the key of their task, ascending. */
@@ -101,10 +101,13 @@ export class MemoryRecords implements RecordReader {
 
   #writeRecord(change: RecordChange): void {
     const { key } = change
-    if (change.type === 'claim') {
-      assert(change.record !== undefined || this.#claims.has(key), 'a removed claim is stored')
-      if (change.record === undefined) this.#claims.delete(key)
-      else this.#claims.set(key, { ...change.record })
+    if (change.type === 'reservation') {
+      assert(
+        change.record !== undefined || this.#reservations.has(key),
+        'a removed reservation is stored',
+      )
+      if (change.record === undefined) this.#reservations.delete(key)
+      else this.#reservations.set(key, { ...change.record })
       return
     }
     if (change.type === 'task') {

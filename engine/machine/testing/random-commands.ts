@@ -95,7 +95,11 @@ function randomWrite(prng: Prng, leader: Machine): Command {
     const definition = randomDefinition(prng, leader.clockMs)
     const create = { type: 'CreateTask', key, definition, requestHash: request } as const
     if (prng.range(0, 3) > 0) return create
-    return { ...create, claim: randomClaim(prng), memoryMs: prng.pick([undefined, 0, 5_000]) }
+    return {
+      ...create,
+      reservation: randomReservation(prng),
+      memoryMs: prng.pick([undefined, 0, 5_000]),
+    }
   }
   const version = leader.readTask(key)?.version ?? 1
   const expectedVersion = prng.pick([0, version, version, version + 1])
@@ -147,14 +151,15 @@ function randomChange(
   }
 }
 
-function randomClaim(prng: Prng): Reservation {
-  const claim: Reservation = {
+function randomReservation(prng: Prng): Reservation {
+  const reservation: Reservation = {
     key: prng.pick(['n/q\nk0', 'n/q\nk1', 'n/q\nk2']),
     windowMs: prng.pick([0, 0, 1, 4_000, 50_000]),
     onConflict: prng.pick(['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE']),
   }
-  const maxWaitMs = claim.onConflict === 'DEBOUNCE' ? prng.pick([undefined, 0, 2_000]) : undefined
-  return maxWaitMs === undefined ? claim : { ...claim, maxWaitMs }
+  const maxWaitMs =
+    reservation.onConflict === 'DEBOUNCE' ? prng.pick([undefined, 0, 2_000]) : undefined
+  return maxWaitMs === undefined ? reservation : { ...reservation, maxWaitMs }
 }
 
 function randomGrant(prng: Prng, leader: Machine): Command {

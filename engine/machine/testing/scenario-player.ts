@@ -51,7 +51,8 @@ export class ScenarioPlayer {
     const index = this.#machine.appliedIndex + 1
     const outcomes = this.#machine.apply({ index, term: 1 }, { atMs: this.#atMs, commands })
     const told = outcomes.map(
-      (outcome, at) => `#${index} ${tell(this.#machine, commands[at] as Command, outcome)}`,
+      (outcome, at) =>
+        `#${index} ${describeOutcome(this.#machine, commands[at] as Command, outcome)}`,
     )
     return [...told, ...this.#differences()]
   }
@@ -157,10 +158,10 @@ export class ScenarioPlayer {
       return all.length === 0 ? ['nothing'] : all
     },
     /** Who holds a dedupe key. */
-    claim: (line) => {
-      const claim = this.#machine.readReservation(word(line, 0))
-      if (claim === undefined) return ['free']
-      return [`${claim.task} until=${claim.untilMs || 'its end'}`]
+    reservation: (line) => {
+      const reservation = this.#machine.readReservation(word(line, 0))
+      if (reservation === undefined) return ['free']
+      return [`${reservation.task} until=${reservation.untilMs || 'its end'}`]
     },
     /** What the last entry took from executors. */
     revoked: () => {
@@ -185,7 +186,7 @@ export class ScenarioPlayer {
       key: word(line, 0),
       definition: definitionOf(line),
       requestHash: numberOf(line.options, 'request', 0),
-      ...claimOf(line),
+      ...reservationOf(line),
     }),
     update: (line) => ({
       type: 'UpdateTask',
@@ -405,23 +406,27 @@ function extraOf(
 }
 
 /** `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
-function claimOf({ options }: Line): { readonly claim?: Reservation } {
+function reservationOf({ options }: Line): { readonly reservation?: Reservation } {
   const key = options.get('key')
   if (key === undefined) return {}
   const onConflict = (options.get('conflict') ?? 'REJECT') as Reservation['onConflict']
-  const claim = { key, windowMs: numberOf(options, 'window', 0), onConflict }
+  const reservation = { key, windowMs: numberOf(options, 'window', 0), onConflict }
   const hasWait = options.has('max-wait')
-  return { claim: hasWait ? { ...claim, maxWaitMs: numberOf(options, 'max-wait', 0) } : claim }
+  return {
+    reservation: hasWait
+      ? { ...reservation, maxWaitMs: numberOf(options, 'max-wait', 0) }
+      : reservation,
+  }
 }
 
 function describeExtra(extra: TaskExtra): string {
-  const { endNote, redriveCount, attemptsBefore, snoozeCount, claim, cause } = extra
+  const { endNote, redriveCount, attemptsBefore, snoozeCount, reservation, cause } = extra
   const told: string[] = []
   if (endNote !== '') told.push(`because: ${endNote}`)
   if (redriveCount > 0) told.push(`redriven ${redriveCount}, after ${attemptsBefore} attempts`)
   else if (attemptsBefore > 0) told.push(`${attemptsBefore} attempts not counted`)
   if (snoozeCount > 0) told.push(`snoozed ${snoozeCount}`)
-  if (claim !== undefined) told.push(`holds ${claim.key}`)
+  if (reservation !== undefined) told.push(`holds ${reservation.key}`)
   if (cause !== undefined) {
     const { task, event } = cause
     told.push(`tells ${event} of ${task.key} as ${task.state} ${task.endReason}`)
@@ -429,7 +434,7 @@ function describeExtra(extra: TaskExtra): string {
   return told.join('; ')
 }
 
-function tell(machine: Machine, command: Command, outcome: Outcome): string {
+function describeOutcome(machine: Machine, command: Command, outcome: Outcome): string {
   if (!outcome.ok) {
     const by = outcome.heldBy === undefined ? '' : ` by ${outcome.heldBy}`
     return `refused ${outcome.code}${by} version=${outcome.version}`

@@ -104,7 +104,7 @@ function attemptSpan({ was, task }: Change, lease: Lease, trace: TaskTrace): End
     const isSnoozed = (task.extra?.snoozeCount ?? 0) > (was.extra?.snoozeCount ?? 0)
     attributes['schedd.attempt.outcome'] = isSnoozed ? 'SNOOZED' : 'RELEASED'
   }
-  const tokenBefore = Math.max(was.attempts.at(-1)?.token ?? 0, was.extra?.undone?.token ?? 0)
+  const tokenBefore = Math.max(was.attempts.at(-1)?.token ?? 0, was.extra?.released?.token ?? 0)
   return {
     name: 'attempt',
     kind: target.webhook ? SpanKind.CLIENT : SpanKind.PRODUCER,

@@ -9,15 +9,15 @@ import { StandingClock } from '#engine/testing/solo-group'
 import {
   LimitPlay,
   type LimitWorld,
-  onePlace,
-  playPlaces,
+  oneScope,
+  playScopes,
   taskOfKey,
   tryStart,
 } from '../testing/limit-simulation.ts'
 import { GrantLimits } from './grant-limits.ts'
 import { allowanceLimits, RateLimiterHome } from './rate-limiter.ts'
 
-const { queue: place } = playPlaces
+const { queue: place } = playScopes
 const home = 1 as GroupId
 
 const free = Number.POSITIVE_INFINITY
@@ -37,7 +37,7 @@ test('what is in flight stays within the concurrency, and all of it runs (B2-B4)
   ): Promise<void> => {
     const limit = { ratePerSecond: free, burst: 1, concurrentMax, slowStartMs: 0 }
     const runMs = 15_000 + (world.tasks / concurrentMax) * 1_500
-    const play = new LimitPlay({ ...world, view: onePlace(limit), runMs })
+    const play = new LimitPlay({ ...world, view: oneScope(limit), runMs })
     await play.run()
     assert.ok(play.peak <= concurrentMax, `${play.peak} in flight`)
     if (world.lost <= 50) assert.equal(play.left(), 0, 'all were started')
@@ -48,7 +48,7 @@ test('what is in flight stays within the concurrency, and all of it runs (B2-B4)
 test('a limit below the number of shards goes around them', async () => {
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 1, slowStartMs: 0 }
   const world = { shards: 4, tasks: 4_000, seed: 3, lost: 0, homeChangesAt: 0, runMs: 40_000 }
-  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  const play = new LimitPlay({ ...world, view: oneScope(limit) })
   await play.run()
   assert.ok(Math.min(...play.startedOf) >= 15, `${play.startedOf.join(', ')} of the shards`)
 })
@@ -57,7 +57,7 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
   const run = async (world: Omit<LimitWorld, 'view' | 'runMs'>, rate: number): Promise<void> => {
     const limit = { ratePerSecond: rate, burst: 5, concurrentMax: free, slowStartMs: 0 }
     const runMs = 5_000 + (world.tasks / rate) * 2_000
-    const play = new LimitPlay({ ...world, view: onePlace(limit), runMs })
+    const play = new LimitPlay({ ...world, view: oneScope(limit), runMs })
     await play.run()
     assertRate(play.startedMs, rate, 5)
     if (world.lost === 0) assert.equal(play.left(), 0, 'all were started')
@@ -69,7 +69,7 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
 test('a rate is used up while there is enough to start', async () => {
   const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 0 }
   const world = { shards: 16, tasks: 5_000, seed: 1, lost: 0, homeChangesAt: 0, runMs: 20_000 }
-  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  const play = new LimitPlay({ ...world, view: oneScope(limit) })
   await play.run()
   assert.ok(play.startedMs.length >= 1_900, `${play.startedMs.length} of 2,000`)
 })
@@ -77,7 +77,7 @@ test('a rate is used up while there is enough to start', async () => {
 test('a rate begins with a tenth and grows', async () => {
   const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 10_000 }
   const world = { shards: 4, tasks: 5_000, seed: 2, lost: 0, homeChangesAt: 0, runMs: 12_000 }
-  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  const play = new LimitPlay({ ...world, view: oneScope(limit) })
   await play.run()
   const within = (fromMs: number, untilMs: number): number => {
     const zeroMs = play.startedMs[0] ?? 0
@@ -110,7 +110,7 @@ test('scopes rotate when one request cannot hold them all', async () => {
   const names = Array.from({ length: count }, (_, at) => `default/mail/${at}`)
   const limit = { ratePerSecond: 1, burst: 1, concurrentMax: free, slowStartMs: 0 }
   const limits = new GrantLimits({
-    view: { ...onePlace(limit), scopesOf: (_task, _queue, key) => [`default/mail/${key}`] },
+    view: { ...oneScope(limit), scopesOf: (_task, _queue, key) => [`default/mail/${key}`] },
     clock,
     used: () => 0,
     waiting: () => 1,
@@ -137,7 +137,7 @@ for (const ratePerSecond of [free, 100]) {
   test(`a slot that was just freed is no rate limit, at ${ratePerSecond} a second`, async () => {
     let used = 1
     const limits = new GrantLimits({
-      view: onePlace({ ratePerSecond, burst: 10, concurrentMax: 1, slowStartMs: 0 }),
+      view: oneScope({ ratePerSecond, burst: 10, concurrentMax: 1, slowStartMs: 0 }),
       clock: new StandingClock(),
       used: () => used,
       waiting: () => 1,

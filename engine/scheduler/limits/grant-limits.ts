@@ -23,7 +23,7 @@ export interface GrantLimitsOptions {
   readonly waiting: (scope: LimitScope) => number
   readonly homeOf: (scope: LimitScope) => GroupId
   /** Makes the machine count each attempt in flight in one more scope. */
-  readonly setLeaseScope?: (pausedScopeOf: (task: TaskRecord) => LimitScope | undefined) => void
+  readonly setLeaseScope?: (scopeOf: (task: TaskRecord) => LimitScope | undefined) => void
   /** Rejects when the home did not answer in time. */
   readonly request: (
     home: GroupId,

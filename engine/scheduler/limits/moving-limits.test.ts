@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
-import { LimitPlay, playPlaces } from '../testing/limit-simulation.ts'
+import { LimitPlay, playScopes } from '../testing/limit-simulation.ts'
 import { LimitView } from './limit-view.ts'
 import { allowanceLimits, DistributedRateLimiter } from './rate-limiter.ts'
 
@@ -32,7 +32,7 @@ const records = {
 }
 
 function setLimit({ table }: SoloTable, kind: keyof typeof records, limit: Limit): void {
-  const key = playPlaces[kind === 'hostLimit' ? 'host' : kind]
+  const key = playScopes[kind === 'hostLimit' ? 'host' : kind]
   const expected = table.get(kind, key)?.version ?? 'absent'
   const changes = [{ kind, key, expected, value: records[kind](limit) } as const]
   assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)

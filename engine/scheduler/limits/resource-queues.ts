@@ -54,8 +54,8 @@ export const concurrencyKeys: LimitedResource = {
     return concurrencyKey === '' ? '' : `${siblingKey(key, queue)}/${concurrencyKey}`
   },
   signalOf: (attempt) => {
-    const sign = signalOf(attempt)
-    return sign === 'SILENT' ? 'NONE' : sign
+    const signal = signalOf(attempt)
+    return signal === 'SILENT' ? 'NONE' : signal
   },
 }
 
@@ -69,7 +69,7 @@ const answersPerWeight = 128
 const quickRestMs = 20
 
 interface Permit {
-  readonly pass: HostPermit
+  readonly permit: HostPermit
   readonly task: number
 }
 
@@ -110,31 +110,31 @@ export class ResourceQueues {
     this.metQuick = false
     const before = this.leased.size
     const nowMs = this.monotonicMs()
-    for (const [key, { pass, task, token }] of this.leased) {
+    for (const [key, { permit, task, token }] of this.leased) {
       if (machine.leaseTokenOf(task) === token) {
         if (!machine.isTakenOver(task)) continue
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.leased.delete(key)
-        this.breakers.leave(pass, 'ANSWERED', nowMs)
+        this.breakers.leave(permit, 'ANSWERED', nowMs)
         continue
       }
       this.leased.delete(key)
       const record = machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
       const retryAfterMs = attempt?.details?.retryAfterMs
-      if (this.of === hosts && attempt !== undefined) this.receivers.note(pass.host, attempt)
+      if (this.of === hosts && attempt !== undefined) this.receivers.note(permit.host, attempt)
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
-      const sign = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
-      this.breakers.leave(pass, sign, nowMs, retryAfterMs)
+      const signal = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
+      this.breakers.leave(permit, signal, nowMs, retryAfterMs)
     }
     if (this.leased.size < before) this.onRoom()
   }
 
   /** The leadership has ended; the next leader counts from zero. */
   reset(): void {
-    for (const { pass } of [...this.leased.values(), ...this.planned.values()]) {
-      this.breakers.leave(pass, 'NONE', this.monotonicMs())
+    for (const { permit } of [...this.leased.values(), ...this.planned.values()]) {
+      this.breakers.leave(permit, 'NONE', this.monotonicMs())
     }
     this.leased.clear()
     this.planned.clear()
@@ -199,24 +199,24 @@ export class ResourceQueues {
 
   private acquire(task: TaskRecord): void {
     const host = this.hostOf(task)
-    const pass = host === '' ? undefined : this.breakers.enter(host, this.monotonicMs())
-    if (pass !== undefined) this.planned.set(task.key, { pass, task: task.number })
+    const permit = host === '' ? undefined : this.breakers.enter(host, this.monotonicMs())
+    if (permit !== undefined) this.planned.set(task.key, { permit, task: task.number })
   }
 
   /** Marks tasks that run on other nodes. */
   moveAway(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
-      const permit = this.planned.get(key)
-      if (permit !== undefined) this.breakers.moveAway(permit.pass)
+      const planned = this.planned.get(key)
+      if (planned !== undefined) this.breakers.moveAway(planned.permit)
     }
   }
 
   /** The entry with the grants was applied or failed: tasks without a lease return their permit. */
   settled(machine: Machine): void {
-    for (const [key, { pass, task }] of this.planned) {
+    for (const [key, { permit, task }] of this.planned) {
       const token = machine.leaseTokenOf(task)
-      if (token === undefined) this.breakers.leave(pass, 'NONE', this.monotonicMs())
-      else this.leased.set(key, { pass, task, token })
+      if (token === undefined) this.breakers.leave(permit, 'NONE', this.monotonicMs())
+      else this.leased.set(key, { permit, task, token })
     }
     this.planned.clear()
   }

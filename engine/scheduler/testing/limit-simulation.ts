@@ -1,4 +1,4 @@
-// Shards that start what they may of one limited place, for tests: one home, answers that come late
+// Shards that start what they may of one limited scope, for tests: one home, answers that come late
 // or never, leaderships that move, attempts that end. Time stands but for its steps.
 // Owns: the world around the limits.  Does not: judge what happened (the tests do).
 
@@ -18,15 +18,15 @@ import {
 } from '../limits/rate-limiter.ts'
 
 const home = 1 as GroupId
-/** Of the shards, the one that is the home of every place. */
+/** Of the shards, the one that is the home of every scope. */
 const homeShard = 0
 const stepMs = 5
 const queue = 'mail'
 const playedKey = 'k'
 const targetUrl = 'https://api.example/hook'
 
-/** Places in which every task of a play stands, if they are limited. */
-export const playPlaces = {
+/** Scopes in which every task of a play stands, if they are limited. */
+export const playScopes = {
   queue: `default/${queue}`,
   key: `default/${queue}/${playedKey}`,
   host: `default//${new URL(targetUrl).origin}`,
@@ -66,10 +66,10 @@ export interface LimitWorld {
   readonly unledMs?: number
 }
 
-/** Every task stands in the place. */
-export function onePlace(limit: ScopeLimit): LimitWorld['view'] {
+/** Every task stands in the scope. */
+export function oneScope(limit: ScopeLimit): LimitWorld['view'] {
   return {
-    scopesOf: () => [playPlaces.queue],
+    scopesOf: () => [playScopes.queue],
     limitOf: () => limit,
     limitedHosts: () => new Set(),
     weightOf: () => 0,
@@ -87,12 +87,12 @@ interface Call {
 export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
   const { key, definition } = task
   const host = limits.hostScopeOf(task)
-  const places = [
+  const scopes = [
     ...(host === undefined ? [] : [host]),
     ...limits.scopesOf(key, definition.queue, definition.extra?.concurrencyKey),
   ]
-  if (places.some((at) => limits.blockedAt(at) !== undefined)) return false
-  limits.take(places)
+  if (scopes.some((at) => limits.blockedAt(at) !== undefined)) return false
+  limits.take(scopes)
   return true
 }
 

@@ -9,7 +9,7 @@ const numberBytes = 8
 /** A compact number is one byte, or one of these followed by the number in that form. */
 const follows = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
 
-export class ByteWriter {
+export class PackedWriter {
   readonly #scratch = new Scratch()
   #bytes: Buffer = this.#scratch.bytes
   #view = viewOf(this.#bytes)
@@ -85,7 +85,7 @@ export class ByteWriter {
   }
 }
 
-export class ByteReader {
+export class PackedReader {
   /** The whole record, for the fields at fixed places. */
   readonly view: DataView
   readonly #bytes: Buffer
@@ -135,7 +135,7 @@ export class ByteReader {
     return this.#bytes.subarray(from, this.#at)
   }
 
-  list<T>(count: number, read: (from: ByteReader) => T): T[] {
+  list<T>(count: number, read: (from: PackedReader) => T): T[] {
     // An array that grows by `push` takes room for sixteen.
     if (count === 1) return [read(this)]
     const list: T[] = []

@@ -89,7 +89,7 @@ const declared: Declarations = {
     key: text,
     definition,
     requestHash: number,
-    claim: optional(reservation, 0),
+    reservation: optional(reservation, 0),
     memoryMs: optional(number, 0),
   },
   UpdateTask: { code: 3, ...target, definition, requestHash: number },

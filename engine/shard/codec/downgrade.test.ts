@@ -12,21 +12,21 @@ const older = (command: Command): Command => commandFromFields(downgrade(command
 
 const named = { type: 'CreateTask', key: 'default/a' } as const
 const create = { ...named, definition: anyDefinition, requestHash: 7 }
-const claim = { key: 'k', windowMs: 5, onConflict: 'DEBOUNCE' } as const
+const reservation = { key: 'k', windowMs: 5, onConflict: 'DEBOUNCE' } as const
 
 test('TOPOLOGY-17: what older nodes do not know is left out, and all else stays', () => {
   for (const maxWaitMs of [0, 60_000]) {
-    const bounded = { ...claim, maxWaitMs }
-    assert.deepEqual(older({ ...create, claim: bounded }), { ...create, claim })
+    const bounded = { ...reservation, maxWaitMs }
+    assert.deepEqual(older({ ...create, reservation: bounded }), { ...create, reservation })
     const kept = { ...create, memoryMs: 9 }
-    assert.deepEqual(older({ ...kept, claim: bounded }), { ...kept, claim })
+    assert.deepEqual(older({ ...kept, reservation: bounded }), { ...kept, reservation })
   }
 })
 
 test('TOPOLOGY-17: what an older build says itself is the same, byte for byte', () => {
   const said: CommandFields[] = [
-    commandToFields({ ...create, claim }),
-    commandToFields({ ...create, claim, memoryMs: 9 }),
+    commandToFields({ ...create, reservation }),
+    commandToFields({ ...create, reservation, memoryMs: 9 }),
     commandToFields(create),
     commandToFields({ type: 'RenewSession', sessionId: 1 }),
   ]

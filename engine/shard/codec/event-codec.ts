@@ -6,7 +6,7 @@
 
 import { Packr } from 'msgpackr'
 import { type MachineEvent, namesByCode, taskStates } from '#machine'
-import { ByteReader, ByteWriter } from './byte-cursor.ts'
+import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import type { StateFormat } from './record-codec.ts'
 
 export interface EventPosition {
@@ -74,7 +74,7 @@ const has = { index: 1, atMs: 2, attempt: 4, queue: 8, details: 16 } as const
 const noEvent = { atMs: 0, attempt: 0, queue: '' }
 
 const packr = new Packr({ useRecords: false })
-const out = new ByteWriter()
+const out = new PackedWriter()
 
 /** The bytes are valid until the next call. */
 export function encodeEvents(entries: readonly EntryEvents[], format: StateFormat): Uint8Array {
@@ -128,7 +128,7 @@ function writeChanged(event: LoggedEvent, index: number, changed: number): void 
 }
 
 function unpackFields(stored: Uint8Array): EventFields[] {
-  const from = new ByteReader(stored, 1)
+  const from = new PackedReader(stored, 1)
   const all: EventFields[] = []
   let { atMs, attempt, queue } = noEvent
   let index = 0

@@ -98,7 +98,7 @@ const kept: TaskDefinition = {
     ],
   },
 }
-const claim = { key: 'default/mail\norder 7', windowMs: 60_000 } as const
+const reservation = { key: 'default/mail\norder 7', windowMs: 60_000 } as const
 const hash = 2 ** 52 + 1
 const result = {
   task: 12,
@@ -137,8 +137,14 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     { type: 'CreateTask', key: 'default/a', definition: spread, requestHash: 0 },
     ...(['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'] as const).map(
       (onConflict): Command & { type: 'CreateTask' } => {
-        const held = { ...claim, onConflict }
-        return { type: 'CreateTask', key: 'default/a', definition, requestHash: 0, claim: held }
+        const held = { ...reservation, onConflict }
+        return {
+          type: 'CreateTask',
+          key: 'default/a',
+          definition,
+          requestHash: 0,
+          reservation: held,
+        }
       },
     ),
     { type: 'CreateTask', key: 'default/a', definition: keyed, requestHash: 0 },
@@ -148,7 +154,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
       key: 'default/a',
       definition,
       requestHash: hash,
-      claim: { ...claim, onConflict: 'REPLACE' },
+      reservation: { ...reservation, onConflict: 'REPLACE' },
       memoryMs: 86_400_000,
     },
     ...workers.pulledTasks(definition),
@@ -157,7 +163,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
       key: 'default/a',
       definition,
       requestHash: hash,
-      claim: { ...claim, onConflict: 'DEBOUNCE', maxWaitMs: 60_000 },
+      reservation: { ...reservation, onConflict: 'DEBOUNCE', maxWaitMs: 60_000 },
       memoryMs: 9,
     },
   ],
@@ -331,7 +337,7 @@ const taskView: TaskRecord = {
     snoozeCount: 1,
     redriveCount: 2,
     attemptsBefore: 3,
-    claim: { ...claim, onConflict: 'REPLACE' },
+    reservation: { ...reservation, onConflict: 'REPLACE' },
     cause: { event: 'DEAD_LETTER', includesPayload: true, atMs: 1_800_000_000_000, task },
   },
 }

@@ -20,7 +20,7 @@ import {
   type RetryPolicy,
   type TaskDefinition,
 } from '#machine'
-import { ByteReader, ByteWriter } from './byte-cursor.ts'
+import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { type CommandFields, commandFromFields } from './command-codec.ts'
 import { isSamePolicy, sharedPolicy } from './definition-codec.ts'
 import { oneOf, packr } from './layout.ts'
@@ -45,7 +45,7 @@ type Settings = Omit<TaskDefinition, 'fireAtMs' | 'spec' | 'extra'>
 const guarantee = oneOf(deliveryGuarantees, 'delivery guarantee')
 const outcome = oneOf(namesByCode(attemptOutcomes, 'command'), 'outcome')
 const failureKind = oneOf(failureKinds, 'failure kind')
-const out = new ByteWriter()
+const out = new PackedWriter()
 
 export interface PackedEntry {
   readonly payload: Uint8Array
@@ -77,7 +77,7 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
 }
 
 export function unpackEntry(payload: Uint8Array): CommandBatch {
-  const from = new ByteReader(payload, 1)
+  const from = new PackedReader(payload, 1)
   const atMs = from.compact()
   const commands: Command[] = []
   let settings: Settings | undefined
@@ -98,8 +98,8 @@ function isPackable(command: Command): command is CreateTask | GrantLeases | Com
   if (command.type === 'GrantLeases') return command.worker === undefined
   if (command.type === 'CompleteAttempts') return command.results.every(isWellFormed)
   if (command.type !== 'CreateTask') return false
-  const { key, definition, claim, memoryMs } = command
-  if ((claim ?? memoryMs ?? definition.extra) !== undefined) return false
+  const { key, definition, reservation, memoryMs } = command
+  if ((reservation ?? memoryMs ?? definition.extra) !== undefined) return false
   return key.isWellFormed() && definition.queue.isWellFormed()
 }
 
@@ -132,7 +132,7 @@ function writeCreation(command: CreateTask, settings: Settings | undefined): Set
   return definition
 }
 
-function readCreation(from: ByteReader, settings: Settings): CreateTask {
+function readCreation(from: PackedReader, settings: Settings): CreateTask {
   const requestHash = from.compact()
   const definition: TaskDefinition = {
     fireAtMs: from.compact(),
@@ -177,7 +177,7 @@ function writeSettings(settings: Settings): void {
   out.compact(retry.maxAgeMs)
 }
 
-function readSettings(from: ByteReader): Settings {
+function readSettings(from: PackedReader): Settings {
   return {
     queue: from.text(),
     priority: from.compact(),
@@ -189,7 +189,7 @@ function readSettings(from: ByteReader): Settings {
   }
 }
 
-function readRetry(from: ByteReader): RetryPolicy {
+function readRetry(from: PackedReader): RetryPolicy {
   return {
     maxAttempts: from.compact(),
     minBackoffMs: from.compact(),
@@ -212,13 +212,13 @@ function writeGrant({ type, sessionId, start, keys }: GrantLeases): GrantLeases 
   return { type, sessionId, start, keys: [...keys] }
 }
 
-function readGrant(from: ByteReader): GrantLeases {
+function readGrant(from: PackedReader): GrantLeases {
   const sessionId = from.compact()
   const start = from.byte() === 1
   return { type: 'GrantLeases', sessionId, start, keys: from.list(from.compact(), readKey) }
 }
 
-const readKey = (from: ByteReader): string => from.text()
+const readKey = (from: PackedReader): string => from.text()
 
 function writeResults({ sessionId, results }: CompleteAttempts): void {
   out.byte(forms.results)
@@ -227,7 +227,7 @@ function writeResults({ sessionId, results }: CompleteAttempts): void {
   for (const result of results) writeResult(result)
 }
 
-function readResults(from: ByteReader): CompleteAttempts {
+function readResults(from: PackedReader): CompleteAttempts {
   const sessionId = from.compact()
   return { type: 'CompleteAttempts', sessionId, results: from.list(from.compact(), readResult) }
 }
@@ -259,7 +259,7 @@ function writeResult(result: AttemptResult): void {
   out.text(details.contentType)
 }
 
-function readResult(from: ByteReader): AttemptResult {
+function readResult(from: PackedReader): AttemptResult {
   const flags = from.byte()
   const result: { -readonly [K in keyof AttemptResult]: AttemptResult[K] } = {
     task: from.compact(),

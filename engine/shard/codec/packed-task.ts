@@ -19,7 +19,7 @@ import {
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import { ByteReader, ByteWriter } from './byte-cursor.ts'
+import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { sharedPolicy, taskState } from './definition-codec.ts'
 import { oneOf, packr } from './layout.ts'
 import { type RareParts, rareParts } from './task-layout.ts'
@@ -68,7 +68,7 @@ const hasDetails = 1
 const isTruncated = 2
 const hasWorker = 4
 
-const out = new ByteWriter()
+const out = new PackedWriter()
 const noRareParts: RareParts = {
   lease: undefined,
   origin: undefined,
@@ -106,7 +106,7 @@ export function packTask(task: TaskRecord): Uint8Array {
 
 /** A caller that knows the key saves a string, and a Map's hashing of it. */
 export function unpackTask(stored: Uint8Array, expectedKey?: string): TaskRecord {
-  const from = new ByteReader(stored, headBytes)
+  const from = new PackedReader(stored, headBytes)
   const head = from.view
   assert(head.getUint8(at.format) === packedFormat, 'a packed record begins with its format')
   const plain = readDefinition(from)
@@ -159,7 +159,7 @@ function writeDefinition(head: DataView, definition: TaskDefinition): void {
 /** Tasks that are read one after the other mostly share their queue. */
 let lastQueue = ''
 
-function readDefinition(from: ByteReader): TaskDefinition {
+function readDefinition(from: PackedReader): TaskDefinition {
   const head = from.view
   lastQueue = from.text(lastQueue)
   return {
@@ -192,7 +192,7 @@ function writeRequest({ hash, version, attempt }: IdempotencyRecord): void {
   out.number(attempt)
 }
 
-function readRequest(from: ByteReader): IdempotencyRecord {
+function readRequest(from: PackedReader): IdempotencyRecord {
   return { hash: from.number(), version: from.number(), attempt: from.number() }
 }
 
@@ -214,7 +214,7 @@ function writeAttempt(attempt: AttemptRecord): void {
   if (worker !== undefined) out.text(worker)
 }
 
-function readAttempt(from: ByteReader): AttemptRecord {
+function readAttempt(from: PackedReader): AttemptRecord {
   const flags = from.byte()
   const attempt: { -readonly [K in keyof AttemptRecord]: AttemptRecord[K] } = {
     attempt: from.number(),
@@ -242,7 +242,7 @@ function writeDetails(details: AttemptDetails): void {
   out.number(details.nextAttemptAtMs)
 }
 
-function readDetails(from: ByteReader, truncated: boolean): AttemptDetails {
+function readDetails(from: PackedReader, truncated: boolean): AttemptDetails {
   return {
     kind: failureKind.decode(from.byte()),
     errorType: from.text(),

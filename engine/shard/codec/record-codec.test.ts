@@ -15,7 +15,7 @@ import {
   type TimerKind,
 } from '#machine'
 import { keys } from '#storage'
-import { claimRecord, schedule, task } from '../testing/random-records.ts'
+import { reservationRecord, schedule, task } from '../testing/random-records.ts'
 import { list, natural, record } from '../testing/random-values.ts'
 import { decodeDueRow, encodeDueValue } from './due-codec.ts'
 import { packr } from './layout.ts'
@@ -30,7 +30,7 @@ import {
   encodeTask,
 } from './record-codec.ts'
 
-test('tasks, schedules and claims are read as they were written', () => {
+test('tasks, schedules and reservations are read as they were written', () => {
   fc.assert(
     fc.property(task, (drawn) => assert.deepEqual(decodeTask(encodeTask(drawn)), drawn)),
     { numRuns: 300 },
@@ -41,7 +41,7 @@ test('tasks, schedules and claims are read as they were written', () => {
     }),
   )
   fc.assert(
-    fc.property(claimRecord, (drawn) =>
+    fc.property(reservationRecord, (drawn) =>
       assert.deepEqual(decodeReservation(encodeReservation(drawn)), drawn),
     ),
   )

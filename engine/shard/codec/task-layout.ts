@@ -95,11 +95,11 @@ const extra = recordLayout<TaskExtra>(9, {
   snoozeCount: number,
   redriveCount: number,
   attemptsBefore: number,
-  claim: orNone(reservation),
+  reservation: orNone(reservation),
   cause: orNone(cause),
   isReplaced: optional(flag, 0),
   // No lease has the token 0.
-  undone: optional(released, [0, 0], (stored: number[]) => stored[0] === 0),
+  released: optional(released, [0, 0], (stored: number[]) => stored[0] === 0),
   agesFromMs: optional(number),
 })
 

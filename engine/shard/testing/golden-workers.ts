@@ -103,7 +103,7 @@ export function workedTasks(task: TaskRecord): TaskRecord[] {
   const agesFromMs = 1_800_000_600_000
   return [
     ...outcomes.map((outcome) => {
-      return { ...task, attempts, extra: { ...plainTask, undone: { token: 345, outcome } } }
+      return { ...task, attempts, extra: { ...plainTask, released: { token: 345, outcome } } }
     }),
     { ...task, extra: { ...plainTask, agesFromMs } },
   ]

@@ -108,17 +108,17 @@ const plainConflict = {
   onConflict: fc.constantFrom('REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'),
 }
 
-const claim: fc.Arbitrary<Reservation> = fc.oneof(
+const reservation: fc.Arbitrary<Reservation> = fc.oneof(
   record(plainConflict),
   record({ ...plainConflict, maxWaitMs: natural }),
 )
 
-const plainClaim = { key: text, number: natural, task: text, untilMs: natural }
+const plainReservation = { key: text, number: natural, task: text, untilMs: natural }
 
-export const claimRecord: fc.Arbitrary<ReservationRecord> = fc.oneof(
-  record(plainClaim),
-  record({ ...plainClaim, attempt: natural }),
-  record({ ...plainClaim, attempt: natural, cancelled: natural }),
+export const reservationRecord: fc.Arbitrary<ReservationRecord> = fc.oneof(
+  record(plainReservation),
+  record({ ...plainReservation, attempt: natural }),
+  record({ ...plainReservation, attempt: natural, cancelled: natural }),
 )
 
 const detailFields = {
@@ -209,17 +209,17 @@ const commands: Commands = {
     sparesSessions: fc.boolean(),
   }),
   CreateTask: fc.oneof(
-    maybeWith<CreateTask, 'claim'>(
+    maybeWith<CreateTask, 'reservation'>(
       record({ type: typed('CreateTask'), key: text, definition, requestHash: natural }),
-      'claim',
-      claim,
+      'reservation',
+      reservation,
     ),
     record({
       type: typed('CreateTask'),
       key: text,
       definition,
       requestHash: natural,
-      claim,
+      reservation,
       memoryMs: fc.integer({ min: 1, max: 2 ** 40 }),
     }),
   ),
@@ -409,16 +409,16 @@ const taskExtra: fc.Arbitrary<TaskExtra> = record({
   snoozeCount: natural,
   redriveCount: natural,
   attemptsBefore: natural,
-  claim: fc.option(claim, { nil: undefined }),
+  reservation: fc.option(reservation, { nil: undefined }),
   cause: fc.option(cause, { nil: undefined }),
 })
 
-const undone = record<NonNullable<TaskExtra['undone']>>({
+const released = record<NonNullable<TaskExtra['released']>>({
   token: natural.filter((token) => token > 0),
   outcome: fc.constantFrom('NOT_SENT', 'SNOOZED'),
 })
-const undoneExtra = maybeWith(taskExtra, 'undone', undone)
-const putOffExtra = maybeWith(undoneExtra, 'agesFromMs', natural)
+const releasedExtra = maybeWith(taskExtra, 'released', released)
+const putOffExtra = maybeWith(releasedExtra, 'agesFromMs', natural)
 const replacedExtra = fc.oneof(
   putOffExtra,
   putOffExtra.map((plain): TaskExtra => ({ ...plain, isReplaced: true })),
