@@ -1,4 +1,6 @@
 // Branded primitives: a number that is a log index cannot be passed where a term is meant.
+// They are numbers, checked where they enter: 2^53 entries at a million a second last 285 years,
+// and `bigint` would slow every comparison.
 
 declare const brand: unique symbol
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name }

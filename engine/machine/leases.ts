@@ -1,7 +1,8 @@
 // The lease index: attempts in flight by task, session and limit scope, derived from the `lease`
 // field of task records. Leases begin in grants.ts and end in attempts.ts.
 //   LEASE-1. A task has at most one lease.
-//   LEASE-2. A task's token only grows: it is the log index of the grant.
+//   LEASE-2. A task's token only grows: it is the log index of the grant, which no leader
+//       can reuse and which needs no counter.
 //   LEASE-3. A lease ends by a command only: complete, cancel, close, or an AdvanceClock that
 //       passed it.
 //   LEASE-4. A result counts only under the lease in force: same task, session and token.
