@@ -214,7 +214,7 @@ export const apiLimits = {
   errorContainsCharsMax: 256,
   waitMsDefault: 30 * secondMs,
   waitMsMax: 5 * minuteMs,
-  /** How long an answered `request_id` is remembered. */
+  /** How long the `request_id` of a task's deletion or replacement is remembered. */
   requestIdMemoryMs: dayMs,
   /** For this long a late retry cannot recreate a deleted task or schedule; no call is longer. */
   creationMemoryMs: 10 * minuteMs,

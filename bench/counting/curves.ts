@@ -2,13 +2,13 @@
 // grow. Counted, not timed, so that it is the same on every machine.
 // Owns: the steps, the table.  Does not: count (counted-cluster.ts), draw (plot.ts).
 
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { shown } from '../report.ts'
 import { burst, idle, type Share, type Surroundings } from './loads.ts'
 import { type Panel, plotOf } from './plot.ts'
 
-const picture = join(import.meta.dirname, '../../docs/reference/cost-curves.svg')
+const picture = join(import.meta.dirname, '../../dist/cost-curves.svg')
 const perNode = 1_000 / 3
 const nodesOf = (nodes: number): Surroundings => ({
   shape: { nodes, shards: Math.round((nodes * 16) / 3) },
@@ -70,4 +70,5 @@ for (const { title, steps, tasks = () => 1_000, around } of curves) {
 }
 for (const nodes of [3, 6, 12, 30])
   print('idle, nodes', nodes, await idle(20, nodesOf(nodes).shape))
+mkdirSync(dirname(picture), { recursive: true })
 writeFileSync(picture, plotOf(panels))

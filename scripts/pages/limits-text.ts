@@ -165,13 +165,30 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | join tokens used within a week | {catalog/resource-table#joinTokensMax} |
 | all of these together | {catalog/resource-table#tableBytesMax} |
 
+## Request ids
+
+A repeated write is recognised while its request id is remembered. After that it is a new write.
+
+| the write | its id is remembered |
+|---|---|
+| creates or changes a task or schedule | While that is stored, and the id is among its newest. |
+| created a task, now deleted | Until {creationMemoryMs} after the creation. |
+| created a schedule, now deleted | Until {creationMemoryMs} after the deletion. |
+| deletes a task | For {requestIdMemoryMs}. |
+| deletes a schedule | For {api/schedules/schedule-service#deletionMemoryMs}. |
+| replaces or debounces a task by its dedupe key | For {requestIdMemoryMs}. |
+| gets an existing task by its dedupe key | For {creationMemoryMs}. |
+| starts an operation | While the operation is kept. |
+| changes a queue or another resource | While it is among the newest of the cluster. |
+
+A task or schedule keeps its newest {machine/limits#idempotencyRecordsMax} ids,
+and the cluster {catalog/resource-table#requestsRememberedMax} for other resources.
+A task that reaches the age of its retention is forgotten with all its ids.
+
 ## What is remembered
 
 | what | at most |
 |---|---|
-| request ids | {requestIdMemoryMs} |
-| request ids of one task or schedule | the last {machine/limits#idempotencyRecordsMax} |
-| request ids of other writes | the last {catalog/resource-table#requestsRememberedMax} |
 | events | {shard/event-log#eventsRetainedMs}, and {shard/event-log#eventsRetainedMax} per shard |
 | history | 8 d, with [bounds on its detail](../guides/history.md#gaps) |
 | finished operations | {api/operations/operation-runner#keptMs} |
@@ -188,5 +205,5 @@ export const unlistedLimits: readonly string[] = `
   retryJitterDefault errorTypeCharsMax resultBytesMax errorMessageCharsMax errorStackBytesMax
   progressBytesMax snoozeMsMin snoozeMsMax cronCountMax cronCharsMax intervalCountMax intervalMsMin
   intervalMsMax rruleCountMax rruleCharsMax singleTimeCountMax nextTimesCount slowStartMsDefault
-  slowStartMsMax errorContainsCharsMax creationMemoryMs applyResourceCountMax applyDeletionsDefault
+  slowStartMsMax errorContainsCharsMax applyResourceCountMax applyDeletionsDefault
 `.split(/\s+/)
