@@ -1,6 +1,6 @@
 """Writes the generated parts of the package: python3 clients/python/generate.py [--check]
 
-`models.py` comes from the proto files, by way of what scripts/setup.mjs leaves in proto/gen.
+`models.py` and `_fields.py` come from the proto files, by way of what is in proto/gen.
 `_sync/` is `_async/` without `async` and `await`, so that both clients have one source.
 """
 
@@ -9,14 +9,15 @@ import keyword
 import re
 import sys
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
 PACKAGE = HERE / "src/schedd"
 PROTO = HERE.parent.parent / "proto/gen"
-COMMAND = "python3 clients/python/generate.py"
+COMMAND = "npm run generate"
+BEHAVIOUR = "(google.api.field_behavior)"
 
 # These messages, and all that they refer to, become dataclasses.
 ROOTS = ["Task", "Schedule", "Queue", "DeadLetter", "Operation", "Explanation", "MatchingTime"]
@@ -30,6 +31,7 @@ PLAIN = {
     "bool": ("bool", "False"),
     "double": ("float", "0.0"),
     "int32": ("int", "0"),
+    "uint32": ("int", "0"),
     "int64": ("int", "0"),
     "uint64": ("int", "0"),
     "google.protobuf.Timestamp": ("datetime", "None"),
@@ -56,6 +58,51 @@ DECODED = '''
         """`{0}` by its content type: JSON as its value, text as a string, else bytes."""
         return decode_content(self.{0}, self.content_type)
 '''
+
+FIELDS_HEAD = '''"""The keyword arguments that define tasks, schedules and queues."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Optional, TypedDict, Union
+
+from schedd import models
+'''
+
+# The keywords that are not named as their fields are.
+API_NAMES = {
+    "at": "schedule_time",
+    "retry": "retry_policy",
+    "every": "intervals",
+    "rrule": "rrules",
+    "task": "task_template",
+}
+
+# The keywords that take more than their field's type, which comes first. `_inputs.py` reads them.
+WIDER = {
+    "payload": "object",
+    "task_id": "Optional[str]",
+    "cron": "Union[Sequence[str], str]",
+    "rrule": "Union[Sequence[str], str]",
+    "every": "Union[Sequence[models.IntervalSpec], models.IntervalSpec, timedelta]",
+    "task": "TemplateFields",
+}
+
+# In place of the schema's comment, where that does not hold for the keyword.
+NOTES = {
+    "payload": "Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON.",
+    "trace_context": "Default: OpenTelemetry's active span.",
+}
+
+TARGETS = '''    webhook: Union[str, models.WebhookTarget]
+    """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
+    worker: str
+    """The name of a worker's handler."""
+    message: models.QueueTarget
+    """A message to a broker."""
+'''
+
+# The client fills these in, or the methods have a parameter for them.
+NO_KEYWORDS = {"namespace", "etag", "scheduleId", "queueId", "spec", "overridePayload"}
 
 WITHOUT_ASYNC = [
     (r"\basync (def|with|for)\b", r"\1"),
@@ -103,20 +150,21 @@ class Models:
             text = f"@dataclass(frozen=True)\nclass {name}:\n"
         text += self.docstring(name) + "\n"
         for json_name, spec in self.types[name]["fields"].items():
-            attribute = snake_case(json_name) + ("_" if keyword.iskeyword(json_name) else "")
+            attribute = attribute_of(json_name)
             hint, default = self.hint_and_default(spec)
             if not is_filter:
                 hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"
         return text + (DECODED.format(CONTENT[name]) if name in CONTENT else "")
 
-    def hint_and_default(self, spec: dict[str, Any]) -> tuple[str, str]:
+    def hint_and_default(self, spec: dict[str, Any], module: str = "") -> tuple[str, str]:
         name = spec["type"]
         if name in PLAIN:
             hint, default = PLAIN[name]
         else:
             self.define(name)
-            hint, default = name, '"UNSPECIFIED"' if "values" in self.types[name] else "None"
+            hint = module + name
+            default = '"UNSPECIFIED"' if "values" in self.types[name] else "None"
         if "keyType" in spec:
             return f"Mapping[str, {hint}]", "field(default_factory=dict)"
         if spec.get("rule") == "repeated":
@@ -124,9 +172,69 @@ class Models:
         return hint, "None" if spec.get("options", {}).get("proto3_optional") else default
 
     def docstring(self, name: str) -> str:
-        comment = " ".join(self.comments[f"sched.v1.{name}"].split())
-        lines = textwrap.wrap(f'"""{comment}"""', 96, break_on_hyphens=False)
-        return "".join(f"    {line}\n" for line in lines)
+        return docstring(self.comments[f"sched.v1.{name}"])
+
+
+class Keywords:
+    """The fields that callers set, as the dicts that type `**fields`."""
+
+    def __init__(self, models: Models) -> None:
+        self.models = models
+
+    def text(self) -> str:
+        changes = self.fields("Task", but=["IMMUTABLE"])
+        fixed = [name for name in self.fields("Task") if name not in changes]
+        definition = ["spec", *self.fields("Schedule", but=["IMMUTABLE", "INPUT_ONLY"])]
+        mask = "\n".join(textwrap.wrap(", ".join(map(json.dumps, definition)), 96))
+        parts = [
+            FIELDS_HEAD,
+            self.shape("TemplateFields", "TaskTemplate", "What the tasks of a schedule are like."),
+            self.shape("TaskChanges", "Task", "The fields of a task that can change.", changes),
+            self.shape("TaskFields(TaskChanges)", "Task", "The fields of a new task.", fixed),
+            self.shape("TimeFields", "ScheduleSpec", "When a schedule runs."),
+            self.shape("ScheduleFields(TimeFields)", "Schedule", "The fields of a schedule."),
+            self.shape("QueueFields", "Queue", "The fields of a queue."),
+            self.shape("Overrides", "TaskOverrides", "What differs in a trigger or a redrive."),
+            f"API_NAMES = {json.dumps(API_NAMES, indent=4)}\n\n"
+            "# All that an update of a schedule can change.\n"
+            f'DEFINITION_MASK = ",".join([\n{textwrap.indent(mask, "    ")}\n])\n',
+        ]
+        return "\n\n".join(parts)
+
+    def fields(self, message: str, but: Sequence[str] = ()) -> list[str]:
+        return [
+            name
+            for name, spec in self.models.types[message]["fields"].items()
+            if name not in NO_KEYWORDS
+            and spec.get("options", {}).get(BEHAVIOUR) not in ("OUTPUT_ONLY", *but)
+        ]
+
+    def shape(self, head: str, message: str, summary: str, only: Sequence[str] = ()) -> str:
+        name, _, base = head.rstrip(")").partition("(")
+        members = "".join(self.member(message, one) for one in only or self.fields(message))
+        return f"class {name}({base or 'TypedDict'}, total=False):\n{docstring(summary)}\n{members}"
+
+    def member(self, message: str, json_name: str) -> str:
+        if json_name == "target":
+            return TARGETS
+        spec = self.models.types[message]["fields"][json_name]
+        hint, default = self.models.hint_and_default(spec, "models.")
+        name = attribute_of(json_name)
+        name = next((key for key, field in API_NAMES.items() if field == name), name)
+        hint = WIDER.get(name, f"Optional[{hint}]" if default == "None" else hint)
+        comment = NOTES.get(name, self.models.comments[f"sched.v1.{message}.{json_name}"])
+        for key, field in API_NAMES.items():
+            comment = comment.replace(f"`{field}`", f"`{key}`")
+        return f"    {name}: {hint}\n{docstring(comment)}"
+
+
+def docstring(comment: str) -> str:
+    lines = textwrap.wrap(f'"""{" ".join(comment.split())}"""', 96, break_on_hyphens=False)
+    return "".join(f"    {line}\n" for line in lines)
+
+
+def attribute_of(json_name: str) -> str:
+    return snake_case(json_name) + ("_" if keyword.iskeyword(json_name) else "")
 
 
 def snake_case(name: str) -> str:
@@ -134,7 +242,10 @@ def snake_case(name: str) -> str:
 
 
 def generated_files() -> Iterator[tuple[Path, str]]:
-    yield PACKAGE / "models.py", f"# Generated by `{COMMAND}`; do not edit.\n{Models().text()}"
+    models = Models()
+    head = f"# Generated by `{COMMAND}`; do not edit.\n"
+    yield PACKAGE / "models.py", head + models.text()
+    yield PACKAGE / "_fields.py", head + Keywords(models).text()
     for source in sorted((PACKAGE / "_async").glob("*.py")):
         # The one module that does I/O has a counterpart of its own, `_blocking.py`.
         if source.name == "runtime.py":

@@ -102,6 +102,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   'scripts/': { mayImport: [], outside: true },
   'scripts/pages/': everything,
   'clients/conformance/': everything,
+  'clients/go/': { mayImport: ['proto/index.ts'], outside: true },
   'docs/': everything,
   'bench/': everything,
   'test-cluster/': everything,

@@ -4,18 +4,7 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"time"
 )
-
-// DeadLetter is a task that has failed for good.
-type DeadLetter struct {
-	Task Task
-	// Reason is like "DEAD_LETTER_REASON_MAX_ATTEMPTS".
-	Reason string
-	Time   time.Time `api:"deadLetterTime"`
-	// Attempts are the last ten, the newest first. Lists have them only with Full.
-	Attempts []Attempt
-}
 
 // DeadLetters reads failed tasks and runs them again. [Tasks.Delete] discards one.
 type DeadLetters struct{ client *Client }

@@ -10,13 +10,6 @@ import (
 // Schedules creates, reads and changes schedules. [Tasks.List] finds their runs.
 type Schedules struct{ client *Client }
 
-// scheduleFields are all that an update can change.
-var scheduleFields = []string{
-	"description", "labels", "metadata", "spec", "taskTemplate", "overlapPolicy",
-	"maxConcurrentRuns", "bufferLimit", "catchup", "jitter", "maxRuns", "pausePolicy",
-	"completion", "retention", "callbacks",
-}
-
 // Create fails with ErrScheduleExists if the id is taken.
 func (s Schedules) Create(ctx context.Context, schedule Schedule, options ...Option) (*Schedule, error) {
 	schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,7 +32,9 @@ const (
 func (c *Client) passOnWarnings(r *request, body []byte) {
 	// A refusal would also hit the rare time.Until that is as short, and meant.
 	protojson.EachDuration(r.fields, func(path string, d time.Duration) {
-		if d > 0 && d < bareNumberMax && d%time.Millisecond != 0 {
+		// A queue that was read and is sent back carries the latencies that the server measured.
+		isMeasured := strings.HasPrefix(path, "queue.stats.")
+		if !isMeasured && d > 0 && d < bareNumberMax && d%time.Millisecond != 0 {
 			const message = "is a few milliseconds or less. A time.Duration counts nanoseconds: for an hour write time.Hour, not 3600"
 			c.config.OnWarning(Warning{"DURATION_WITHOUT_UNIT", path, message})
 		}

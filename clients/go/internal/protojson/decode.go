@@ -33,7 +33,7 @@ func decode(data json.RawMessage, target reflect.Value) error {
 		return decodeList(data, target)
 	case reflect.Struct:
 		return decodeStruct(data, target)
-	case reflect.Int64:
+	case reflect.Int64, reflect.Uint64:
 		data = bytes.Trim(data, `"`)
 	}
 	return json.Unmarshal(data, target.Addr().Interface())

@@ -61,8 +61,8 @@ func encode(value reflect.Value) any {
 	switch value.Kind() {
 	case reflect.Pointer:
 		return encode(value.Elem())
-	case reflect.Int64:
-		return fmt.Sprint(value.Int())
+	case reflect.Int64, reflect.Uint64:
+		return fmt.Sprint(value.Interface())
 	case reflect.Slice:
 		items := make([]any, value.Len())
 		for i := range items {

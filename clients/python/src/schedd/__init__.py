@@ -6,7 +6,7 @@
 
 from schedd._async.client import AsyncClient
 from schedd._errors import FieldViolation, SchedulerError, TryAgain
-from schedd._inputs import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
+from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
 from schedd._results import (
     BatchResult,

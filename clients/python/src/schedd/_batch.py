@@ -6,7 +6,8 @@ from dataclasses import dataclass, replace
 from typing import Optional
 
 from schedd._errors import SchedulerError, final_error
-from schedd._inputs import TaskFields, task_json
+from schedd._fields import TaskFields
+from schedd._inputs import task_json
 from schedd._results import BatchResult
 from schedd._tracing import active_trace_context
 from schedd._wire import Json

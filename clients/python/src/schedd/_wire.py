@@ -177,4 +177,5 @@ def json_name(name: str) -> str:
 
 
 def _without_none(hint: Any) -> Any:
+    """Of a union, the first member: the others are None, or shorthands for it."""
     return get_args(hint)[0] if get_origin(hint) is Union else hint

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Optional
 
 from schedd._async.calls import AsyncCalls, new_request_id, polls_within, view
 from schedd._errors import SchedulerError, invalid_argument
-from schedd._inputs import Overrides, bulk_filter_json, filter_json, overrides_json
+from schedd._fields import Overrides
+from schedd._inputs import bulk_filter_json, filter_json, overrides_json
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode
 from schedd.models import DeadLetter, Operation, Task, TaskFilter

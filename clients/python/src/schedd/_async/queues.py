@@ -7,7 +7,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
 from schedd._async.calls import AsyncCalls
-from schedd._inputs import QueueFields, queue_json, update_mask
+from schedd._fields import QueueFields
+from schedd._inputs import queue_json, update_mask
 from schedd._retries import segment
 from schedd._wire import decode, encode, encode_fields
 from schedd.models import Operation, Queue, QueueFilter, QueueStats

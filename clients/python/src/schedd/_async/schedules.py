@@ -8,15 +8,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
 from schedd._async.calls import AsyncCalls, view
-from schedd._inputs import (
-    Overrides,
-    ScheduleFields,
-    TimeFields,
-    overrides_json,
-    schedule_json,
-    spec_json,
-    update_mask,
-)
+from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
+from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
 from schedd._results import CreatedSchedule
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode, encode_fields
@@ -24,11 +17,6 @@ from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskStat
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
-
-DEFINITION_MASK = (
-    "description,labels,metadata,spec,taskTemplate,overlapPolicy,maxConcurrentRuns,bufferLimit,"
-    "catchup,jitter,maxRuns,pausePolicy,completion,retention,callbacks"
-)
 
 
 class AsyncSchedules:

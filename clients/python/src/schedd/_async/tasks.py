@@ -11,7 +11,8 @@ from schedd._async.calls import AsyncCalls, new_request_id, polls_within, view
 from schedd._async.runtime import Interruption, sleep
 from schedd._batch import Item, batches_of, items_of, new_task_json
 from schedd._errors import SchedulerError, cancellation, invalid_argument
-from schedd._inputs import TaskChanges, TaskFields, filter_json, task_json, update_mask
+from schedd._fields import TaskChanges, TaskFields
+from schedd._inputs import filter_json, task_json, update_mask
 from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount
 from schedd._retries import Call, Retries, segment
 from schedd._wire import Json, decode, encode

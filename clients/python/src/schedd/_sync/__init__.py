@@ -1,2 +1,2 @@
-# Generated from _async/__init__.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/__init__.py by `npm run generate`; do not edit.
 """The client and the receiver, written once for asyncio and generated for blocking code."""

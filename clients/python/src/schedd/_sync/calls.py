@@ -1,4 +1,4 @@
-# Generated from _async/calls.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/calls.py by `npm run generate`; do not edit.
 """Makes calls: retries each over the nodes until its deadline. Also pages and long polls."""
 
 import time

@@ -1,4 +1,4 @@
-# Generated from _async/client.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/client.py by `npm run generate`; do not edit.
 """The client: its options, its resources and its end."""
 
 import copy

@@ -1,4 +1,4 @@
-# Generated from _async/dead_letters.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/dead_letters.py by `npm run generate`; do not edit.
 """`client.dead_letters`, and `client.operations`, by which calls for many of them are followed."""
 
 from __future__ import annotations
@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Optional
 
 from schedd._sync.calls import Calls, new_request_id, polls_within, view
 from schedd._errors import SchedulerError, invalid_argument
-from schedd._inputs import Overrides, bulk_filter_json, filter_json, overrides_json
+from schedd._fields import Overrides
+from schedd._inputs import bulk_filter_json, filter_json, overrides_json
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode
 from schedd.models import DeadLetter, Operation, Task, TaskFilter

@@ -1,4 +1,4 @@
-# Generated from _async/queues.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/queues.py by `npm run generate`; do not edit.
 """`client.queues`: where tasks wait, with their limits and defaults."""
 
 from __future__ import annotations
@@ -8,7 +8,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
 from schedd._sync.calls import Calls
-from schedd._inputs import QueueFields, queue_json, update_mask
+from schedd._fields import QueueFields
+from schedd._inputs import queue_json, update_mask
 from schedd._retries import segment
 from schedd._wire import decode, encode, encode_fields
 from schedd.models import Operation, Queue, QueueFilter, QueueStats

@@ -1,4 +1,4 @@
-# Generated from _async/receiver.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/receiver.py by `npm run generate`; do not edit.
 """A webhook receiver: verifies the signature, deduplicates, runs the handler and answers.
 
 A handler sees nothing of a request before its signature is verified (RECEIVER-5). If the sender

@@ -1,4 +1,4 @@
-# Generated from _async/reports.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/reports.py by `npm run generate`; do not edit.
 """`client.reports`: for webhook receivers that finish their work after they have answered."""
 
 from datetime import timedelta

@@ -1,4 +1,4 @@
-# Generated from _async/schedules.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/schedules.py by `npm run generate`; do not edit.
 """`client.schedules`: recurring definitions that make tasks."""
 
 from __future__ import annotations
@@ -9,15 +9,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
 from schedd._sync.calls import Calls, view
-from schedd._inputs import (
-    Overrides,
-    ScheduleFields,
-    TimeFields,
-    overrides_json,
-    schedule_json,
-    spec_json,
-    update_mask,
-)
+from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
+from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
 from schedd._results import CreatedSchedule
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode, encode_fields
@@ -25,11 +18,6 @@ from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskStat
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
-
-DEFINITION_MASK = (
-    "description,labels,metadata,spec,taskTemplate,overlapPolicy,maxConcurrentRuns,bufferLimit,"
-    "catchup,jitter,maxRuns,pausePolicy,completion,retention,callbacks"
-)
 
 
 class Schedules:

@@ -1,4 +1,4 @@
-# Generated from _async/stores.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/stores.py by `npm run generate`; do not edit.
 """The stores that record which tasks are done: in memory, and in PostgreSQL."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-# Generated from _async/tasks.py by `python3 clients/python/generate.py`; do not edit.
+# Generated from _async/tasks.py by `npm run generate`; do not edit.
 """`client.tasks`: creating, reading and changing tasks."""
 
 from __future__ import annotations
@@ -12,7 +12,8 @@ from schedd._sync.calls import Calls, new_request_id, polls_within, view
 from schedd._blocking import Interruption, sleep
 from schedd._batch import Item, batches_of, items_of, new_task_json
 from schedd._errors import SchedulerError, cancellation, invalid_argument
-from schedd._inputs import TaskChanges, TaskFields, filter_json, task_json, update_mask
+from schedd._fields import TaskChanges, TaskFields
+from schedd._inputs import filter_json, task_json, update_mask
 from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount
 from schedd._retries import Call, Retries, segment
 from schedd._wire import Json, decode, encode

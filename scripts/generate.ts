@@ -1,0 +1,32 @@
+// `npm run generate`: runs every generator, each after those whose output it reads.
+// One whose interpreter is missing is skipped, and its line says so.
+
+import { globSync } from 'node:fs'
+import { root, runCommand, runSteps, type Step } from './steps.ts'
+
+const patterns = [
+  'proto/generate.ts',
+  'scripts/*-generator/main.ts',
+  'clients/*/generate.{ts,py}',
+  'scripts/pages/list-*.ts',
+]
+
+/** The list of invariants is printed, not kept. */
+const exclude = ['**/*.test.ts', '**/list-invariants.ts']
+
+async function stepOf(path: string): Promise<Step[]> {
+  const [name, program] = path.endsWith('.py') ? ['python3', 'python3'] : ['node', process.execPath]
+  if (name !== 'node' && (await runCommand(program, ['--version'])).code !== 0) {
+    console.log(`skip ${path}: ${name} is not on PATH, so its output may be out of date`)
+    return []
+  }
+  const run: Step['run'] = async () => {
+    const { code, output } = await runCommand(program, [path])
+    return code === 0 ? { ok: true } : { ok: false, output }
+  }
+  return [{ name: path, again: `${name} ${path}`, run }]
+}
+
+const paths = patterns.flatMap((pattern) => globSync(pattern, { cwd: root, exclude }).sort())
+const steps = await Promise.all(paths.map(stepOf))
+process.exitCode = (await runSteps(steps.flat())) ? 0 : 1
