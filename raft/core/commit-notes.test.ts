@@ -35,7 +35,7 @@ for (const announcesCommits of [true, false]) {
     finish(node)
     assert.deepEqual(commits(acknowledge(node)), announcesCommits ? [2, 2] : [])
     assert.equal(node.committed, 2)
-    node.step({ type: 'Tick', nowMs: 0, isBeat: true })
+    node.step({ type: 'Tick', isBeat: true })
     assert.deepEqual(commits(sent(finish(node))), [2, 2])
   })
 }

@@ -35,13 +35,6 @@ export interface RaftConfig {
    * next append or heartbeat (paper 5.3), except for membership changes and a term's first entry.
    */
   readonly announcesCommits: boolean
-  /**
-   * Length of the leader's read lease on the monotonic clock (lease.ts); 0: every read needs a
-   * quorum. At most an election timeout, and equal on all replicas.
-   */
-  readonly leaseMs: number
-  /** By how much the monotonic clocks of two replicas may drift apart during `leaseMs`. */
-  readonly leaseDriftMs: number
 }
 
 export const defaultRaftConfig: Omit<RaftConfig, 'self' | 'seed'> = {
@@ -56,8 +49,6 @@ export const defaultRaftConfig: Omit<RaftConfig, 'self' | 'seed'> = {
   applyBytesMax: 4 << 20,
   pendingReadsMax: 10_000,
   announcesCommits: true,
-  leaseMs: 0,
-  leaseDriftMs: 0,
 }
 
 export function assertConfig(config: RaftConfig): void {
@@ -68,9 +59,4 @@ export function assertConfig(config: RaftConfig): void {
   assert(config.inflightBytesMax >= config.appendBytesMax, 'a full message fits into the window')
   assert(config.uncommittedBytesMax >= config.appendBytesMax, 'a full message may be uncommitted')
   assert(config.pendingReadsMax >= 1, 'at least one read may wait')
-  assert(config.leaseMs >= 0, 'a lease has a length, or none')
-  if (config.leaseMs === 0) return
-  assert(config.checkQuorum, 'leases need checkQuorum: a leader must be safe from being deposed')
-  assert(config.leaseDriftMs > 0, 'no two clocks run alike')
-  assert(config.leaseDriftMs < config.leaseMs, 'a lease is longer than the drift it allows for')
 }

@@ -21,22 +21,16 @@ const noTerm: Term = term(0)
 export function tick(raft: RaftState, { slept }: Tick): void {
   // After quiescence the timer resumes from the leader's last sleep notice, as from a heartbeat.
   raft.electionElapsed = slept ?? raft.electionElapsed + 1
-  if (raft.electionElapsed < raft.electionTimeout || !mayStartElection(raft)) return
+  if (raft.electionElapsed < raft.electionTimeout || !mayCampaign(raft)) return
   startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
 }
 
 export function campaign(raft: RaftState, _message: Campaign): void {
-  if (mayStartElection(raft)) startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
+  if (mayCampaign(raft)) startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
 }
 
-/** A follower does not campaign while it has promised the leader a lease (READLEASE-1). */
-function mayStartElection(raft: RaftState): boolean {
-  return mayCampaign(raft) && !raft.leasePromise.isBound
-}
-
-/** Ignored with read leases: the host cannot revoke the follower's promise (READLEASE-1). */
 export function forgetLeader(raft: RaftState, _message: ForgetLeader): void {
-  if (raft.config.leaseMs === 0) raft.leader = 0
+  raft.leader = 0
 }
 
 /** Thesis 3.10. The leader vouches that this log is complete, so no pre-vote is needed. */

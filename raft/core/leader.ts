@@ -165,6 +165,5 @@ export function transfer(raft: RaftState, message: TransferLeadership): void {
 function handOverIfReady(raft: RaftState, peer: Progress): void {
   if (raft.leading().transferTarget !== peer.node) return
   if (peer.match !== raft.log.lastIndex) return
-  raft.leading().lease.giveUp()
   raft.send({ type: 'TimeoutNow', from: raft.self, to: peer.node, term: raft.term })
 }

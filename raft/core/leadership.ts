@@ -4,7 +4,6 @@
 
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from './config.ts'
-import { LeaderLease } from './lease.ts'
 import { members } from './membership.ts'
 import { Progress } from './progress.ts'
 import type { Membership } from './types.ts'
@@ -17,7 +16,6 @@ export class Leadership {
   transferTarget: NodeId | 0 = 0
   /** Separate from the election timer, so that transfers cannot postpone the quorum check. */
   transferElapsed = 0
-  readonly lease: LeaderLease
   /** No membership entry is proposed until this index is applied (PITFALL-9, PITFALL-10). */
   pendingMembershipIndex: LogIndex
   uncommittedBytes = 0
@@ -31,7 +29,6 @@ export class Leadership {
 
   constructor(config: RaftConfig, pendingMembershipIndex: LogIndex) {
     this.config = config
-    this.lease = new LeaderLease(config)
     this.pendingMembershipIndex = pendingMembershipIndex
   }
 

@@ -105,8 +105,6 @@ export type PeerMessage =
 /** One step of logical time. */
 export interface Tick {
   readonly type: 'Tick'
-  /** Monotonic time; needed only with `leaseMs`. */
-  readonly nowMs?: number
   /**
    * Whether a leader sends heartbeats on this tick, so that the host can batch all its groups.
    * Absent: the replica counts `heartbeatTicks` itself.

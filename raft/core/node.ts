@@ -61,10 +61,8 @@ export interface RaftNode {
    * Asks for a linearizable read. The answer comes as a `ReadState` (or in `readsDropped`) with the
    * returned id. Ids are made here and never used twice: reuse is what let etcd read stale
    * (#20418). A leader that has not yet committed an entry of its term keeps the read until it has.
-   * With `leaseMs` and `nowMs`, the monotonic clock read after the request came in, a leader
-   * answers under its lease, if that lasts.
    */
-  readIndex(nowMs?: number): ReadIndexResult
+  readIndex(): ReadIndexResult
   hasOutput(): boolean
   /** True if no work is pending, so ticks may stop while all members stay up (quiescence.ts). */
   isQuiet(): boolean

@@ -3,7 +3,6 @@
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import type { RaftConfig } from './config.ts'
 import type { Leadership } from './leadership.ts'
-import type { LeasePromise } from './lease.ts'
 import type { RaftLog } from './log.ts'
 import type { MembershipHistory } from './membership-history.ts'
 import type { PeerMessage } from './messages.ts'
@@ -19,7 +18,6 @@ export interface RaftState {
   readonly history: MembershipHistory
   readonly outbox: Outbox
   readonly reads: PendingReads
-  readonly leasePromise: LeasePromise
   readonly term: Term
   readonly vote: NodeId | 0
   readonly role: Role

@@ -11,7 +11,7 @@
 //   RAFT-9. The commit of a membership entry is written at once. Otherwise a power cut could make a
 //       group forget that former members are gone, and wait for their votes for ever.
 
-import { assert, defined } from '#base/assert'
+import { assert } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { assertConfig, type RaftConfig } from './config.ts'
@@ -19,12 +19,11 @@ import { takeOverIfReady } from './follower.ts'
 import { dispatch } from './handlers.ts'
 import { advanceCommit } from './leader.ts'
 import { Leadership } from './leadership.ts'
-import { LeasePromise } from './lease.ts'
 import { entryBytes } from './log-slice.ts'
 import { RaftLog } from './log.ts'
 import { MembershipHistory } from './membership-history.ts'
 import { assertMembership, isVoter } from './membership.ts'
-import type { MembershipChange, Message, PeerMessage, Tick } from './messages.ts'
+import type { MembershipChange, Message, PeerMessage } from './messages.ts'
 import type { ProposeResult, RaftNode, RaftStatus, ReadIndexResult } from './node.ts'
 import { Outbox } from './outbox.ts'
 import { OutputState } from './output-state.ts'
@@ -58,7 +57,6 @@ export class Raft implements RaftNode, RaftState {
   readonly history: MembershipHistory
   readonly outbox: Outbox = new Outbox()
   readonly reads: PendingReads
-  readonly leasePromise: LeasePromise
   term: Term
   vote: NodeId | 0
   role: Role = 'follower'
@@ -87,7 +85,6 @@ export class Raft implements RaftNode, RaftState {
     this.vote = restored.hardState.vote
     // Half the safe integers remain for counting up; the start varies by seed (READINDEX-1).
     this.reads = new PendingReads(this.#prng.range(1, 2 ** 52))
-    this.leasePromise = new LeasePromise(config.leaseMs)
     this.#reported = new OutputState(restored.hardState)
     this.#drawElectionTimeout()
   }
@@ -95,16 +92,13 @@ export class Raft implements RaftNode, RaftState {
   // --------------------------------------------------------------------------------------- inputs
 
   step(message: Message): void {
-    if (message.type === 'Tick') this.#countTick(message)
+    if (message.type === 'Tick') this.#countTick()
     if ('from' in message && !admit(this, message)) return
     dispatch(this, message)
   }
 
-  #countTick({ nowMs }: Tick): void {
+  #countTick(): void {
     this.ticks++
-    if (this.config.leaseMs > 0) {
-      this.leasePromise.tick(defined(nowMs, 'a tick carries the time when leases are used'))
-    }
     // A forwarded read is given up after an election timeout, the answer to it is then ignored.
     const expired = this.reads.takeExpired(this.ticks - this.config.electionTicks)
     if (expired.length > 0) this.outbox.readsDropped(expired)
@@ -118,8 +112,8 @@ export class Raft implements RaftNode, RaftState {
     return proposeMembership(this, change)
   }
 
-  readIndex(nowMs?: number): ReadIndexResult {
-    return requestRead(this, nowMs)
+  readIndex(): ReadIndexResult {
+    return requestRead(this)
   }
 
   // -------------------------------------------------------------------------------------- outputs
@@ -268,7 +262,6 @@ export class Raft implements RaftNode, RaftState {
     assert(this.role === 'follower', 'only a follower follows')
     this.leader = leader
     this.electionElapsed = 0
-    this.leasePromise.heard()
   }
 
   voteFor(node: NodeId): void {

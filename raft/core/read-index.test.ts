@@ -9,7 +9,7 @@ test('a heartbeat confirms the reads that came before it, and no later one (PITF
   const reads = new PendingReads(1)
   const heartbeatAfter = (requestId: number): number => {
     reads.register({ requestId, from: 0 }, 5 as LogIndex)
-    return reads.closeContext(false)
+    return reads.closeContext()
   }
   const confirmedBy = (context: number): number[] =>
     reads.takeConfirmed(context).map(({ requestId }) => requestId)

@@ -86,9 +86,9 @@ export class PendingReads {
     return this.#openContext - 1
   }
 
-  /** The context for a heartbeat sent now; a `fresh` one was never sent before. */
-  closeContext(fresh: boolean): number {
-    if (fresh || this.hasUnsent) this.#openContext++
+  /** The context for a heartbeat sent now. */
+  closeContext(): number {
+    if (this.hasUnsent) this.#openContext++
     return this.#openContext - 1
   }
 

@@ -6,8 +6,7 @@ import type { ReadIndexResult } from './node.ts'
 import { quorumIndex } from './quorum.ts'
 import type { RaftState } from './raft-state.ts'
 
-/** `nowMs`: the monotonic clock, read after the read came in; undefined: no use of a lease. */
-export function requestRead(raft: RaftState, nowMs: number | undefined): ReadIndexResult {
+export function requestRead(raft: RaftState): ReadIndexResult {
   const { reads, leader } = raft
   if (leader === 0) return { ok: false, reason: 'noLeader', leader: 0 }
   if (reads.count >= raft.config.pendingReadsMax) {
@@ -15,20 +14,12 @@ export function requestRead(raft: RaftState, nowMs: number | undefined): ReadInd
   }
   const requestId = reads.newRequestId()
   if (raft.role === 'leader') {
-    const index = raft.log.committed
-    if (isCoveredByLease(raft, nowMs)) raft.outbox.readState({ requestId, index })
-    else registerRead(raft, requestId, 0)
+    registerRead(raft, requestId, 0)
     return { ok: true, requestId }
   }
   reads.forwarded(requestId, raft.ticks)
   raft.send({ type: 'ReadIndex', from: raft.self, to: leader, term: raft.term, requestId })
   return { ok: true, requestId }
-}
-
-/** While the lease lasts, no other leader can have been elected or have committed. */
-function isCoveredByLease(raft: RaftState, nowMs: number | undefined): boolean {
-  if (nowMs === undefined || !raft.hasCommittedOwnTerm()) return false
-  return raft.leading().lease.covers(nowMs)
 }
 
 /** Thesis 6.4, with READINDEX-3: before the first own-term commit the read waits. */
@@ -59,7 +50,6 @@ export function contextReturned(raft: RaftState, from: NodeId, context: number):
   if (peer === undefined || context <= peer.readContext) return
   if (context > raft.reads.sentContext) return
   peer.readContext = context
-  if (raft.config.leaseMs > 0) leadership.lease.confirmed(confirmedContext(raft))
   releaseReads(raft)
 }
 

@@ -64,9 +64,7 @@ function sendAppend(raft: RaftState, peer: Progress): void {
 
 /** Carries the newest read context (thesis 6.4) and the commit index, capped at `match`. */
 export function sendHeartbeats(raft: RaftState, leadership: Leadership): void {
-  const usesLeases = raft.config.leaseMs > 0
-  const readContext = raft.reads.closeContext(usesLeases)
-  if (usesLeases) leadership.lease.sent(readContext, raft.leasePromise.lastTickMs)
+  const readContext = raft.reads.closeContext()
   for (const peer of leadership.peers) {
     if (peer.node === raft.self) continue
     raft.send({

@@ -64,7 +64,6 @@ function isOfLeader({ type }: PeerMessage): boolean {
 }
 
 function hasRecentLeader(raft: RaftState): boolean {
-  if (raft.leasePromise.isBound) return true
   if (!raft.config.checkQuorum || raft.leader === 0) return false
   return raft.electionElapsed < raft.config.electionTicks
 }

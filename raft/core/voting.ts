@@ -54,10 +54,8 @@ export function grantOrDeny(raft: RaftState, message: RequestVote): void {
     raft.vote === message.from ||
     (raft.vote === 0 && raft.leader === 0) ||
     (message.preVote && message.term > raft.term)
-  // The promise also holds in a later term whose leader is unknown (READLEASE-1).
-  const isBound = raft.leasePromise.isBound && !message.transfer
   const isComplete = raft.log.isUpToDate(message.lastIndex, message.lastTerm)
-  const granted = isFree && isComplete && !isBound
+  const granted = isFree && isComplete
   if (granted && !message.preVote) raft.voteFor(message.from)
   raft.send({
     type: 'RequestVoteReply',

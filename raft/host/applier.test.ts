@@ -6,7 +6,7 @@ import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read } from './testing/trio.ts'
 
 async function startTrio(t: TestContext, followsLazily: boolean): Promise<PacedTrio> {
-  const trio = new PacedTrio(1, {}, followsLazily)
+  const trio = new PacedTrio(1, followsLazily)
   t.after(() => trio.stop())
   trio.node(1).handle.campaign()
   await trio.settle()

@@ -175,7 +175,7 @@ export class Group {
       }
     }
     if (this.pendingReads.freshCount > 0) {
-      const read = this.core.readIndex(this.nowMs())
+      const read = this.core.readIndex()
       if (read.ok) this.pendingReads.take(read.requestId)
       else this.pendingReads.refuseFresh(read.reason, read.leader)
     }

@@ -8,7 +8,7 @@
 //       without a notice it wakes, with its election timer advanced by those ticks.
 //   HOST-7. A leader sleeps once all members, learners included, have acknowledged, and wakes when
 //       one is silent for electionTicks. This continues the quorum check (thesis 6.2). Unlike
-//       heartbeat replies, the acknowledgements confirm no read and extend no lease.
+//       heartbeat replies, the acknowledgements confirm no read.
 //   HOST-8. Every input wakes a replica before it is processed: a message, proposal, read, request
 //       from the host, or broken connection to a node it depends on. The only exception is a late
 //       heartbeat reply. A leader that wakes sends heartbeats at once.
@@ -66,7 +66,7 @@ export class Quiescence {
       group.isAsleep = true
       return
     }
-    group.core.step({ type: 'Tick', isBeat, nowMs })
+    group.core.step({ type: 'Tick', isBeat })
     if (group.core.hasOutput()) this.options.wake(group)
   }
 
@@ -114,7 +114,7 @@ export class Quiescence {
     if (!group.isAsleep) return
     const slept = Math.min(this.silentTicks(group), this.options.electionTicks)
     group.isAsleep = false
-    group.core.step({ type: 'Tick', slept, nowMs: group.nowMs() })
+    group.core.step({ type: 'Tick', slept })
     this.options.wake(group)
   }
 

@@ -401,36 +401,9 @@ export const raftCoreMutants: readonly Mutant[] = [
     id: 'read-joins-closed-context',
     rule: 'PITFALL-14',
     file: 'raft/core/read-index.ts',
-    find: 'if (fresh || this.hasUnsent) this.#openContext++',
-    replace: 'if (fresh) this.#openContext++',
-    effect: 'a read is confirmed by heartbeats that left before it came',
-  },
-  {
-    id: 'lease-ignores-drift',
-    rule: 'PITFALL-15',
-    file: 'raft/core/lease.ts',
-    find: 'this.#lengthMs = options.leaseMs - options.leaseDriftMs',
-    replace: 'this.#lengthMs = options.leaseMs + options.leaseDriftMs',
-    effect: 'two clocks drift apart, and a deposed leader answers from the past',
-  },
-  {
-    id: 'lease-survives-hand-over',
-    rule: 'PITFALL-15',
-    file: 'raft/core/leader.ts',
-    find: `  raft.leading().lease.giveUp()
-`,
+    find: 'if (this.hasUnsent) this.#openContext++',
     replace: '',
-    effect: 'a leader answers from the past after it told another to take over',
-  },
-  {
-    id: 'promise-forgotten-on-restart',
-    rule: 'PITFALL-15',
-    file: 'raft/core/lease.ts',
-    find: `  #heard = true
-`,
-    replace: `  #heard = false
-`,
-    effect: 'a restarted node votes against a lease that it promised',
+    effect: 'a read is confirmed by heartbeats that left before it came',
   },
   {
     id: 'uncommitted-unbounded',

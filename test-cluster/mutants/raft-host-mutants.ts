@@ -102,14 +102,6 @@ export const raftHostMutants: readonly Mutant[] = [
     effect: 'a flood of messages eats all memory',
   },
   {
-    id: 'lease-read-with-an-old-time',
-    rule: 'PITFALL-15',
-    file: 'raft/host/group.ts',
-    find: 'const read = this.core.readIndex(this.nowMs())',
-    replace: 'const read = this.core.readIndex(this.nowMs() - 20)',
-    effect: 'a deposed leader takes its lease for one that lasts, and answers from the past',
-  },
-  {
     id: 'full-log-stays-full',
     rule: 'PITFALL-28',
     file: 'raft/host/round.ts',

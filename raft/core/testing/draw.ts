@@ -6,10 +6,6 @@ import type { Prng } from '#base/prng'
 import { defaultRaftConfig, type RaftConfig } from '../config.ts'
 import type { NetworkFaults } from './simulated-network.ts'
 
-export const tickMs = 100
-/** Thousandths by which a clock may run fast or slow. */
-export const clockRateMax = 20
-
 export function drawFaults(prng: Prng): NetworkFaults {
   return {
     drop: { numerator: prng.pick([0, 0, 5, 20]), denominator: 100 },
@@ -25,8 +21,6 @@ export function drawConfig(prng: Prng): RaftConfig {
   const small = prng.chance({ numerator: 1, denominator: 2 })
   const electionTicks = prng.pick([3, 5, 10])
   const seed = prng.next()
-  const usesLeases = checkQuorum && prng.chance({ numerator: 1, denominator: 2 })
-  const leaseMs = usesLeases ? electionTicks * tickMs : 0
   const config: RaftConfig = {
     ...defaultRaftConfig,
     self,
@@ -34,9 +28,6 @@ export function drawConfig(prng: Prng): RaftConfig {
     electionTicks,
     checkQuorum,
     preVote,
-    leaseMs,
-    // Two clocks, one fast and one slow, each by its rate.
-    leaseDriftMs: Math.ceil((leaseMs * 3 * clockRateMax) / 1000),
   }
   if (!small) return config
   return {

@@ -1,5 +1,5 @@
 // The replicas of a scenario and what is under way between them.
-// Owns: a network without accidents (messages wait until a line delivers or drops them), the clock,
+// Owns: a network without accidents (messages wait until a line delivers or drops them),
 // and what a host does with outputs.  Does not: parse lines (scenario-player.ts), judge (the text
 // does).
 
@@ -39,8 +39,6 @@ export interface Filter {
 export class ScenarioGroup {
   readonly replicas: Replica[] = []
   config: Omit<RaftConfig, 'self' | 'seed'> = { ...defaultRaftConfig }
-  /** Every replica's clock: scenarios about drift would be unreadable, lease.test.ts has it. */
-  nowMs = 0
   #underWay: PeerMessage[] = []
   readonly #cut = new Set<string>()
   readonly #digests = new Map<number, number>([[0, 0]])

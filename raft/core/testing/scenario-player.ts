@@ -2,7 +2,7 @@
 // Owns: the verbs.  Does not: judge; the expected text does. `REWRITE=1` writes it anew: read the
 // diff before keeping it.
 //
-//   verbs  nodes, blank, config, campaign, forget, tick, pass, propose, change, read, transfer,
+//   verbs  nodes, blank, config, campaign, forget, tick, propose, change, read, transfer,
 //          unreachable, take, persist, apply, work, deliver, drop, message, settle, cut, heal,
 //          crash, restart, compact, snapshot, streamed, status, log, peers
 //
@@ -104,11 +104,7 @@ class Player {
     campaign: ({ numbers }) => this.#step(numbers, { type: 'Campaign' }),
     forget: ({ numbers }) => this.#step(numbers, { type: 'ForgetLeader' }),
     tick: ({ numbers: [id = 0, times = 1] }) => {
-      for (let i = 0; i < times; i++) this.#step([id], { type: 'Tick', nowMs: this.#group.nowMs })
-      return []
-    },
-    pass: ({ numbers: [ms = 0] }) => {
-      this.#group.nowMs += ms
+      for (let i = 0; i < times; i++) this.#step([id], { type: 'Tick' })
       return []
     },
     propose: ({ numbers, words }) => this.#propose(numbers[0], words.join(' ')),
@@ -230,7 +226,7 @@ class Player {
   }
 
   #read({ node }: Replica): string {
-    const result = node.readIndex(this.#group.nowMs)
+    const result = node.readIndex()
     return result.ok ? `read ${result.requestId}` : `refused ${result.reason}`
   }
 }

@@ -12,7 +12,7 @@ import type { LocalMessage, MembershipChange, PeerMessage } from '../messages.ts
 import type { Membership } from '../types.ts'
 import { Checkers } from './checkers.ts'
 import { describePeer, describeStatus } from './describe.ts'
-import { clockRateMax, drawConfig, drawFaults, tickMs } from './draw.ts'
+import { drawConfig, drawFaults } from './draw.ts'
 import { Network } from './simulated-network.ts'
 import { Replica } from './simulated-replica.ts'
 
@@ -38,11 +38,6 @@ export class SimulatedGroup {
   snapshots = 0
   membershipChanges = 0
   crashes = 0
-  /** Real time, which no replica knows. */
-  #nowMs = 0
-  readonly #tickSpacingMs: number
-  /** By how many thousandths each replica's clock runs fast or slow. */
-  readonly #clockRates: readonly number[]
   #payloads = 0
 
   constructor(prng: Prng, size: GroupSize) {
@@ -52,9 +47,6 @@ export class SimulatedGroup {
     const ids = Array.from({ length: count }, (_, i) => nodeId(i + 1))
     const bootstrap: Membership = { ...blank, voters: ids.slice(0, size.voters) }
     const config = drawConfig(prng)
-    // On average each replica is ticked once in `tickMs`; some starve, some are ticked in bursts.
-    this.#tickSpacingMs = Math.floor((2 * tickMs) / count)
-    this.#clockRates = ids.map(() => prng.range(-clockRateMax, clockRateMax + 1))
     for (const id of ids) {
       const membership = bootstrap.voters.includes(id) ? bootstrap : blank
       this.replicas.push(this.#createReplica(id, membership, config))
@@ -98,15 +90,8 @@ export class SimulatedGroup {
 
   tick(replica: Replica): void {
     if (!replica.isUp) return
-    this.#nowMs += this.prng.range(0, this.#tickSpacingMs)
-    replica.node.step({ type: 'Tick', nowMs: this.#clockOf(replica) })
+    replica.node.step({ type: 'Tick' })
     this.#observe(replica)
-  }
-
-  /** Monotonic, with a rate and a zero of its own: two drift apart as far as leases allow. */
-  #clockOf({ id }: Replica): number {
-    const rate = this.#clockRates[id - 1] ?? 0
-    return Math.floor((this.#nowMs * (1000 + rate)) / 1000) + id * 1_000_000
   }
 
   deliver(): void {
@@ -211,7 +196,7 @@ export class SimulatedGroup {
 
   read(replica: Replica): void {
     if (!replica.isUp) return
-    const result = replica.node.readIndex(this.#clockOf(replica))
+    const result = replica.node.readIndex()
     if (result.ok) this.checkers.readRequested(replica.id, result.requestId)
     this.#observe(replica)
   }

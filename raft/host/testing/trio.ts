@@ -4,7 +4,7 @@
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
-import { createRaftNode, defaultRaftConfig, type RaftConfig, type RaftNode } from '#raft/core'
+import { createRaftNode, defaultRaftConfig, type RaftNode } from '#raft/core'
 import type { GroupHandle } from '../handle.ts'
 import { createHost, type Host } from '../host.ts'
 import type { ProposalOutcome, ReadOutcome } from '../pending.ts'
@@ -34,8 +34,6 @@ export interface TrioOptions {
   readonly seed: number
   /** A tick takes a millisecond. */
   readonly electionTicks?: number
-  /** Reads under a lease, by the same clock. */
-  readonly lease?: Partial<Pick<RaftConfig, 'leaseMs' | 'leaseDriftMs'>>
   readonly followsLazily?: boolean
   readonly keptAfter?: () => number
 }
@@ -46,11 +44,11 @@ export function startNode(
   options: TrioOptions & { readonly disk?: HeldLog },
 ): TrioNode {
   const disk = options.disk ?? new HeldLog()
-  const { electionTicks = 100, clock = systemClock, lease = {}, followsLazily = false } = options
+  const { electionTicks = 100, clock = systemClock, followsLazily = false } = options
   const machine = new ListMachine()
   const fatal: unknown[] = []
   const core = createRaftNode(
-    { ...defaultRaftConfig, self: id, seed: options.seed + id, electionTicks, ...lease },
+    { ...defaultRaftConfig, self: id, seed: options.seed + id, electionTicks },
     {
       hardState: disk.hardState,
       snapshot: disk.snapshot,
