@@ -29,7 +29,6 @@ export const peerIds = [
   'bullmq-everysec',
   'graphile-worker',
   'pg-boss',
-  'etcd',
 ] as const
 
 export const usage = `npm run bench -- [name…] [options]
@@ -38,7 +37,7 @@ export const usage = `npm run bench -- [name…] [options]
   --tasks N          instead of what the scenario says
   --rate N           precision: tasks a second (default 1,000)
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
-  --peers            burst, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss, etcd
+  --peers            burst, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --against VERSION  queries: fills a cluster of this release too, and asks both in turn
   --no-batch         single: every createTask travels alone

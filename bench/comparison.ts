@@ -16,8 +16,6 @@ export interface Contestant {
   readonly name: string
   /** D1: the answer comes before the fsync; D2: after it; D3: after fsyncs of two in three. */
   readonly durability: 'D1' | 'D2' | 'D3'
-  /** Names of scenarios that it can not do. */
-  readonly without?: readonly string[]
   open(batch: boolean): Promise<Subject>
 }
 
@@ -33,7 +31,7 @@ export async function compare(
   contestants: readonly Contestant[],
   options: Omit<ScenarioOptions, 'run'> & { readonly repeat: number },
 ): Promise<ComparedRun[]> {
-  const able = new Set(contestants.filter(({ without }) => !without?.includes(scenario.name)))
+  const able = new Set(contestants)
   const runs: ComparedRun[] = []
   for (let turn = 0; turn < options.repeat; turn += 1) {
     for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {

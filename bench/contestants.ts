@@ -3,7 +3,6 @@
 
 import type { Contestant } from './comparison.ts'
 import { Lab } from './lab.ts'
-import { EtcdLab } from './peers/etcd-lab.ts'
 import { PeerLab } from './peers/peer-lab.ts'
 import { installPeerPackages } from './peers/peer-packages.ts'
 import { peers } from './peers/peers.ts'
@@ -25,13 +24,5 @@ export function contestants(directory: string): [Contestant, ...Contestant[]] {
         return await PeerLab.open(peer)
       },
     })),
-    {
-      id: 'etcd',
-      name: 'etcd, 3 members, puts',
-      durability: 'D3',
-      // It keeps what it is given and calls nobody.
-      without: ['burst', 'precision', 'steady'],
-      open: () => EtcdLab.open(directory),
-    },
   ]
 }

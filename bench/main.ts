@@ -7,7 +7,6 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { unpackReleased } from '../test-cluster/released/released-program.ts'
-import { applyBench } from './apply.ts'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
 import { compare, printComparison } from './comparison.ts'
@@ -17,7 +16,6 @@ import type { Figure } from './distribution.ts'
 import { Lab } from './lab.ts'
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
 import { metricsBench } from './metrics.ts'
-import { logBench } from './log.ts'
 import { machineFacts } from './machine-load.ts'
 import type { MicroBench } from './micro.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
@@ -38,9 +36,7 @@ import { single } from './scenarios/single.ts'
 import { soak } from './scenarios/soak.ts'
 import { steady } from './scenarios/steady.ts'
 import { workers } from './scenarios/workers.ts'
-import { stateBench } from './state.ts'
 import { webhooksBench } from './webhooks.ts'
-import { wheelBench } from './wheel.ts'
 
 const scenarios: readonly Scenario[] = [
   ingest,
@@ -61,15 +57,11 @@ const scenarios: readonly Scenario[] = [
 ]
 const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]
 const microBenches: readonly MicroBench[] = [
-  wheelBench,
-  applyBench,
   lifeBench,
   metricsBench,
   pendingBench,
   scatteredBench,
   webhooksBench,
-  logBench,
-  stateBench,
 ]
 
 interface Repetition {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
-import { cycle } from '../apply.ts'
+import { cycle } from './task-cycle.ts'
 import { allocatedBytes } from './allocation.ts'
 
 setFlagsFromString('--no-opt')
@@ -16,6 +16,6 @@ const bytesMax = 15_350
 
 test('what a replica allocates for the life of a task', () => {
   cycle(tasks)
-  const bytes = allocatedBytes(() => void cycle(tasks)) / tasks
+  const bytes = allocatedBytes(() => cycle(tasks)) / tasks
   assert.ok(bytes <= bytesMax, `${bytes.toFixed(0)} bytes, ${bytesMax} are allowed`)
 })

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { cycle } from '../apply.ts'
+import { cycle } from './task-cycle.ts'
 import type { Counts } from './counted-cluster.ts'
 import { burst, cron, idle, type Share, trickle } from './loads.ts'
 

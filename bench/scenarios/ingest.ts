@@ -1,4 +1,4 @@
-// Batched registration: what BullMQ's addBulk and etcd's transactions are measured by.
+// Batched registration: what BullMQ's addBulk is measured by.
 
 import { latencyFigures } from '../distribution.ts'
 import { register } from '../registration.ts'

@@ -1,0 +1,68 @@
+// The life of tasks in the replicated machine alone, through the bytes of log entries: the work that
+// every replica does, without a disk or a network.
+
+import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
+import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
+import { creation, keyOf } from '../sample-tasks.ts'
+
+const perEntry = 250
+const startMs = 1_800_000_000_000
+const sessionId = 1
+
+class Shard {
+  readonly machine: Machine
+  private index = 0
+
+  constructor() {
+    const nothing = (): undefined => undefined
+    const records = { readTask: nothing, readSchedule: nothing, readReservation: nothing }
+    this.machine = createMachine({ records, meta: emptyShardMeta })
+    this.machine.beginLoad(startMs + 3_600_000)
+    this.machine.endLoad()
+  }
+
+  /** Through the bytes of a log entry, as a replica gets it. */
+  entry(commands: readonly Command[]): number {
+    const batch = decodeBatch(encodeBatch(startMs, commands.map(commandToFields)))
+    this.index += 1
+    this.machine.apply({ index: this.index, term: 1 }, batch)
+    return this.index
+  }
+}
+
+/** Creates, grants and completes `count` tasks. */
+export function cycle(count: number): void {
+  const shard = new Shard()
+  shard.entry([
+    { type: 'AdvanceClock', clockMs: startMs, sparesSessions: false },
+    { type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 600_000 },
+  ])
+  for (const positions of groups(count)) {
+    shard.entry(positions.map((i) => creation(i, startMs + 1_000)))
+  }
+  shard.machine.takeChanges()
+  shard.entry([{ type: 'AdvanceClock', clockMs: startMs + 1_000, sparesSessions: false }])
+  shard.machine.collectDue(count)
+  for (const positions of groups(count)) {
+    shard.machine.takeReady(positions.length)
+    const keys = positions.map(keyOf)
+    const token = shard.entry([{ type: 'GrantLeases', sessionId, start: true, keys }])
+    const leases = shard.machine.leasesOf(sessionId)
+    const results = leases.map((lease) => resultOf(lease.number, token))
+    shard.entry([{ type: 'CompleteAttempts', sessionId, results }])
+  }
+  if (shard.machine.leaseCount !== 0) throw new Error('a lease is left')
+  if (shard.machine.readyCount !== 0) throw new Error('a task was not granted')
+}
+
+function resultOf(task: number, token: number) {
+  const response = new Uint8Array(0)
+  const times = { startedAtMs: startMs, endedAtMs: startMs + 3, retryAfterMs: 0, jitter: 1 }
+  return { task, token, outcome: 'SUCCEEDED', status: 200, error: '', response, ...times } as const
+}
+
+function groups(count: number): number[][] {
+  return Array.from({ length: count / perEntry }, (_, group) =>
+    Array.from({ length: perEntry }, (_, i) => group * perEntry + i),
+  )
+}
