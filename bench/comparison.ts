@@ -35,15 +35,15 @@ export async function compare(
   const runs: ComparedRun[] = []
   for (let turn = 0; turn < options.repeat; turn += 1) {
     for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {
-      try {
-        const run = await once(scenario, contestant, { ...options, run: String(turn) })
-        runs.push(run)
-        printProgress(scenario, run)
-      } catch (error) {
+      const ran = once(scenario, contestant, { ...options, run: String(turn) })
+      const run = await ran.catch((error: unknown) => {
         if (!(error instanceof MissingTool)) throw error
         console.log(`  ${contestant.name} is left out: ${error.message}`)
         able.delete(contestant)
-      }
+      })
+      if (run === undefined) continue
+      runs.push(run)
+      printProgress(scenario, run)
     }
   }
   return runs

@@ -69,10 +69,8 @@ export function summariseProfiles(directory: string, window: ProfileWindow): Pro
       add(self, frame.name, us)
       add(steps, stepOfStack(frame), us)
       const seen = new Set<string>()
-      for (let at: Frame | undefined = frame; at !== undefined; at = at.parent) {
-        if (!seen.has(at.name)) add(inclusive, at.name, us)
-        seen.add(at.name)
-      }
+      for (let at: Frame | undefined = frame; at !== undefined; at = at.parent) seen.add(at.name)
+      for (const name of seen) add(inclusive, name, us)
     }
   }
   const scale = (window.mainMs * 1_000) / Math.max(1, sampledUs) / Math.max(1, window.tasks)

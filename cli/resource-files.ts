@@ -24,19 +24,20 @@ const problemsShownMax = 10
 export async function readResources(files: readonly string[]): Promise<FileResource[]> {
   const found: FileResource[] = []
   const wrong: Problem[] = []
-  for (const file of files) {
-    for (const { value, locationOf } of writtenIn(file, await textOf(file))) {
-      try {
-        found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
-      } catch (error) {
-        if (!(error instanceof JsonProblems)) throw error
-        for (const { field, description } of error.problems) {
-          // Finding a location takes time, and most of many are never shown.
-          const location = wrong.length > problemsShownMax ? '' : locationOf(field)
-          wrong.push({ location, description })
-        }
+  const read = (value: unknown, locationOf: FileResource['locationOf']): void => {
+    try {
+      found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
+    } catch (error) {
+      if (!(error instanceof JsonProblems)) throw error
+      for (const { field, description } of error.problems) {
+        // Finding a location takes time, and most of many are never shown.
+        const location = wrong.length > problemsShownMax ? '' : locationOf(field)
+        wrong.push({ location, description })
       }
     }
+  }
+  for (const file of files) {
+    for (const { value, locationOf } of writtenIn(file, await textOf(file))) read(value, locationOf)
   }
   if (wrong.length > 0) throw problemsError(wrong)
   if (found.length === 0) throw unreadable(files.map(nameOf).join(', '), 'it holds no resource')

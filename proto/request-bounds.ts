@@ -95,9 +95,8 @@ function scan(type: protobuf.Type, end: number, state: Scan): void {
       // Past a bound only the counting goes on, so that the refusal can name the list.
       if (field.resolvedType instanceof protobuf.Type && state.left >= 0) {
         path.push(field.name)
-        if (isList) path.push(before)
-        scan(field.resolvedType, until, state)
-        path.length -= isList ? 2 : 1
+        scanElement(field.resolvedType, until, state, isList ? before : undefined)
+        path.pop()
       } else if (wireType(field) !== 2) count = varintCount(reader, until)
       reader.pos = until
     }
@@ -108,6 +107,13 @@ function scan(type: protobuf.Type, end: number, state: Scan): void {
   }
   for (const [field, count] of counts ?? []) checkList(field, count, path)
   if (path.length === 0) checkBudget(state)
+}
+
+/** `position` is that in a list; a message that stands alone has none. */
+function scanElement(type: protobuf.Type, end: number, state: Scan, position?: number): void {
+  if (position !== undefined) state.path.push(position)
+  scan(type, end, state)
+  if (position !== undefined) state.path.pop()
 }
 
 /** proto-loader reads a field by its number alone, and would find entries that were not counted. */

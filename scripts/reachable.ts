@@ -32,10 +32,10 @@ export function reachedModules(
     for (const ending of ['.js', '.d.ts']) {
       const file = join(folder, module + ending)
       if (!existsSync(file)) continue
-      for (const { specifier } of parseImports(tokenize(readFileSync(file, 'utf8')).tokens)) {
-        const target = resolveImport(module, specifier, { imports })
-        if (target !== undefined) queue.push(withoutEnding(target))
-      }
+      const targets = parseImports(tokenize(readFileSync(file, 'utf8')).tokens).flatMap(
+        ({ specifier }) => resolveImport(module, specifier, { imports }) ?? [],
+      )
+      queue.push(...targets.map(withoutEnding))
     }
   }
   return [...reached].filter((module) => existsSync(join(folder, `${module}.js`))).sort()

@@ -217,7 +217,8 @@ async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> 
     for await (const page of pages((next) =>
       call('ListNotificationRules', { namespace, ...next }),
     )) {
-      for (const { ruleId, etag } of page.rules) if (labelled.has(ruleId)) add('RULE', ruleId, etag)
+      const rules = page.rules.filter(({ ruleId }) => labelled.has(ruleId))
+      for (const { ruleId, etag } of rules) add('RULE', ruleId, etag)
     }
   }
   if (isGiven('schedule')) {

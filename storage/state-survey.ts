@@ -100,15 +100,19 @@ async function surveyLogs(
     if (bytes === undefined) listener.missing(`${name} can not be read`)
     for (const piece of bytes === undefined ? [] : salvageLogFile(bytes, name)) {
       const batch = 'what' in piece ? undefined : readBatch(piece, name)
-      // Only the first batch may have a sequence number below the expected one.
-      if (batch === undefined) listener.missing('what' in piece ? piece.what : `${name}: no batch`)
-      else if (batch.sequence < next && !isFirst) listener.missing(`${name}: a batch of the past`)
-      else {
-        if (batch.sequence > next) listener.missing(`${name}: batches before ${batch.sequence}`)
-        listener.batch(batch.rows)
-        next = batch.sequence + batch.rows.length
-        isFirst = false
+      if (batch === undefined) {
+        listener.missing('what' in piece ? piece.what : `${name}: no batch`)
+        continue
       }
+      // Only the first batch may have a sequence number below the expected one.
+      if (batch.sequence < next && !isFirst) {
+        listener.missing(`${name}: a batch of the past`)
+        continue
+      }
+      if (batch.sequence > next) listener.missing(`${name}: batches before ${batch.sequence}`)
+      listener.batch(batch.rows)
+      next = batch.sequence + batch.rows.length
+      isFirst = false
     }
     await listener.settle?.()
   }

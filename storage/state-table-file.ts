@@ -152,17 +152,20 @@ export function* salvageTable(
     return
   }
   let before: Buffer | undefined
+  // Versions of one row follow each other, the newest first.
+  function* newestRows(block: Block): Generator<TableRow> {
+    for (const row of blockRows(table, block)) {
+      const own = userKey(row.key)
+      if (before === undefined || !before.equals(own)) yield rowOf(own, row)
+      before = own
+    }
+  }
   for (const { key, value } of blockRows(table, index)) {
     const until = userKey(key)
     try {
       const block = readHandle(new LevelDbReader(value, file))
       checkBlock(table, block)
-      for (const row of blockRows(table, block)) {
-        const own = userKey(row.key)
-        // Versions of one row follow each other, the newest first.
-        if (before === undefined || !before.equals(own)) yield rowOf(own, row)
-        before = own
-      }
+      yield* newestRows(block)
     } catch (error) {
       yield { from, until, what: whatOf(error) }
     }

@@ -187,17 +187,18 @@ export function takeHeld(
       const key = state.ready.takeHeld(waitList, lane)
       if (key === undefined) break
       const task = state.tasks.read(key)
-      if (task !== undefined && isReady(task, asOfMs)) {
-        if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
-        else taken.push(task)
-        continue
-      }
-      // An old timer of its key brought it there.
-      state.ready.forget(key)
-      if (task !== undefined) returnTimer(state, task)
+      if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
+      else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
+      else taken.push(task)
     }
   }
   return taken
+}
+
+/** An old timer of its key brought it there. */
+function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
+  state.ready.forget(key)
+  if (task !== undefined) returnTimer(state, task)
 }
 
 export function releaseHeld(

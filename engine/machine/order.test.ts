@@ -37,7 +37,7 @@ function play(seed: number): number {
         if (task === undefined) continue
         if (outcome.granted?.includes(position) === true) {
           assert.ok(isItsTurn(task, before, clockMs), `ORDER-7: ${key} began out of turn`)
-          if (task.definition.extra?.orderingKey !== undefined) granted += 1
+          granted += task.definition.extra?.orderingKey === undefined ? 0 : 1
         }
         // What missed its start ends by the grant, and the next one of its key may begin.
         const now = shell.machine.readTask(key)

@@ -273,7 +273,7 @@ export class Evaluator {
         const wall = days.wallOf(timeMs) + (day - source) * daySeconds
         const placedMs = source === day ? timeMs : days.timeOf(wall)
         if (placedMs > afterMs) {
-          if (earliestMs === undefined || placedMs < earliestMs) earliestMs = placedMs
+          earliestMs = Math.min(earliestMs ?? placedMs, placedMs)
           break
         }
         look.days.left -= 1

@@ -130,9 +130,8 @@ export class Quiescence {
       if (core.role === 'leader') {
         if (!group.isAsleep && !this.proposesSleep(group)) continue
         const note = { group: id, term: core.term, index: core.lastIndex }
-        for (const member of members(core.membership)) {
-          if (member !== self) outgoing.sleep(nodeOf(member), note)
-        }
+        const others = members(core.membership).filter((member) => member !== self)
+        for (const member of others) outgoing.sleep(nodeOf(member), note)
       } else if (agreed !== undefined) {
         group.agreed = undefined
         // It may have gone on to another term since: that one has another leader.

@@ -144,25 +144,26 @@ function whatIsOpen(
 /** A version of a task is one thing, on whichever disk; and at the same entry all have the same. */
 function compareReplicas(stored: readonly StoredNode[], violated: (what: string) => void): void {
   const first = new Map<number, { readonly node: number; readonly state: StoredShard }>()
-  for (const { node, shards } of stored) {
-    for (const [shard, state] of shards) {
-      const other = first.get(shard)
-      if (other === undefined) {
-        first.set(shard, { node, state })
-        continue
-      }
-      const who = `shard ${shard}, nodes ${other.node} and ${node}`
-      const isSame = other.state.appliedIndex === state.appliedIndex
-      if (isSame && other.state.tasks.size !== state.tasks.size) {
-        violated(`${who}: ${other.state.tasks.size} and ${state.tasks.size} tasks at one entry`)
-      }
-      for (const [key, record] of state.records) {
-        const there = other.state.records.get(key)
-        const isOne = there !== undefined && (isSame || there.version === record.version)
-        if (isSame && there === undefined) violated(`${who}: only one of them has ${key}`)
-        if (!isOne || other.state.tasks.get(key) === state.tasks.get(key)) continue
-        violated(`${who}: ${key} differs at version ${record.version}`)
-      }
+  const replicas = stored.flatMap(({ node, shards }) =>
+    [...shards].map(([shard, state]) => ({ node, shard, state })),
+  )
+  for (const { node, shard, state } of replicas) {
+    const other = first.get(shard)
+    if (other === undefined) {
+      first.set(shard, { node, state })
+      continue
+    }
+    const pair = `shard ${shard}, nodes ${other.node} and ${node}`
+    const isSame = other.state.appliedIndex === state.appliedIndex
+    if (isSame && other.state.tasks.size !== state.tasks.size) {
+      violated(`${pair}: ${other.state.tasks.size} and ${state.tasks.size} tasks at one entry`)
+    }
+    for (const [key, record] of state.records) {
+      const there = other.state.records.get(key)
+      const isOne = there !== undefined && (isSame || there.version === record.version)
+      if (isSame && there === undefined) violated(`${pair}: only one of them has ${key}`)
+      if (!isOne || other.state.tasks.get(key) === state.tasks.get(key)) continue
+      violated(`${pair}: ${key} differs at version ${record.version}`)
     }
   }
 }

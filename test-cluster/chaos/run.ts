@@ -214,10 +214,8 @@ class Run {
       while (recorder.nowMs() < givenUpMs) {
         // Nodes that have just come back may not answer yet.
         const seen = await lookAtTasks(client).catch(() => undefined)
-        if (seen !== undefined) {
-          this.states = seen.states
-          if (seen.open === 0 && this.workers.whatIsOpen() === '') return
-        }
+        if (seen !== undefined) this.states = seen.states
+        if (seen?.open === 0 && this.workers.whatIsOpen() === '') return
         await delay(1_000)
       }
     } finally {

@@ -181,7 +181,7 @@ export class Locals {
         const effect = this.cores.effect(core, input)
         if (effect === undefined) break
         if (cut === 0) cutMax = Math.min(cutMax, effect.writes)
-        if (effect.core === core) for (const sent of effect.sent) answers.add(sent)
+        if (effect.core === core) effect.sent.forEach((sent) => answers.add(sent))
         else moves.set(`${effect.core} ${cut === 0 ? '' : 'cut'} ${effect.sent.join()}`, input)
       }
     }

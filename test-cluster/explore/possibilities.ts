@@ -46,17 +46,28 @@ export class Possibilities {
         if (!act(place, input, usedThen)) return
       }
       if (this.isFull(locals[place] as number)) continue
-      for (let from = 0; from < 3; from++) {
-        if (from === place) continue
-        const { core } = this.#locals.at(locals[place] as number)
-        for (const meeting of this.#locals.meetings(core, locals[from] as number)) {
-          for (const input of meeting.moves) if (!act(place, input, used)) return
-          if (!this.#has(used, 'crashes')) continue
-          const spent = this.#spend(used, 'crashes')
-          for (const input of meeting.cuts) if (!act(place, input, spent)) return
-        }
+      if (!this.#forEachDelivery(locals, place, used, act)) return
+    }
+  }
+
+  /** False if `act` said so. */
+  #forEachDelivery(
+    locals: readonly number[],
+    place: number,
+    used: number,
+    act: (place: number, input: number, used: number) => boolean,
+  ): boolean {
+    const { core } = this.#locals.at(locals[place] as number)
+    for (let from = 0; from < 3; from++) {
+      if (from === place) continue
+      for (const meeting of this.#locals.meetings(core, locals[from] as number)) {
+        if (!meeting.moves.every((input) => act(place, input, used))) return false
+        if (!this.#has(used, 'crashes')) continue
+        const spent = this.#spend(used, 'crashes')
+        if (!meeting.cuts.every((input) => act(place, input, spent))) return false
       }
     }
+    return true
   }
 
   /** What happens to a replica without a message. */

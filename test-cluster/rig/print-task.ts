@@ -15,14 +15,15 @@ async function print(directory: string | undefined, key: string | undefined): Pr
   const store = await openStateStore(state)
   try {
     for await (const page of store.scan(keys.nodeMetadataRange())) {
-      for (const row of page) {
+      const [text] = page.flatMap((row) => {
         const entry = keys.parseKey(row.key)
         const group = entry?.type === 'node' ? keys.groupOfEntry(entry.name) : undefined
         const stored = group === undefined ? undefined : store.get(keys.taskKey(group, key))
-        if (stored === undefined) continue
-        console.log(`shard ${group}\n${taskText(stored)}`)
-        return ''
-      }
+        return stored === undefined ? [] : [`shard ${group}\n${taskText(stored)}`]
+      })
+      if (text === undefined) continue
+      console.log(text)
+      return ''
     }
     return `no shard of this node has stored the task ${key}`
   } finally {

@@ -5,7 +5,7 @@ import type { GroupId } from '#base/brand'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
 import { lastInstall } from '#engine/shard/shard-snapshot'
 import type { TaskRecord } from '#machine'
-import { keys, openStateStore } from '#storage'
+import { keys, openStateStore, type StateStore } from '#storage'
 
 export interface StoredShard {
   readonly appliedIndex: number
@@ -29,15 +29,8 @@ export async function readStoredShards(
       const meta = store.get(keys.metaKey(group))
       if (meta === undefined) continue
       const { appliedIndex } = decodeMeta(meta).shard
-      const tasks = new Map<string, string>()
-      const records = new Map<string, TaskRecord>()
-      for await (const page of store.scan(keys.taskRange(group, { prefix: '' }))) {
-        for (const row of page) {
-          const task = decodeTask(row.value)
-          tasks.set(task.key, JSON.stringify(task))
-          records.set(task.key, task)
-        }
-      }
+      const records = await readTasks(store, group)
+      const tasks = new Map([...records].map(([key, task]) => [key, JSON.stringify(task)]))
       const installedIndex = lastInstall(store, group)
       shards.set(shard, { appliedIndex, installedIndex, tasks, records })
     }
@@ -45,4 +38,12 @@ export async function readStoredShards(
     await store.close()
   }
   return shards
+}
+
+async function readTasks(store: StateStore, group: GroupId): Promise<Map<string, TaskRecord>> {
+  const records = new Map<string, TaskRecord>()
+  for await (const page of store.scan(keys.taskRange(group, { prefix: '' }))) {
+    for (const task of page.map((row) => decodeTask(row.value))) records.set(task.key, task)
+  }
+  return records
 }

@@ -82,12 +82,10 @@ async function pruned(
       const paging = { namespace: of.namespace, pageSize: apiLimits.pageSizeMax, pageToken }
       const page = await applier.page(kind, paging, call)
       pageToken = page.next
-      for (const message of page.found) {
-        const id = textOf(message, kind.idField)
-        const etag = textOf(message, 'etag')
-        const isMeant = labelsMatch(of.selector, labelsOf(message)) && !stays.has(id)
-        if (isMeant && etag !== '') found.push({ kind, id, etag })
-      }
+      const meant = page.found
+        .filter((message) => labelsMatch(of.selector, labelsOf(message)))
+        .map((message) => ({ kind, id: textOf(message, kind.idField), etag: textOf(message, 'etag') }))
+      found.push(...meant.filter(({ id, etag }) => !stays.has(id) && etag !== ''))
     } while (pageToken !== '')
   }
   return found

@@ -85,7 +85,7 @@ export function matchingTimes(
     // Without an end nothing is listed beyond the last one that runs.
     if (boundMs !== Infinity) {
       const left = evaluator.skippedBetween(afterMs + 1, boundMs, count - times.length)
-      for (const { timeMs, reason } of left) if (times.length < count) add(timeMs, reason)
+      for (const { timeMs, reason } of left.slice(0, count - times.length)) add(timeMs, reason)
     }
     if (nextMs === undefined || nextMs >= untilMs) return { times, endReached: true }
     if (times.length < count) add(nextMs, 'UNSPECIFIED')

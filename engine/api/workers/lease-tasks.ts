@@ -123,6 +123,10 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
   const shards = gateway.allShards()
   const first = random(0, shards.length)
   const left = [...wanted.sessions]
+  const spend = (sessionId: number): void => {
+    const at = left.indexOf(sessionId)
+    if (at >= 0) left.splice(at, 1)
+  }
   const assignments: Leased[] = []
   let failure: unknown
   let bytesMax = answerBytesMax
@@ -141,8 +145,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
         deadlineMs,
       )
       for (const task of tasks) {
-        const at = left.indexOf(task.lease?.sessionId ?? 0)
-        if (at >= 0) left.splice(at, 1)
+        spend(task.lease?.sessionId ?? 0)
         assignments.push(leasedOf(gateway, task, group, clockMs))
         bytesMax -= task.definition.spec.length + itemBytes
       }

@@ -111,11 +111,10 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
       if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
       refusal = refusalIn(answers, { asked: missing, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
-      if (refusal !== undefined) {
-        // After readmission the peers accept this disk; a crash must not revive the old members.
-        if (readmit !== undefined) await writeValues(store, { refused: 1 })
-        say(`${refusal}; requesting readmission from the metadata group`)
-      } else if (logsNow && missing.length > 0) say(waitsFor(missing))
+      // After readmission the peers accept this disk; a crash must not revive the old members.
+      if (refusal !== undefined && readmit !== undefined) await writeValues(store, { refused: 1 })
+      if (refusal !== undefined) say(`${refusal}; requesting readmission from the metadata group`)
+      else if (logsNow && missing.length > 0) say(waitsFor(missing))
     }
     if (refusal !== undefined) {
       if (readmit === undefined)

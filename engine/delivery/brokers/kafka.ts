@@ -43,6 +43,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     connectTimeout: openTimeoutMs,
     requestTimeout,
     retries,
+    // oxlint-disable-next-line max-params -- the library's signature
     retryDelay: (_client, _operation, attempt, _retries, error) => {
       const isElecting = leaderChanges.includes(answerOf(leavesOf(error).at(-1)))
       return isElecting ? retryDelayMs * 2 ** (attempt - 1) : retryDelayMs

@@ -116,11 +116,10 @@ export class ScheduleIndex {
   private async read({ store, group }: TaskSource, rows: Rows): Promise<void> {
     try {
       for await (const page of store.scan(keys.scheduleRange(group, { prefix: '' }))) {
-        for (const { value } of page) {
-          const schedule = decodeSchedule(value)
-          // What a flush has brought meanwhile is newer than the scan's view.
-          if (!rows.byKey.has(schedule.key)) rows.byKey.set(schedule.key, rowOf(schedule))
-        }
+        const schedules = page.map(({ value }) => decodeSchedule(value))
+        // What a flush has brought meanwhile is newer than the scan's view.
+        const missing = schedules.filter(({ key }) => !rows.byKey.has(key))
+        for (const schedule of missing) rows.byKey.set(schedule.key, rowOf(schedule))
       }
       rows.reading = undefined
     } catch (error) {

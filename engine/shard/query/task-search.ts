@@ -2,7 +2,7 @@
 // A task that changes state between two pages may be missed or repeated; any other appears once.
 
 import { noSession } from '#machine'
-import { keys, scanIndex } from '#storage'
+import { keys, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
 import { type AccessPath, planOf } from './task-plan.ts'
 import {
@@ -85,15 +85,16 @@ class IndexSearch {
       const range = keys.indexTermRange(group, term, from)
       const limitRows = this.readSize
       let rows = 0
+      const fills = (row: Row): boolean => {
+        const key = keys.indexEntryOf(row.key)
+        if (key === undefined) return false
+        rows += 1
+        from = key.number + 1
+        this.take(keys.decodeLeaseValue(row.value), key.number)
+        return this.page.isFull
+      }
       for await (const page of scanIndex(store, { ...range, limitRows })) {
-        for (const row of page) {
-          const key = keys.indexEntryOf(row.key)
-          if (key === undefined) continue
-          rows += 1
-          from = key.number + 1
-          this.take(keys.decodeLeaseValue(row.value), key.number)
-          if (this.page.isFull) return String(key.number)
-        }
+        if (page.some(fills)) return String(from - 1)
       }
       if (rows < limitRows) return undefined
     }
@@ -122,15 +123,16 @@ class IndexSearch {
           : keys.dueRangeAfter(group, row, untilMs)
       const limitRows = this.readSize
       let rows = 0
+      const fills = (stored: Row): boolean => {
+        rows += 1
+        const { dueMs, number, kind, key } = decodeDueRow(stored)
+        row = { dueMs, number }
+        if (kind === 'FIRE') this.take(key, number, path)
+        else this.page.scanned += 1
+        return this.page.isFull
+      }
       for await (const page of scanIndex(store, { ...range, limitRows })) {
-        for (const stored of page) {
-          rows += 1
-          const { dueMs, number, kind, key } = decodeDueRow(stored)
-          row = { dueMs, number }
-          if (kind === 'FIRE') this.take(key, number, path)
-          else this.page.scanned += 1
-          if (this.page.isFull) return `${dueMs}.${number}`
-        }
+        if (page.some(fills) && row !== undefined) return `${row.dueMs}.${row.number}`
       }
       if (rows < limitRows) return undefined
     }

@@ -54,12 +54,10 @@ export class Lines implements ExtraWorkload {
         const tokens = task.arrivals.map(({ token }) => token)
         if (tokens.length === 0) continue
         const first = Math.min(...tokens)
-        if (before !== undefined) {
-          api.sim.history.saw('in order')
-          if (first <= before.token) {
-            const late = `${before.task.body} under token ${before.token}`
-            violated(`${key}: ${task.body} began under token ${first}, and ${late}`)
-          }
+        if (before !== undefined) api.sim.history.saw('in order')
+        if (before !== undefined && first <= before.token) {
+          const late = `${before.task.body} under token ${before.token}`
+          violated(`${key}: ${task.body} began under token ${first}, and ${late}`)
         }
         before = { task, token: Math.max(...tokens) }
       }

@@ -94,11 +94,11 @@ export class RecordingClient {
         const known = error instanceof SchedulerError ? error : undefined
         const code = known?.code ?? 'NO_ANSWER'
         const metadata = known?.metadata ?? {}
-        if (known === undefined || known.tryAgain === 'sameRequestId') {
-          maybeDone = true
-          const givesUp = how.isFirm !== true && this.prng.range(0, givesUpOneIn) === 0
-          if (givesUp) return this.failed({ outcome: 'unknown', code: 'WALKED_AWAY', requestId })
-        } else if (known.tryAgain === 'no') {
+        const isInDoubt = known === undefined || known.tryAgain === 'sameRequestId'
+        maybeDone ||= isInDoubt
+        const givesUp = isInDoubt && how.isFirm !== true && this.prng.range(0, givesUpOneIn) === 0
+        if (givesUp) return this.failed({ outcome: 'unknown', code: 'WALKED_AWAY', requestId })
+        if (known?.tryAgain === 'no') {
           const outcome = maybeDone ? 'unknown' : 'refused'
           return this.failed({ outcome, code, metadata, requestId })
         }

@@ -59,15 +59,17 @@ export class Tenants implements ExtraWorkload {
     const many = this.firstTokens('a')
     for (const tenant of few) {
       for (const [shard, tokens] of this.firstTokens(tenant)) {
-        for (const [n, token] of tokens.entries()) {
-          const before = (many.get(shard) ?? []).filter((other) => other < token).length
-          this.sim.api.sim.history.saw('fair share')
-          if (before <= n + 1 + 2 * this.atOnce) continue
-          this.sim.violated(
-            `${tenant}'s task ${n + 1} of shard ${shard} came after ${before} of a's`,
-          )
-        }
+        this.judgeShard(tenant, shard, tokens, many.get(shard) ?? [])
       }
+    }
+  }
+
+  private judgeShard(tenant: string, shard: number, tokens: number[], ofMany: number[]): void {
+    for (const [n, token] of tokens.entries()) {
+      const before = ofMany.filter((other) => other < token).length
+      this.sim.api.sim.history.saw('fair share')
+      if (before <= n + 1 + 2 * this.atOnce) continue
+      this.sim.violated(`${tenant}'s task ${n + 1} of shard ${shard} came after ${before} of a's`)
     }
   }
 
