@@ -1,6 +1,6 @@
 // If a test in here breaks, the code no longer reads as STYLE.md says: an import went against the
-// layers, a pure folder reads a clock, a file grew beyond what one can hold in mind. Each message
-// names file and line.
+// layers, or a private word came back. Each message names file and line. The rules that oxlint
+// has are in .oxlintrc.json.
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -19,18 +19,11 @@ import {
   type SourceFile,
 } from './scripts/tidy/tree.ts'
 import { checkVocabulary } from './scripts/tidy/vocabulary-rules.ts'
-import { checkMarks, checkWords } from './scripts/tidy/word-rules.ts'
+import { checkWords } from './scripts/tidy/word-rules.ts'
 
 const root = import.meta.dirname
 const tree = readTree(root)
 const texts = readTextFiles(root)
-
-/** What is longer than the rule for now. Each with its reason; the list may shrink, never grow. */
-const exceptions: readonly shape.Exception[] = []
-const exceptionsMax = 0
-
-// Node takes a test reporter by its default export only.
-const defaultExportNeeded = ['scripts/test-runner/reporter.ts', 'test-cluster/mutants/reporter.ts']
 
 function assertNone(findings: readonly Finding[]): void {
   const lines = findings.map((finding) => `${finding.path}:${finding.line}: ${finding.message}`)
@@ -57,11 +50,7 @@ describe('imports', () => {
 })
 
 describe('words', () => {
-  test('bans hold', () => {
-    assertNone(
-      everyFile(checkWords).filter((finding) => !defaultExportNeeded.includes(finding.path)),
-    )
-  })
+  test('bans hold', () => assertNone(everyFile(checkWords)))
   test("the field's terms are used", () => {
     const written = texts.filter(
       ({ path }) => /\.(ts|mjs|proto|md)$/.test(path) && !isGenerated(path),
@@ -70,19 +59,9 @@ describe('words', () => {
       written.filter(({ path }) => !path.includes('vocabulary-rules')).flatMap(checkVocabulary),
     )
   })
-  test('no marks of unfinished work', () => assertNone(everyFile(checkMarks)))
 })
 
 describe('shape', () => {
-  test('files and functions are short', (t) => {
-    for (const file of tree.files) {
-      const lines = shape.lineCount(file)
-      if (lines <= shape.fileLinesHabit || file.isTest) continue
-      t.diagnostic(`note: ${file.path} has ${lines} lines; the habit is ${shape.fileLinesHabit}`)
-    }
-    assertNone(shape.checkLengths(tree.files.flatMap(shape.findTooLong), exceptions))
-  })
-  test('the list of exceptions only shrinks', () => assert.equal(exceptions.length, exceptionsMax))
   test('lines are short', () => assertNone(everyFile(shape.checkLineLengths)))
   test('files are named for what they own', () => assertNone(everyFile(shape.checkName)))
   test('files begin with a comment', () => assertNone(everyFile(shape.checkOpening)))

@@ -1,3 +1,5 @@
+// If this breaks, the benchmarks report wrong percentiles.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'

@@ -30,7 +30,7 @@ export function smokeSteps(dist: string): Step[] {
 function noSourcesNamed(dist: string): StepResult {
   const findings = javascript(dist).flatMap((path) =>
     tokenize(readFileSync(join(dist, path), 'utf8'))
-      .tokens.filter((token) => token.kind === 'string' && /^[\w#.@/-]+\.ts$/.test(token.text))
+      .filter((token) => token.kind === 'string' && /^[\w#.@/-]+\.ts$/.test(token.text))
       .map((token) => `dist/${path}:${token.line}: names '${token.text}', which is not in dist/`),
   )
   return findings.length === 0 ? { ok: true } : { ok: false, output: findings.join('\n') }
@@ -63,7 +63,7 @@ function areWhole(dist: string): StepResult {
     const { dependencies, peerDependencies } = manifestOf(library)
     const declared = new Set(Object.keys({ ...dependencies, ...peerDependencies }))
     return javascript(join(home, 'dist')).flatMap((path) =>
-      parseImports(tokenize(readFileSync(join(home, 'dist', path), 'utf8')).tokens)
+      parseImports(tokenize(readFileSync(join(home, 'dist', path), 'utf8')))
         .map((statement) => statement.specifier)
         .filter((specifier) => !/^(\.|#|node:)/.test(specifier))
         .filter((specifier) => !declared.has(packageName(specifier)))

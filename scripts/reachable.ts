@@ -32,7 +32,7 @@ export function reachedModules(
     for (const ending of ['.js', '.d.ts']) {
       const file = join(folder, module + ending)
       if (!existsSync(file)) continue
-      const targets = parseImports(tokenize(readFileSync(file, 'utf8')).tokens).flatMap(
+      const targets = parseImports(tokenize(readFileSync(file, 'utf8'))).flatMap(
         ({ specifier }) => resolveImport(module, specifier, { imports }) ?? [],
       )
       queue.push(...targets.map(withoutEnding))

@@ -1,3 +1,5 @@
+// If this breaks, a node opens a directory that is not its own, or refuses its own.
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

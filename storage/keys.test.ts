@@ -1,3 +1,5 @@
+// If this breaks, keys sort in another order than scans rely on.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'

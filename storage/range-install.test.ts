@@ -1,3 +1,5 @@
+// If this breaks, an installed snapshot leaves a mix of old and new rows.
+
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'

@@ -1,3 +1,5 @@
+// If this breaks, a snapshot carries other rows than its group's.
+
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { crc32 } from 'node:zlib'

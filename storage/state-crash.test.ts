@@ -1,3 +1,5 @@
+// If this breaks, a crash loses an acknowledged write, or leaves half a batch.
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// If this breaks, damaged state files are read as if they were whole.
 // Run: core
 
 import assert from 'node:assert/strict'

@@ -1,3 +1,5 @@
+// If this breaks, the state store returns other rows than were written.
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -101,7 +101,11 @@ async function measure(groups: number): Promise<void> {
         { name: 'one an entry: fsyncs', value: alone.fsyncsPerSecond, unit: '/s' },
         ...latencyFigures('its latency', alone.latencies),
       ])
-      for (const [what, result] of Object.entries({ batched: full, 'open loop': half, single: alone })) {
+      for (const [what, result] of Object.entries({
+        batched: full,
+        'open loop': half,
+        single: alone,
+      })) {
         faults.push(...result.faults.map((fault) => `${name}, ${what}: ${fault}`))
       }
     } finally {

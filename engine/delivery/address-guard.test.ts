@@ -1,3 +1,5 @@
+// If this breaks, a webhook can reach an address that the operator forbids.
+
 import assert from 'node:assert/strict'
 import { isIP } from 'node:net'
 import test from 'node:test'

@@ -1,3 +1,5 @@
+// If this breaks, a failed delivery has the wrong reason, or is retried when it must not be.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { AddressRefused } from './address-guard.ts'

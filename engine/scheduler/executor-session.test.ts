@@ -1,3 +1,5 @@
+// If this breaks, an executor sends an attempt that it may no longer send.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defined } from '#base/assert'

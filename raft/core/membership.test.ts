@@ -1,3 +1,5 @@
+// If this breaks, a membership change can leave two quorums without a common member.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'

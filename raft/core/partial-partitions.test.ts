@@ -1,3 +1,5 @@
+// If this breaks, a majority that can talk loses its leader to a cut link elsewhere.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'

@@ -1,3 +1,5 @@
+// If this breaks, a leader is wrong about what a follower holds.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId } from '#base/brand'

@@ -1,3 +1,5 @@
+// If this breaks, an entry commits or an election is won without a majority.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nodeId, type NodeId } from '#base/brand'

@@ -1,3 +1,5 @@
+// If this breaks, the core and its host disagree on what is durable or applied.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'

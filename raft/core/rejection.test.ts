@@ -1,3 +1,5 @@
+// If this breaks, a follower with a diverged log catches up slowly, or never.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex } from '#base/brand'

@@ -1,3 +1,5 @@
+// If this breaks, the core behaves otherwise than a scenario in testdata/ says.
+
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// If this breaks, Raft loses a safety property under faults, or does not recover.
+
 import { test } from 'node:test'
 import { runSimulation, type SimulationResult } from './testing/simulated-cluster.ts'
 

@@ -10,7 +10,7 @@ import { checkNamedFiles } from './document-rules.ts'
 import { checkImports, findDeadFiles } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
 import { type Finding, type Manifest, sourceFile, type Tree } from './tree.ts'
-import { checkMarks, checkWords } from './word-rules.ts'
+import { checkWords } from './word-rules.ts'
 
 const manifest: Manifest = {
   imports: {
@@ -145,25 +145,13 @@ describe('the graph', () => {
 
 describe('words', () => {
   const pure = [
-    'const t = new Date(0)',
-    'const r = Math.random()',
-    'setTimeout(f, 1)',
-    'setInterval(f, 1)',
-    'globalThis.process',
-    'process.exit(1)',
-    "console.log('x')",
-    'const t = performance.now()',
-    'crypto.randomUUID()',
     'function f(): Promise<void> {}',
     'async function f() {}',
     'await f()',
     'a.localeCompare(b)',
-    'new Intl.Collator()',
     'const x = 2 ** n',
     'Math.log2(n)',
-    'const x = { y: process.pid }',
-    'const x = a ? process : b',
-    'const text = `${Date.now()}`',
+    'const text = `${await f()}`',
   ]
   for (const text of pure) {
     test(`refuses ${text} in a pure folder`, () => {
@@ -176,8 +164,6 @@ describe('words', () => {
     "const text = 'await the Date'",
     'const text = `process ${x} Date`',
     'const pattern = /Date|await/',
-    'interface X { readonly process: number; crypto?: string }',
-    'message.process(1)',
     'Math.floor(x / 2)',
     'const max = 2 ** 48',
   ]
@@ -187,22 +173,11 @@ describe('words', () => {
     })
   }
   const anywhere = [
-    'const t = Date.now()',
     'const t = new Date()',
-    'const t = performance.now()',
-    'const t = process.hrtime.bigint()',
-    'setInterval(f, 1)',
-    'Math.random()',
     'const id = randomUUID()',
     'randomBytes(16)',
-    'export default function f() {}',
-    'enum Color { Red }',
-    'const enum Color { Red }',
-    'namespace Inner { }',
-    'let x: any',
-    'f(x as any)',
-    'const x: Map<string, any> = y',
-    'function f(): any {}',
+    'f({ a, ...{ b, c } })',
+    'class A { #a = 1; private b = 2 }',
   ]
   for (const text of anywhere) {
     test(`refuses ${text} in a shell`, () => {
@@ -210,85 +185,21 @@ describe('words', () => {
     })
   }
   const allowed: readonly (readonly [string, string])[] = [
-    ['base/clock.ts', 'const t = Date.now() + performance.now()'],
-    ['bench/a.ts', 'const t = performance.now()'],
-    ['raft/host/ticker.ts', 'setInterval(f, 1)'],
+    ['bench/a.ts', 'const t = new Date()'],
     ['engine/node/environment.ts', 'const random = randomInt'],
     ['sdk/a.ts', 'randomUUID()'],
     ['engine/a.ts', 'const t = new Date(atMs)'],
-    ['engine/a.ts', 'const namespace = x; type N = { namespace: string; enum: number }'],
-    ['engine/a.ts', 'await Promise.any(list); const x = { any: 1 }'],
-    ['proto/a.ts', 'details.map((any) => decode(any.value, any))'],
+    ['engine/a.ts', 'f({ ...a, ...(b ? { c } : {}) }, [...set])'],
+    ['engine/a.ts', 'class A { #a = 1; private constructor() {} }'],
+    ['engine/a.ts', 'class A { private a = 1 }'],
     ['raft/core/a.test.ts', 'test("x", async () => { await f() })'],
   ]
   for (const [path, text] of allowed) {
     test(`allows ${text} in ${path}`, () => assert.deepEqual(wordFindings(path, text), []))
   }
-  test('marks of unfinished work are found in comments', () => {
-    const mark = ['TO', 'DO'].join('')
-    const text = `// ${mark}: later\n// a todo list is a fine thing`
-    const findings = checkMarks(sourceFile('engine/a.ts', text))
-    assert.deepEqual(
-      findings.map((finding) => finding.line),
-      [1],
-    )
-  })
 })
 
 describe('shape', () => {
-  const body = (lines: number): string => 'x()\n'.repeat(lines)
-  const lengths = (text: string): shape.Measure[] =>
-    shape.findTooLong(sourceFile('engine/a.ts', text))
-  const long: readonly (readonly [string, string])[] = [
-    ['f', `export function f(a: { b: number }): { c: number } {\n${body(100)}}`],
-    ['g', `export async function* g<T>(a: T): AsyncGenerator<T> {\n${body(100)}}`],
-    ['h', `export const h = (a: number): Promise<{ x: 1 }> => {\n${body(100)}}`],
-    [
-      'm',
-      `class A {\n  private m(a: string): Map<string, { b: 1 }> | undefined {\n${body(100)}}\n}`,
-    ],
-    ['constructor', `class A {\n  constructor(a: string) {\n${body(100)}}\n}`],
-    ['t', `const o = { async t() {\n${body(100)}} }`],
-    ['(line 1)', `test('x', async () => {\n${body(100)}})`],
-    ['s', `function s() {\ntest('b', () => {\n${body(60)}})\n${body(100)}}`],
-    [
-      'u',
-      "function u() {\nreturn `${{ a: '}' }.a} { ${`{`}` + /[/{]{2}/.source\n" + body(100) + '}',
-    ],
-  ]
-  for (const [name, text] of long) {
-    test(`refuses the long function ${name}`, () => {
-      assert.deepEqual(
-        lengths(text).map((m) => m.functionName),
-        [name],
-      )
-    })
-  }
-  test('allows what is short, or no function', () => {
-    const texts = [
-      `function f() {\n${body(98)}}`,
-      `if (f(x)) {\n${body(120)}}`,
-      `for (const x of f(y)) {\n${body(120)}}`,
-      `const table = {\n${'a: 1,\n'.repeat(120)}}`,
-      `describe('x', () => {\n${body(120)}})`,
-      `function s() {\ndescribe('x', () => {\ntest('b', () => {\n${body(60)}})\n${body(60)}})}`,
-      `class A {\n${'  a(): void {}\n'.repeat(120)}}`,
-    ]
-    for (const text of texts) assert.deepEqual(lengths(text), [], text.slice(0, 40))
-  })
-  test('a file is at most 500 lines', () => {
-    assert.equal(lengths('x()\n'.repeat(501)).length, 1)
-    assert.equal(lengths('x()\n'.repeat(500)).length, 0)
-  })
-  test('the ratchet holds both ways', () => {
-    const measure = { path: 'a.ts', functionName: 'f', line: 3, lines: 80, max: 70 }
-    const exception = { path: 'a.ts', functionName: 'f', lines: 80, why: 'a table' }
-    assert.equal(shape.checkLengths([measure], []).length, 1)
-    assert.equal(shape.checkLengths([measure], [exception]).length, 0)
-    assert.equal(shape.checkLengths([{ ...measure, lines: 81 }], [exception]).length, 1)
-    assert.equal(shape.checkLengths([{ ...measure, lines: 79 }], [exception]).length, 1)
-    assert.equal(shape.checkLengths([], [exception]).length, 1)
-  })
   test('a line is at most 100 characters', () => {
     const lines = ['x'.repeat(100), 'x'.repeat(101)].join('\n')
     const findings = shape.checkLineLengths(sourceFile('a.ts', lines))
@@ -298,12 +209,7 @@ describe('shape', () => {
     )
   })
   test('names say what a file owns', () => {
-    const names = [
-      'engine/utils/a.ts',
-      'engine/string-utils.ts',
-      'base/helpers.ts',
-      'engine/Foo.ts',
-    ]
+    const names = ['engine/utils/a.ts', 'engine/string-utils.ts', 'base/helpers.ts']
     for (const name of names) assert.equal(shape.checkName(sourceFile(name, '')).length, 1, name)
     for (const name of ['engine/task-table.ts', 'base/utility-ratio.ts', 'engine/a.test.ts']) {
       assert.deepEqual(shape.checkName(sourceFile(name, '')), [])
@@ -314,6 +220,7 @@ describe('shape', () => {
       shape.checkOpening(sourceFile(path, text)).length
     assert.equal(opening('engine/a.ts', 'const x = 1'), 1)
     assert.equal(opening('engine/a.ts', '// Owns x.\nconst x = 1'), 0)
+    assert.equal(opening('engine/a.test.ts', '// Run: slow\nconst x = 1'), 1)
     assert.equal(opening('bin/a.mjs', '#!/usr/bin/env node\n// Starts.\n'), 0)
   })
 })

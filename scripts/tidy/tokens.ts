@@ -15,31 +15,20 @@ export interface Token {
   readonly line: number
 }
 
-export interface Comment {
-  readonly text: string
-  readonly line: number
-}
-
-export interface Tokens {
-  readonly tokens: readonly Token[]
-  readonly comments: readonly Comment[]
-}
-
 interface Scanner {
   readonly text: string
   position: number
   line: number
   readonly tokens: Token[]
-  readonly comments: Comment[]
   /** For each open `{`: whether it is the `${` of a template. */
   readonly braces: boolean[]
 }
 
-export function tokenize(text: string): Tokens {
-  const scanner: Scanner = { text, position: 0, line: 1, tokens: [], comments: [], braces: [] }
+export function tokenize(text: string): Token[] {
+  const scanner: Scanner = { text, position: 0, line: 1, tokens: [], braces: [] }
   if (text.startsWith('#!')) skipTo(scanner, endOfLine(scanner))
   while (scanner.position < text.length) scanOne(scanner)
-  return { tokens: scanner.tokens, comments: scanner.comments }
+  return scanner.tokens
 }
 
 const wordPattern = /[\p{ID_Start}$_#@][\p{ID_Continue}$\u200c\u200d]*/uy
@@ -54,8 +43,8 @@ function scanOne(scanner: Scanner): void {
   if (space !== undefined) return skipTo(scanner, position + space.length)
   const head = text[position] as string
   const two = text.slice(position, position + 2)
-  if (two === '//') return takeComment(scanner, endOfLine(scanner))
-  if (two === '/*') return takeComment(scanner, after(text, '*/', position + 2))
+  if (two === '//') return skipTo(scanner, endOfLine(scanner))
+  if (two === '/*') return skipTo(scanner, after(text, '*/', position + 2))
   if (head === "'" || head === '"') return takeString(scanner, head)
   if (head === '`') return takeTemplate(scanner)
   if (head === '/' && patternMayStart(scanner.tokens)) return takePattern(scanner)
@@ -81,12 +70,6 @@ function take(scanner: Scanner, kind: TokenKind, raw: string, text: string = raw
 function skipTo(scanner: Scanner, until: number): void {
   for (let i = scanner.position; i < until; i += 1) if (scanner.text[i] === '\n') scanner.line += 1
   scanner.position = until
-}
-
-function takeComment(scanner: Scanner, until: number): void {
-  const text = scanner.text.slice(scanner.position, until)
-  scanner.comments.push({ text, line: scanner.line })
-  skipTo(scanner, until)
 }
 
 function takeString(scanner: Scanner, quote: string): void {

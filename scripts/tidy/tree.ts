@@ -3,9 +3,8 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findFunctions, type FunctionSpan } from './functions.ts'
 import { type Import, parseImports } from './imports.ts'
-import { type Comment, type Token, tokenize } from './tokens.ts'
+import { type Token, tokenize } from './tokens.ts'
 
 export interface TextFile {
   /** From the root, with `/`. */
@@ -16,9 +15,7 @@ export interface TextFile {
 export interface SourceFile extends TextFile {
   readonly lines: readonly string[]
   readonly tokens: readonly Token[]
-  readonly comments: readonly Comment[]
   readonly imports: readonly Import[]
-  readonly functions: readonly FunctionSpan[]
   /** Tests, and what only tests load. */
   readonly isTest: boolean
 }
@@ -71,15 +68,13 @@ export function readTree(root: string): Tree {
 }
 
 export function sourceFile(path: string, text: string): SourceFile {
-  const { tokens, comments } = tokenize(text)
+  const tokens = tokenize(text)
   return {
     path,
     text,
     lines: text.split('\n'),
     tokens,
-    comments,
     imports: parseImports(tokens),
-    functions: findFunctions(tokens),
     isTest: isTest(path),
   }
 }

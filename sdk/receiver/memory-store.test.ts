@@ -1,3 +1,5 @@
+// If this breaks, a receiver forgets what it has handled, and handles it twice.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { type Ask, suiteLeaseMs, testStore } from '../testing/store-suite.ts'

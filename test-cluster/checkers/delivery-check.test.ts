@@ -1,3 +1,5 @@
+// If this breaks, cluster tests overlook a lost, early or doubled task.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import {

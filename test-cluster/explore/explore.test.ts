@@ -1,3 +1,5 @@
+// If this breaks, the core has an unsafe state, or the exploration misses states.
+
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// If this breaks, a mutant no longer fits the code, and so tests nothing.
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// If this breaks, tests misjudge which webhooks arrived.
+
 import assert from 'node:assert/strict'
 import { Agent, request } from 'node:http'
 import { connect, type Socket } from 'node:net'

@@ -1,3 +1,5 @@
+// If this breaks, the load of cluster tests loses count of its tasks.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { type BatchResult, SchedulerError, type TaskInput } from '#sdk'

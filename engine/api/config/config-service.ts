@@ -84,7 +84,11 @@ async function pruned(
       pageToken = page.next
       const meant = page.found
         .filter((message) => labelsMatch(of.selector, labelsOf(message)))
-        .map((message) => ({ kind, id: textOf(message, kind.idField), etag: textOf(message, 'etag') }))
+        .map((message) => ({
+          kind,
+          id: textOf(message, kind.idField),
+          etag: textOf(message, 'etag'),
+        }))
       found.push(...meant.filter(({ id, etag }) => !stays.has(id) && etag !== ''))
     } while (pageToken !== '')
   }

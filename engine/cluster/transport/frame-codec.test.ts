@@ -1,3 +1,5 @@
+// If this breaks, a node reads another frame than its peer wrote.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'

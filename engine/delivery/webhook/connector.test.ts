@@ -1,3 +1,5 @@
+// If this breaks, a connection goes to an address that was not checked.
+
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import test from 'node:test'

@@ -1,3 +1,5 @@
+// If this breaks, a receiver gets wrong headers with an attempt.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { version } from '#engine/kernel/version'

@@ -1,3 +1,5 @@
+// If this breaks, a receiver's answer leads to the wrong outcome.
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { apiLimits } from '#proto'

@@ -1,3 +1,5 @@
+// If this breaks, a failed request is recorded as sent when it was not, or the reverse.
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'

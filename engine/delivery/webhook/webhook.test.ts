@@ -1,3 +1,5 @@
+// If this breaks, a receiver gets another request than the task describes.
+
 import assert from 'node:assert/strict'
 import type { IncomingHttpHeaders } from 'node:http'
 import test from 'node:test'
