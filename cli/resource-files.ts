@@ -24,7 +24,7 @@ const problemsShownMax = 10
 export async function readResources(files: readonly string[]): Promise<FileResource[]> {
   const found: FileResource[] = []
   const wrong: Problem[] = []
-  const read = (value: unknown, locationOf: FileResource['locationOf']): void => {
+  const read = ({ value, locationOf }: Written): void => {
     try {
       found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
     } catch (error) {
@@ -37,7 +37,7 @@ export async function readResources(files: readonly string[]): Promise<FileResou
     }
   }
   for (const file of files) {
-    for (const { value, locationOf } of writtenIn(file, await textOf(file))) read(value, locationOf)
+    for (const written of writtenIn(file, await textOf(file))) read(written)
   }
   if (wrong.length > 0) throw problemsError(wrong)
   if (found.length === 0) throw unreadable(files.map(nameOf).join(', '), 'it holds no resource')

@@ -1,5 +1,5 @@
-// The life of tasks in the replicated machine alone, through the bytes of log entries: the work that
-// every replica does, without a disk or a network.
+// The life of tasks in the replicated machine alone, through the bytes of log entries: the work
+// that every replica does, without a disk or a network.
 
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
 import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'

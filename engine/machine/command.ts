@@ -166,9 +166,6 @@ export interface RaiseLevel {
   readonly level: number
 }
 
-/** How an executor ends an attempt. */
-export type EndedOutcome = Exclude<OutcomeIn<'command'>, 'ACCEPTED'>
-
 export interface AttemptResult {
   /** The task's number. */
   readonly task: number

@@ -192,8 +192,8 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'refusal-not-noted',
     rule: 'NODE-2',
     file: 'engine/cluster/membership/admission.ts',
-    find: 'if (readmit !== undefined) await writeValues(store, { refused: 1 })',
-    replace: '',
+    find: 'readmit !== undefined) await writeValues(store, { refused: 1 })',
+    replace: 'readmit !== undefined) {}',
     effect: 'a crash after the directory took a node in ends as who it was: it votes twice',
   },
   {
