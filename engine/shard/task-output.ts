@@ -57,31 +57,25 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
   const first = task.attempts[0]
   const showsHeaders = view.full && view.isForReceiver !== true
   return {
+    ...spec,
     namespace,
     taskId: id,
     queue: definition.queue,
     target: targetToWire(spec.target, showsHeaders),
     payload: view.full ? payloadOf(task, spec.payload, view.shard) : noBytes,
-    contentType: spec.contentType,
     scheduleTime: toTimestamp(definition.fireAtMs),
     priority: definition.priority,
-    labels: spec.labels,
     metadata: view.full ? spec.metadata : {},
     retryPolicy: retryToWire(task, spec.retryPolicy),
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
     dedupe: extra?.reservation === undefined ? null : dedupeToWire(extra.reservation),
-    jitter: spec.jitter,
     retention: toDuration(definition.retentionMs),
     callbacks: spec.callbacks.map((callback) => ({
       ...callback,
       target: targetToWire(callback.target, showsHeaders),
     })),
-    traceContext: spec.traceContext,
-    concurrencyKey: spec.concurrencyKey,
-    fairness: spec.fairness,
-    orderingKey: spec.orderingKey,
     state: `TASK_STATE_${visibleState(task, view.clockMs)}`,
     etag: etagOf(task.version),
     version: String(task.version),
@@ -155,7 +149,7 @@ export function versionOfEtag(etag: string): number | undefined {
   return match === null ? undefined : Number(match[1])
 }
 
-function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): object {
+function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): Task['retryPolicy'] {
   const { retry } = task.definition
   return {
     maxAttempts: retry.maxAttempts === 0 ? -1 : retry.maxAttempts,

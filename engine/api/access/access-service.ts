@@ -29,7 +29,6 @@ import { may } from './guard.ts'
 /** Grants of one key or subject. */
 export const grantsMax = 100
 const subjectForm = /^[\x21-\x7e]{1,256}$/
-const changeable = ['description', 'grants', 'expire_time'] as const
 
 interface AccessContext extends ResourceContext {
   readonly callers: Callers
@@ -108,7 +107,7 @@ const methods: Methods<'AccessService', AccessContext> = {
       checkEtag(changes.etag, record.version, `API key ${id}`)
       const stored = context.callers.stored(record)
       const current = stored.shown
-      const merged = mergeMasked(v, { message: 'ApiKey', current, changes, mask, changeable })
+      const merged = mergeMasked(v, { message: 'ApiKey', current, changes, mask })
       checkKey(context, v, merged)
       v.check()
       assertMayGive(callerOf(call), merged.grants)

@@ -27,15 +27,6 @@ import { calendarIdsOf } from './calendar-changes.ts'
 import { daysOfIcal, noFutureDays } from './ical-days.ts'
 import { IcalError, isDate } from './ical-events.ts'
 
-export const calendarFields = [
-  'description',
-  'days',
-  'annual_days',
-  'weekdays',
-  'ics_url',
-  'ics_only',
-  'ics_except',
-] as const
 const annualDaysMax = 366
 const dayNameCharsMax = 128
 /** A response waits this long for the download of `ics_url`, which continues afterwards. */
@@ -56,7 +47,6 @@ export interface CalendarContext extends ResourceContext {
 const calendars: EditableType<Calendar, CalendarContext> = {
   kind: 'calendar',
   message: 'Calendar',
-  fields: calendarFields,
   find: ({ view }, { namespace, id }) => view.calendar(namespace, id),
   toWire: withRecordFields,
   parse: (v, given) => ({ ...given, icsUrl: icsUrlOf(v, given) }),

@@ -3,8 +3,9 @@
 import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
-import { apiCodec, type MessageName } from '#proto'
+import { apiCodec, type MessageName, snakeCase } from '#proto'
 import type { CallContext } from '../request/context.ts'
+import { changeableFields } from '../request/field-mask.ts'
 import type { Handlers } from '../request/methods.ts'
 import { warningsOf, warningText } from '../request/warnings.ts'
 import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
@@ -83,7 +84,7 @@ export async function upsert(
   const named = { ...given.message, namespace, [kind.idField]: id, etag }
   const message = kind.field === 'schedule' ? asMade(named, isOver, scope.nowMs) : named
   const request = { [kind.field]: message, requestId, validateOnly }
-  const updateMask = { paths: kind.fields }
+  const updateMask = { paths: changeableFields(kind.message).map(snakeCase) }
   const invocation = isNew
     ? { method: `Create${kind.message}`, request }
     : { method: `Update${kind.message}`, request: { ...request, updateMask } }

@@ -2,12 +2,7 @@
 
 import { type Calendar, ownDays } from '#engine/catalog/calendar-record'
 import type { MessageOutputs } from '#proto'
-import { calendarFields } from '../calendars/calendar-service.ts'
-import { connectionFields } from '../connections/connection-service.ts'
-import { namespaceFields } from '../namespaces/namespace-service.ts'
-import { ruleFields } from '../notifications/rule-input.ts'
-import { queueFields } from '../queues/queue-input.ts'
-import { scheduleFields } from '../schedules/schedule-input.ts'
+import { changeableFields } from '../request/field-mask.ts'
 
 export type KindName = MessageOutputs['ResourceChange']['kind']
 export type Message = Readonly<Record<string, unknown>>
@@ -26,8 +21,6 @@ export interface ConfigKind {
   readonly service: string
   /** The field that holds the id, in the resource and in requests. */
   readonly idField: string
-  /** The user-defined fields, in snake_case as in an update mask. */
-  readonly fields: readonly string[]
 }
 
 /** An existing resource that is to be pruned. */
@@ -39,25 +32,24 @@ export interface Deletion {
 
 /** In the order in which they are exported. */
 export const configKinds: readonly ConfigKind[] = [
-  kindOf('Queue', queueFields),
-  kindOf('Schedule', scheduleFields),
-  kindOf('Calendar', calendarFields),
-  kindOf('Connection', connectionFields),
-  { ...kindOf('Namespace', namespaceFields), idField: 'namespace' },
+  kindOf('Queue'),
+  kindOf('Schedule'),
+  kindOf('Calendar'),
+  kindOf('Connection'),
+  { ...kindOf('Namespace'), idField: 'namespace' },
   {
     name: 'RESOURCE_KIND_RULE',
     field: 'rule',
     idField: 'ruleId',
-    fields: ruleFields,
     message: 'NotificationRule',
     service: 'NotificationService',
   },
 ]
 
-function kindOf(message: ConfigKind['message'], fields: readonly string[]): ConfigKind {
+function kindOf(message: ConfigKind['message']): ConfigKind {
   const field = message.toLowerCase() as ConfigKind['field']
   const name = `RESOURCE_KIND_${message.toUpperCase()}` as KindName
-  return { name, field, message, service: `${message}Service`, idField: `${field}Id`, fields }
+  return { name, field, message, service: `${message}Service`, idField: `${field}Id` }
 }
 
 /** Dependencies come first. */
@@ -82,12 +74,10 @@ export function textOf(message: Message | undefined, field: string): string {
 /** The user-defined fields: neither the server's fields nor the namespace. */
 export function definitionOf(kind: ConfigKind, message: Message): Message {
   const definition: Record<string, unknown> = { [kind.idField]: message[kind.idField] }
-  for (const field of kind.fields) definition[camel(field)] = message[camel(field)]
+  for (const field of changeableFields(kind.message)) definition[field] = message[field]
   if (kind.field === 'calendar') definition['days'] = ownDays(message as unknown as Calendar)
   return definition
 }
-
-const camel = (path: string): string => path.replace(/_(.)/g, (_, c: string) => c.toUpperCase())
 
 export function labelsOf(message: Message): Readonly<Record<string, string>> {
   return (message['labels'] ?? {}) as Readonly<Record<string, string>>

@@ -38,7 +38,6 @@ export interface ConnectionContext extends ResourceContext {
 }
 
 const codec = apiCodec('Connection')
-export const connectionFields = ['description', 'addresses', 'credential', 'tls', 'options', 'kind']
 const addressesMax = 16
 const optionsMax = 64
 /** Tasks that a refused deletion names. */
@@ -49,7 +48,6 @@ const scanMax = 1_000
 const connections: EditableType<Connection, ConnectionContext> = {
   kind: 'connection',
   message: 'Connection',
-  fields: connectionFields,
   find: ({ view }, { namespace, id }) => view.connection(namespace, id),
   toWire: withRecordFields,
   check: checkConnection,

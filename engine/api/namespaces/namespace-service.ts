@@ -34,21 +34,11 @@ import { usageReader } from '../tasks/usage-reader.ts'
 type Namespace = MessageOutputs['Namespace']
 
 const codec = apiCodec('Namespace')
-export const namespaceFields = [
-  'description',
-  'labels',
-  'quotas',
-  'retention',
-  'create_queues_on_use',
-  'allowed_hosts',
-  'paused',
-] as const
 const allowedHostsMax = 100
 
 const namespaces: EditableType<Namespace, ServiceContext> = {
   kind: 'namespace',
   message: 'Namespace',
-  fields: namespaceFields,
   find: ({ view }, { id }) => view.namespace(id),
   toWire: withRecordFields,
   check: checkDefinition,

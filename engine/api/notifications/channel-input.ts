@@ -11,7 +11,7 @@ import type { MaskedChange } from '../request/field-mask.ts'
 import { checkText, type FieldPath, within } from '../request/policy-input.ts'
 import { checkResourceId } from '../service/checks.ts'
 
-export const channelKinds = ['webhook', 'slack', 'email', 'pagerduty'] as const
+const channelKinds = ['webhook', 'slack', 'email', 'pagerduty'] as const
 
 /** Recipients of one mail channel. */
 const recipientsMax = 20

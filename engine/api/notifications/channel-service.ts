@@ -30,7 +30,7 @@ import {
   withRecordFields,
 } from '../service/crud.ts'
 import { busy } from '../service/errors.ts'
-import { channelKinds, checkChannel, completeChannel } from './channel-input.ts'
+import { checkChannel, completeChannel } from './channel-input.ts'
 import type { ChannelSender } from './channel-sender.ts'
 import { dispatchLimits } from './dispatcher.ts'
 
@@ -46,7 +46,6 @@ const namedMax = 5
 const channels: EditableType<ChannelMessage, ChannelContext> = {
   kind: 'channel',
   message: 'NotificationChannel',
-  fields: ['description', ...channelKinds],
   find: findRecord('channel', shownChannel),
   toWire: (resource) => withoutChannelSecrets(withRecordFields(resource)),
   decrypt: ({ keyring }, record) => channelOf(keyring, record),

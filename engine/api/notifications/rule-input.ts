@@ -42,10 +42,6 @@ const conditionFields = [
   'paused_schedules',
   'missed_runs',
 ]
-export const ruleFields = [
-  ...['description', 'labels', 'queue', 'channels', ...conditionFields],
-  ...['fire_after', 'resolve_after', 'group_interval', 'repeat_interval', 'severity', 'disabled'],
-]
 
 export function checkRule(v: Violations, rule: RuleMessage): void {
   const at = (field: string) => ({ v, field: `rule.${field}` })

@@ -25,14 +25,13 @@ import {
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { checkRule, ruleFields, ruleLimits } from './rule-input.ts'
+import { checkRule, ruleLimits } from './rule-input.ts'
 
 const partial = 'not every shard can be read: problems may be missed, and no alert is resolved'
 
 const rules: EditableType<RuleMessage> = {
   kind: 'rule',
   message: 'NotificationRule',
-  fields: ruleFields,
   find: findRecord('rule', ruleOf),
   check: checkRule,
 

@@ -15,24 +15,6 @@ import {
 
 type Queue = MessageOutputs['Queue']
 
-/** Fields that UpdateQueue may name. */
-export const queueFields = [
-  'description',
-  'labels',
-  'rate_limit',
-  'default_key_limit',
-  'retry_policy',
-  'attempt_timeout',
-  'start_deadline',
-  'jitter',
-  'retention',
-  'dead_letter_policy',
-  'slow_start',
-  'max_tasks',
-  'priority_aging',
-  'overdue_after',
-] as const
-
 export function checkQueue(v: Violations, queue: Queue): void {
   const at = (name: string) => ({ v, field: `queue.${name}` })
   checkText(at('description'), queue.description, apiLimits.descriptionCharsMax)

@@ -36,7 +36,7 @@ import {
 } from '../service/crud.ts'
 import { checkQueueCount } from '../tasks/task-quotas.ts'
 import { activeDeletion, deleteQueue, schedulesOfQueue } from './queue-deletion.ts'
-import { checkQueue, queueFields } from './queue-input.ts'
+import { checkQueue } from './queue-input.ts'
 import { type QueueContext, statsOf, withStats } from './queue-stats-reader.ts'
 import { queueWarnings } from './queue-warnings.ts'
 
@@ -51,7 +51,6 @@ const initialState = { state: 'QUEUE_STATE_UNSPECIFIED', pause: null, drain: nul
 const queues: EditableType<Queue> = {
   kind: 'queue',
   message: 'Queue',
-  fields: queueFields,
   find: ({ view }, { namespace, id }) => view.queue(namespace, id),
   complete: (queue, update) => (update === undefined ? { ...queue, ...initialState } : queue),
   check: checkQueue,

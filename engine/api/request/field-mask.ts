@@ -2,7 +2,7 @@
 // Paths are in snake_case, as clients write them. The caller validates the result.
 
 import type { Violations } from '#engine/kernel/violations'
-import { type MessageName, withField } from '#proto'
+import { type MessageName, mutableFields, snakeCase, withField } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
 
@@ -13,13 +13,23 @@ export interface MaskedChange<M extends object> {
   readonly changes: object
   /** Empty: everything that is set in `changes`. */
   readonly mask: readonly string[]
-  /** Top-level fields that may be changed, in snake_case. */
-  readonly changeable: readonly string[]
+}
+
+/** Beside the mutable fields: a delay sets the time, and a file names a connection's kind. */
+const alsoChangeable: Partial<Record<MessageName, readonly string[]>> = {
+  Task: ['delay'],
+  Connection: ['kind'],
+}
+
+/** The top-level fields that a mask may name, and that an export holds. */
+export function changeableFields(message: MessageName): string[] {
+  return [...mutableFields(message), ...(alsoChangeable[message] ?? [])]
 }
 
 /** The message after the change. A path may go into a field of the message. */
 export function mergeMasked<M extends object>(v: Violations, change: MaskedChange<M>): M {
-  const { changeable, message } = change
+  const { message } = change
+  const changeable = changeableFields(message).map(snakeCase)
   const changes = change.changes as Message
   const paths = maskPaths(change)
   if (paths.length === 0) v.add('update_mask', 'names no field: say what to change')
@@ -39,13 +49,11 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
   return merged as M
 }
 
-export function maskPaths({ mask, changes, changeable }: MaskedChange<object>): readonly string[] {
+export function maskPaths({ message, mask, changes }: MaskedChange<object>): readonly string[] {
   if (mask.length > 0) return mask
-  return changeable.filter((path) => isSet((changes as Message)[camel(path)]))
-}
-
-export function camel(path: string): string {
-  return path.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
+  return changeableFields(message)
+    .filter((field) => isSet((changes as Message)[field]))
+    .map(snakeCase)
 }
 
 /** Whether a field differs from its default. Without a mask, such fields are the ones to change. */

@@ -2,7 +2,7 @@
 // Objects stay open to other properties: a client must be able to read a later version's answers.
 
 import protobuf from 'protobufjs'
-import { readApiComments } from '#proto'
+import { behaviorOf, readApiComments } from '#proto'
 
 export type Schema = Readonly<Record<string, unknown>>
 
@@ -31,9 +31,6 @@ export function objectTypeOf({ resolvedType }: protobuf.Field): protobuf.Type | 
   const isObject = resolvedType instanceof protobuf.Type && !(resolvedType.fullName in plain)
   return isObject ? resolvedType : undefined
 }
-
-export const behaviorOf = ({ options }: protobuf.Field): unknown =>
-  options?.['(google.api.field_behavior)']
 
 const behaviors: Readonly<Record<string, Schema>> = {
   OUTPUT_ONLY: { readOnly: true },

@@ -4,10 +4,10 @@
 
 import type protobuf from 'protobufjs'
 import { version } from '#engine/kernel/version'
-import { internalRoot } from '#proto'
+import { behaviorOf, internalRoot } from '#proto'
 import { roleText } from '../access/role-text.ts'
 import { errorResponses, errorSchemas, errorsOf } from './openapi-errors.ts'
-import { behaviorOf, objectTypeOf, type Schema, Schemas } from './openapi-schemas.ts'
+import { objectTypeOf, type Schema, Schemas } from './openapi-schemas.ts'
 import type { Route } from './routes.ts'
 
 export const openApiPath = '/v1/openapi.json'

@@ -19,7 +19,7 @@ import { decodeSpec, encodeSpec } from '#engine/shard/codec/task-spec'
 import type { ScheduleCallback, SchedulePolicy, ScheduleRecord, TaskDefinition } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
-import { camel } from '../request/field-mask.ts'
+import { changeableFields } from '../request/field-mask.ts'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
 import {
   checkDuration,
@@ -119,29 +119,10 @@ function withoutPayload(message: ScheduleMessage): ScheduleMessage {
   return { ...message, taskTemplate: template, initialPauseReason: '' }
 }
 
-/** The fields that a client defines, and that UpdateSchedule may name. */
-export const scheduleFields = [
-  'description',
-  'labels',
-  'metadata',
-  'spec',
-  'task_template',
-  'overlap_policy',
-  'max_concurrent_runs',
-  'buffer_limit',
-  'catchup',
-  'jitter',
-  'max_runs',
-  'pause_policy',
-  'completion',
-  'retention',
-  'callbacks',
-] as const
-
 /** Drops the output-only fields and fills in the defaults. */
 function withDefaults(given: ScheduleMessage): ScheduleMessage {
   const { overlapPolicy, catchup, spec, initialPauseReason } = given
-  const defined = scheduleFields.map(camel) as (keyof ScheduleMessage)[]
+  const defined = changeableFields('Schedule') as (keyof ScheduleMessage)[]
   return {
     ...apiCodec('Schedule').decode(noBytes),
     ...Object.fromEntries(defined.map((field) => [field, given[field]])),

@@ -49,7 +49,7 @@ import {
   writeSchedule,
   type WrittenSchedule,
 } from './schedule-calls.ts'
-import { type CheckedSchedule, checkSchedule, scheduleFields } from './schedule-input.ts'
+import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { currentOf, templateToWire } from './schedule-output.ts'
 import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
@@ -233,7 +233,7 @@ async function tryUpdate(
   const { changes, etag, requestHash } = update
   const v = new Violations()
   const change = { current: currentOf(schedule), changes, mask: update.updateMask?.paths ?? [] }
-  const merged = mergeMasked(v, { message: 'Schedule', changeable: scheduleFields, ...change })
+  const merged = mergeMasked(v, { message: 'Schedule', ...change })
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)

@@ -33,7 +33,6 @@ import { unlessNamed } from './secret-users.ts'
 const credentials: EditableType<CredentialMessage, SecretContext> = {
   kind: 'credential',
   message: 'Credential',
-  fields: ['description', 'allowed_hosts', ...credentialKinds],
   find: findRecord('credential', shownCredential),
   toWire: (resource) => withoutMaterial(withRecordFields(resource)),
   decrypt: ({ keyring }, record) => credentialOf(keyring, record),

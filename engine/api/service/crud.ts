@@ -34,8 +34,6 @@ export interface ResourceType<M, Context = ResourceContext> {
 /** A type that clients define by a message. A write runs these steps in order. */
 export interface EditableType<M extends object, Context = ResourceContext>
   extends ResourceType<M, Context> {
-  /** The fields that an update mask may name. */
-  readonly fields: readonly string[]
   /** Normalizes the client's message. */
   readonly parse?: (v: Violations, given: M, context: Context) => M
   /** The definition that an update starts from, if `find` shows only part of it. */
@@ -123,7 +121,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
   request: WriteRequest,
   call: CallContext,
 ): Promise<M> {
-  const { kind, message, fields: changeable } = type
+  const { kind, message } = type
   const { v, name, requestId, given: changes } = parseWrite(type, context, request)
   v.check()
   const plan = (): ResourceChange[] => {
@@ -133,7 +131,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     checkEtag(changes.etag, record?.version ?? 0, `${kind} ${name.key}`)
     const stored = (record && type.decrypt?.(context, record)) ?? shown
     const current = stored ?? (apiCodec(message).decode(new Uint8Array(0)) as M)
-    const update = { message, current, changes, changeable, mask: request.updateMask?.paths ?? [] }
+    const update = { message, current, changes, mask: request.updateMask?.paths ?? [] }
     const merged = mergeMasked(v, update)
     const next = type.complete?.(merged, update) ?? merged
     type.check(v, next, current)

@@ -133,6 +133,12 @@ export function inherit({ view }: ResourceContext, namespace: string, task: Wire
   return isImplicit ? task : withDefaults(task, queue.message, tenant.message)
 }
 
+/** A field that both Task and Queue have is inherited, unless it is named here. */
+type Inherited = Exclude<
+  keyof WireTask & keyof QueueMessage,
+  'namespace' | 'labels' | 'state' | 'etag' | 'version' | 'createTime' | 'updateTime'
+>
+
 function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMessage): WireTask {
   return {
     ...task,
@@ -146,7 +152,7 @@ function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMess
       deadLetters: queue.deadLetterPolicy,
       policies: [queue.retention, tenant.retention],
     }),
-  }
+  } satisfies Record<Inherited | 'inheritedRetentions', unknown>
 }
 
 /** Field by field: a task that names its own attempts still has the queue's backoff. */
@@ -156,7 +162,7 @@ function mergedPolicy(
 ): WireRetryPolicy | null {
   if (own === null || queue === null) return own ?? queue
   const jitter = own.jitter ?? queue.jitter
-  const merged: WireRetryPolicy = {
+  const merged: Required<Omit<WireRetryPolicy, 'jitter' | '_jitter'>> = {
     maxAttempts: own.maxAttempts || queue.maxAttempts,
     maxAge: own.maxAge ?? queue.maxAge,
     minBackoff: own.minBackoff ?? queue.minBackoff,

@@ -46,9 +46,8 @@ export function definitionOf(task: WireTask, context: InputContext): TaskDefinit
   checkTraceContext(task, context)
   const content = { target, payload, contentType, labels, metadata }
   const more = hasRareFields(task) ? task : undefined
-  const extra = extraOf(task, context, () =>
-    encodeSpec({ ...content, payload: noPayload, metadata: {} }, more),
-  )
+  const hasExtra = more || target.worker || task.inheritedRetentions?.length
+  const extra = hasExtra ? extraOf(task, context, content) : undefined
   const definition: TaskDefinition = {
     fireAtMs: fireAt(task, context),
     queue: task.queue || defaultQueue,
@@ -112,7 +111,7 @@ export function checkTarget(task: WireTask, context: InputContext): Spec['target
 function extraOf(
   task: WireTask,
   context: InputContext,
-  basicSpec: () => Uint8Array,
+  content: Spec,
 ): DefinitionExtra | undefined {
   const { violations: v, path } = context
   const { concurrencyKey = '', orderingKey = '', inheritedRetentions: retentions = [] } = task
@@ -121,20 +120,28 @@ function extraOf(
   checkConcurrencyKey(v, `${path}ordering_key`, orderingKey)
   const jitterMs = orderingKey === '' ? jitterOf(task.jitter, context) : 0
   const fairness = fairnessOf(task, context)
-  const worker = task.target?.queue ? undefined : task.target?.worker
-  const isPlain = jitterMs === 0 && callbacks.length === 0 && retentions.length === 0
-  if (isPlain && concurrencyKey === '' && orderingKey === '' && !fairness && !worker)
-    return undefined
-  return {
+  const { worker } = content.target
+  const extra = {
     jitterMs,
     callbacks,
-    basicSpec: callbacks.length === 0 ? noPayload : basicSpec(),
+    basicSpec:
+      callbacks.length === 0
+        ? noPayload
+        : encodeSpec({ ...content, payload: noPayload, metadata: {} }, task),
     ...(worker && { handler: worker.handler ?? '' }),
     ...(fairness && { fairness }),
     ...(orderingKey === '' ? {} : { orderingKey }),
     ...(concurrencyKey === '' ? {} : { concurrencyKey }),
     ...(retentions.length === 0 ? {} : { retentions }),
   }
+  return worker || !isPlain(extra) ? extra : undefined
+}
+
+/** Whether it says no more than its absence would. */
+export function isPlain(extra: DefinitionExtra): boolean {
+  const { jitterMs, callbacks, basicSpec: _, ...optional } = extra
+  const hasOptional = Object.values(optional).some((value) => value !== undefined)
+  return jitterMs === 0 && callbacks.length === 0 && !hasOptional
 }
 
 /** `{ [ " - 0…9 t f n` and white space: JSON begins with nothing else. */

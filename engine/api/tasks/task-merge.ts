@@ -4,40 +4,10 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { plainDefinition, type TaskDefinition } from '#machine'
-import { camel, isSet, maskPaths, mergeMasked } from '../request/field-mask.ts'
+import { camelCase } from '#proto'
+import { isSet, maskPaths, mergeMasked } from '../request/field-mask.ts'
 import type { InputContext } from '../request/validate.ts'
-import { definitionOf } from './task-input.ts'
-
-/** The paths that an update mask may name. */
-const changeable = [
-  'queue',
-  'target',
-  'payload',
-  'content_type',
-  'schedule_time',
-  'delay',
-  'priority',
-  'labels',
-  'metadata',
-  'retry_policy',
-  'start_deadline',
-  'attempt_timeout',
-  'delivery_guarantee',
-  'jitter',
-  'callbacks',
-  'concurrency_key',
-  'fairness',
-  'retention',
-]
-
-/** The fields that a task inherits from its queue. */
-const inheritable = [
-  'retryPolicy',
-  'attemptTimeout',
-  'startDeadline',
-  'jitter',
-  'retention',
-] as const satisfies readonly (keyof WireTask)[]
+import { definitionOf, isPlain } from './task-input.ts'
 
 /** The definition after the change. Throws INVALID_ARGUMENT with every violation. */
 export function mergeTask(
@@ -52,9 +22,9 @@ export function mergeTask(
 ): TaskDefinition {
   const v = new Violations()
   const { changes, mask, current: before } = options
-  const change = { message: 'Task', current, changes, mask, changeable } as const
+  const change = { message: 'Task', current, changes, mask } as const
   let merged = mergeMasked(v, change)
-  const named = new Set(maskPaths(change).map((path) => camel(path.split('.')[0] ?? '')))
+  const named = new Set(maskPaths(change).map((path) => camelCase(path.split('.')[0] ?? '')))
   // A new delay replaces the time. Naming both is a contradiction, which the parser reports.
   if (isSet(merged.delay) && !named.has('scheduleTime')) merged = { ...merged, scheduleTime: null }
   if (before.extra?.orderingKey !== undefined && (merged.queue || defaultQueue) !== before.queue) {
@@ -62,9 +32,8 @@ export function mergeTask(
   }
   v.check()
   // A field that is named but unset reverts to the queue's value, as at creation.
-  const full = options.inherit?.(merged) ?? merged
-  const taken = inheritable.filter((field) => named.has(field))
-  const whole = { ...merged, ...Object.fromEntries(taken.map((field) => [field, full[field]])) }
+  const full = Object.entries(options.inherit?.(merged) ?? merged)
+  const whole = { ...merged, ...Object.fromEntries(full.filter(([field]) => named.has(field))) }
   // No update can name the retentions by state that the task inherited at its creation.
   whole.inheritedRetentions = before.extra?.retentions ?? []
   const parsed = definitionOf(whole, { ...options, violations: v, path: 'task.' })
@@ -79,8 +48,5 @@ function withJitter(definition: TaskDefinition, jitterMs: number): TaskDefinitio
   const { extra, ...plain } = definition
   if ((extra?.jitterMs ?? 0) === jitterMs) return definition
   const moved = { ...(extra ?? plainDefinition), jitterMs }
-  const { callbacks, concurrencyKey, handler, fairness, orderingKey, retentions } = moved
-  const hasMore = (concurrencyKey ?? handler ?? fairness ?? orderingKey ?? retentions) !== undefined
-  const isPlain = jitterMs === 0 && callbacks.length === 0 && !hasMore
-  return isPlain ? plain : { ...plain, extra: moved }
+  return isPlain(moved) ? plain : { ...plain, extra: moved }
 }

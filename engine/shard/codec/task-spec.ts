@@ -3,7 +3,7 @@
 
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
-import { apiCodec, type Codec, internalCodec, type MessageOutputs } from '#proto'
+import { apiCodec, type Codec, fieldsExcept, internalCodec, type MessageOutputs } from '#proto'
 
 export { httpMethods } from './webhook-spec.ts'
 
@@ -54,7 +54,7 @@ export interface Spec {
   readonly contentType: string
   readonly labels: Readonly<Record<string, string>>
   readonly metadata: Readonly<Record<string, string>>
-  /** The parts that the state machine's `RetryPolicy` lacks; enums are numbers. */
+  /** Only its `rareRetryFields`; enums are numbers. */
   readonly retryPolicy?: SpecRetry | null
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | null
 }
@@ -78,23 +78,46 @@ export interface SpecRetry {
 
 const codec = internalCodec('TaskSpec') as unknown as Codec<Spec, Spec>
 
+/** The fields that need no place of their own: a new field of Task is among them. */
+const rareFields = fieldsExcept('Task', [
+  // In every spec.
+  'target',
+  'payload',
+  'contentType',
+  'labels',
+  'metadata',
+  // In the task's record.
+  'namespace',
+  'taskId',
+  'queue',
+  'scheduleTime',
+  'delay',
+  'priority',
+  'retryPolicy',
+  'startDeadline',
+  'attemptTimeout',
+  'deliveryGuarantee',
+  'dedupe',
+  'retention',
+])
+
+/** The parts that the state machine's `RetryPolicy` lacks. */
+const rareRetryFields = fieldsExcept('RetryPolicy', [
+  'maxAttempts',
+  'maxAge',
+  'minBackoff',
+  'maxBackoff',
+  'backoffMultiplier',
+  'jitter',
+])
+
 /** `more`: rarely used fields, appended as sent. Task and TaskSpec share their field numbers. */
 export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
   const common = codec.encode(spec)
   if (more === undefined) return common
-  const { jitter, callbacks, traceContext, retryPolicy } = more
-  const { concurrencyKey, fairness, orderingKey } = more
-  const { rules = [], ignoreRetryAfter = false, maxRetryAfter = null } = retryPolicy ?? {}
-  const rest: object = {
-    jitter,
-    callbacks,
-    traceContext,
-    concurrencyKey,
-    fairness,
-    orderingKey,
-    retryPolicy: hasRetryRules(more) ? { rules, ignoreRetryAfter, maxRetryAfter } : null,
-  }
-  return Buffer.concat([common, apiCodec('Task').encode(rest)])
+  const retry = more.retryPolicy
+  const retryPolicy = retry && rareRetryFields.isAnySet(retry) ? rareRetryFields.pick(retry) : null
+  return Buffer.concat([common, apiCodec('Task').encode({ ...rareFields.pick(more), retryPolicy })])
 }
 
 /** Replaces a definition's spec, and the reduced copy that its callbacks report. */
@@ -110,15 +133,8 @@ const noPayload = new Uint8Array(0)
 
 /** Whether a task sets any of the rarely used fields. */
 export function hasRareFields(task: WireTask): boolean {
-  const { jitter, callbacks, traceContext, concurrencyKey, fairness, orderingKey } = task
-  if (concurrencyKey || fairness || orderingKey) return true
-  if (jitter || callbacks?.length || traceContext) return true
-  return hasRetryRules(task)
-}
-
-function hasRetryRules({ retryPolicy }: WireTask): boolean {
-  const { rules, ignoreRetryAfter, maxRetryAfter } = retryPolicy ?? {}
-  return Boolean(rules?.length || ignoreRetryAfter === true || maxRetryAfter)
+  const retry = task.retryPolicy
+  return rareFields.isAnySet(task) || Boolean(retry && rareRetryFields.isAnySet(retry))
 }
 
 export function decodeSpec(bytes: Uint8Array): Spec {
