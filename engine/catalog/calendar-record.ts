@@ -1,6 +1,7 @@
 // The stored form of a calendar. `days` holds both the user's days and those imported from
 // `ics_url` (api/calendars/calendar-follower.ts), so evaluation need not know about files.
 
+import { joinKey } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceChange } from './resource-table.ts'
 
@@ -20,7 +21,7 @@ export function calendarChange(
   const added = { etag: '', createTime: null, updateTime: null, scheduleCount: 0 }
   // An uploaded file is not stored; its days are.
   const value = codec.encode({ ...calendar, ...added, ics: '', namespace, calendarId })
-  return { kind: 'calendar', key: `${namespace}/${calendarId}`, expected, value }
+  return { kind: 'calendar', key: joinKey(namespace, calendarId), expected, value }
 }
 
 /** The days that the user entered. */

@@ -4,6 +4,7 @@
 
 import type { Clock } from '#base/clock'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import { childKey, joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader, ResourceStore } from './resource-store.ts'
 import { removalsOf, type ResourceChange } from './resource-table.ts'
@@ -26,7 +27,7 @@ export const targetCodec = apiCodec('DisabledTarget')
 
 /** Namespaces and credential names have no slashes, so the URL follows the second one. */
 export function targetKey({ namespace, url, credential }: TargetName): string {
-  return `${namespace}/${credential}/${plainUrl(url)}`
+  return childKey(joinKey(namespace, credential), plainUrl(url))
 }
 
 /** The normalized URL without its fragment, which is never sent. */
@@ -96,5 +97,7 @@ const removedMax = 90
 
 export function targetRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
   const kinds = ['disabledTarget', 'hostLimit'] as const
-  return kinds.flatMap((kind) => removalsOf(table.list(kind, `${namespace}/`).slice(0, removedMax)))
+  return kinds.flatMap((kind) =>
+    removalsOf(table.list(kind, keyPrefix(namespace)).slice(0, removedMax)),
+  )
 }

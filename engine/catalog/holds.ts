@@ -4,7 +4,7 @@
 import type { Clock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { siblingKey } from '#machine'
+import { childKey, keyPrefix, siblingKey } from '#machine'
 import { apiCodec } from '#proto'
 import { clusterPauseOf, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
@@ -46,7 +46,7 @@ export class Holds {
     const scope = `${namespace}${queue}`
     if (scopes.has(scope)) return scope
     if (concurrencyKey === undefined) return undefined
-    const ofKey = `${scope}/${concurrencyKey}`
+    const ofKey = childKey(scope, concurrencyKey)
     return scopes.has(ofKey) ? ofKey : undefined
   }
 
@@ -80,7 +80,7 @@ export class Holds {
       scopes.add(scope)
       this.endsMs = Math.min(this.endsMs, untilMs)
     }
-    for (const record of table.list('namespace')) add(`${record.key}/`, pausedUntilMs(record))
+    for (const record of table.list('namespace')) add(keyPrefix(record.key), pausedUntilMs(record))
     for (const record of table.list('queue')) add(record.key, pausedUntilMs(record))
     for (const record of table.list('key')) add(record.key, pausedUntilMs(record))
     const pause = clusterPauseOf(table)

@@ -1,6 +1,7 @@
 // The catalog record of a concurrency key. Only keys with a limit, a weight or a pause have one.
 
 import { timestampMs } from '#engine/kernel/wire-time'
+import { childKey, joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
 import { removalsOf, type ResourceChange } from './resource-table.ts'
@@ -22,7 +23,7 @@ const nothing = new Uint8Array(0)
 
 /** Queue ids have no slash, so the key follows the second one and may contain any character. */
 export function recordKey({ namespace, queueId, key }: KeyName): string {
-  return `${namespace}/${queueId}/${key}`
+  return childKey(joinKey(namespace, queueId), key)
 }
 
 export function keyRecordOf(
@@ -36,7 +37,7 @@ export function keyRecordOf(
 
 /** Keys of a queue that have a record, in order. */
 export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyScope): string[] {
-  const prefix = `${namespace}/${queueId}/`
+  const prefix = keyPrefix(joinKey(namespace, queueId))
   return table.list('key', prefix).map(({ key }) => key.slice(prefix.length))
 }
 
@@ -54,6 +55,7 @@ export function keyRemovals(
   table: ResourceReader,
   { namespace, queueId }: { readonly namespace: string; readonly queueId?: string },
 ): ResourceChange[] {
-  const prefix = queueId === undefined ? `${namespace}/` : `${namespace}/${queueId}/`
+  const prefix =
+    queueId === undefined ? keyPrefix(namespace) : keyPrefix(joinKey(namespace, queueId))
   return removalsOf(table.list('key', prefix).slice(0, removedMax))
 }

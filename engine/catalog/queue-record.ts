@@ -1,7 +1,7 @@
 // The catalog record of a queue, and the changes that drain and remove it.
 
 import { timestampMs } from '#engine/kernel/wire-time'
-import type { QualifiedName } from '#machine'
+import { joinKey, type QualifiedName } from '#machine'
 import { apiCodec } from '#proto'
 import { keyRemovals } from './key-record.ts'
 import type { ResourceReader } from './resource-store.ts'
@@ -40,7 +40,7 @@ export function undrainedOf(
 ): ResourceChange[] {
   const found = view.queue(namespace, id)
   if (found?.message.state !== 'QUEUE_STATE_DRAINING') return []
-  const name = { namespace, id, key: `${namespace}/${id}` }
+  const name = { namespace, id, key: joinKey(namespace, id) }
   return [putOf(name, found, { ...found.message, state: 'QUEUE_STATE_RUNNING' })]
 }
 

@@ -2,6 +2,7 @@
 
 import { memoized } from '#engine/kernel/caches'
 import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
+import { joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageName, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
@@ -74,7 +75,7 @@ export class ResourceView {
   }
 
   #findQueue(namespace: string, id: string): Resource<QueueMessage> | undefined {
-    const record = this.#source.table.get('queue', `${namespace}/${id}`)
+    const record = this.#source.table.get('queue', joinKey(namespace, id))
     if (record !== undefined) return queueOf(record)
     return id === defaultQueue ? this.#implicitQueue(namespace) : undefined
   }
@@ -87,21 +88,21 @@ export class ResourceView {
   }
 
   calendar(namespace: string, id: string): Resource<CalendarMessage> | undefined {
-    const record = this.#source.table.get('calendar', `${namespace}/${id}`)
+    const record = this.#source.table.get('calendar', joinKey(namespace, id))
     return record && calendarOf(record)
   }
 
   connection(namespace: string, id: string): Resource<ConnectionMessage> | undefined {
-    const record = this.#source.table.get('connection', `${namespace}/${id}`)
+    const record = this.#source.table.get('connection', joinKey(namespace, id))
     return record && connectionOf(record)
   }
 
   connections(namespace: string): Resource<ConnectionMessage>[] {
-    return this.#source.table.list('connection', `${namespace}/`).map(connectionOf)
+    return this.#source.table.list('connection', keyPrefix(namespace)).map(connectionOf)
   }
 
   queues(namespace: string): Resource<QueueMessage>[] {
-    const all = this.#source.table.list('queue', `${namespace}/`).map(queueOf)
+    const all = this.#source.table.list('queue', keyPrefix(namespace)).map(queueOf)
     if (all.some(({ message }) => message.queueId === defaultQueue)) return all
     all.push(this.#implicitQueue(namespace))
     return all.sort((a, b) => (a.message.queueId < b.message.queueId ? -1 : 1))
@@ -113,7 +114,7 @@ export class ResourceView {
   }
 
   calendars(namespace: string): Resource<CalendarMessage>[] {
-    return this.#source.table.list('calendar', `${namespace}/`).map(calendarOf)
+    return this.#source.table.list('calendar', keyPrefix(namespace)).map(calendarOf)
   }
 
   /** Of all namespaces. */

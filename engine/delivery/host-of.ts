@@ -1,7 +1,7 @@
 // Maps a task to its circuit breaker, and an attempt's outcome to a health signal for it.
 
 import { addressOf } from '#engine/shard/spec-part'
-import { type AttemptRecord, type FailureKind, namespaceOf } from '#machine'
+import { type AttemptRecord, type FailureKind, joinKey, namespaceOf } from '#machine'
 import type { HostSignal } from './circuit-breaker.ts'
 
 const knownMax = 4_096
@@ -22,7 +22,7 @@ export function hostOfTask({ key, definition }: Addressed): string {
   const host = connection === '' ? originOf(url) : `connection ${connection}`
   const namespace = namespaceOf(key)
   if (host !== last.host || namespace !== last.namespace) {
-    last = { host, namespace, name: host === '' ? '' : `${namespace}/${host}` }
+    last = { host, namespace, name: host === '' ? '' : joinKey(namespace, host) }
   }
   return last.name
 }

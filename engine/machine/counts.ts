@@ -4,7 +4,7 @@
 
 import { AssertionFailure } from '#base/assert'
 import { sortedTextKeys } from '#base/order'
-import { namespaceOf } from './qualified-name.ts'
+import { keyPrefix, namespaceOf } from './qualified-name.ts'
 import type { QueueCounts, TaskRecord } from './records.ts'
 import { countedStates, type TaskState, taskStates } from './states.ts'
 
@@ -69,7 +69,7 @@ export class TaskCounts {
   }
 
   #make(namespace: string, queue: string): Counter {
-    const counter = { prefix: `${namespace}/`, queue, counts: countedStates.map(() => 0) }
+    const counter = { prefix: keyPrefix(namespace), queue, counts: countedStates.map(() => 0) }
     const queues = this.#byNamespace.get(namespace)
     if (queues === undefined) this.#byNamespace.set(namespace, new Map([[queue, counter]]))
     else queues.set(queue, counter)

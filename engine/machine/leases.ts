@@ -17,7 +17,7 @@ import { compareNumbers } from '#base/order'
 import { SlotMap } from '#base/slot-map'
 import { limits } from './limits.ts'
 import type { LeasedTask } from './machine.ts'
-import { QueueNamer, type QueueNames } from './qualified-name.ts'
+import { childKey, QueueNamer, type QueueNames } from './qualified-name.ts'
 import type { Lease, TaskRecord } from './records.ts'
 import { orderOf } from './tasks.ts'
 
@@ -148,7 +148,7 @@ function scopesOf(task: TaskRecord, names: QueueNames): readonly string[] {
   if (extra === undefined) return names
   const scopes = [...names]
   const [, queue] = names
-  if (extra.concurrencyKey !== undefined) scopes.push(`${queue}/${extra.concurrencyKey}`)
+  if (extra.concurrencyKey !== undefined) scopes.push(childKey(queue, extra.concurrencyKey))
   const order = orderOf(task)
   if (order !== undefined) scopes.push(order)
   return scopes

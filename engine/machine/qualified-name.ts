@@ -10,6 +10,16 @@ export function joinKey(namespace: string, id: string): string {
   return `${namespace}/${id}`
 }
 
+/** The key of something within a resource, such as a concurrency key of a queue. */
+export function childKey(parentKey: string, id: string): string {
+  return `${parentKey}/${id}`
+}
+
+/** What all keys within a namespace, or within a resource, begin with. */
+export function keyPrefix(parent: string): string {
+  return `${parent}/`
+}
+
 export function splitKey(key: string): QualifiedName {
   return { namespace: namespaceOf(key), id: idOf(key) }
 }

@@ -18,6 +18,7 @@ import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
 import { exposuresOf } from '#engine/kernel/exposures'
 import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
+import { keyPrefix } from '#machine'
 import type { GroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
 import { storeOpenerOf } from './backup-wiring.ts'
@@ -62,7 +63,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
       summedActivity(groups, (group, sums) => replicaOf(group)?.rates.activity.addTo(sums, from)),
     namespaceActivity: ({ groups, from, namespace }) =>
       summedActivity(groups, (group, sums) =>
-        replicaOf(group)?.rates.namespaceActivity.addTo(sums, `${namespace}/`, from),
+        replicaOf(group)?.rates.namespaceActivity.addTo(sums, keyPrefix(namespace), from),
       ),
     historyCoverage: ({ tier }) => ({ shards: shards.history.coverageOf(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),

@@ -35,7 +35,7 @@ import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/
 import type { ShardReplica } from '#engine/shard/replica'
 import { taskViews } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
-import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
+import { childKey, joinKey, type Outcome, type ScheduleRecord, type TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
@@ -362,9 +362,9 @@ export class LocalShard implements ShardHandlers {
   async queueKeys(request: RequestOf<'queueKeys'>, timeoutMs: number): Promise<QueueKeys> {
     if (!request.stale) await this.readIndex(timeoutMs)
     const answer = await queueKeys(this.source, request, () => this.replica.written())
-    const scope = `${request.namespace}/${request.queue}`
+    const scope = joinKey(request.namespace, request.queue)
     for (const counts of answer.found) {
-      counts.throttledUntilMs = this.reasons.throttledUntilMs(`${scope}/${counts.key}`)
+      counts.throttledUntilMs = this.reasons.throttledUntilMs(childKey(scope, counts.key))
     }
     return answer
   }
@@ -490,7 +490,7 @@ export class LocalShard implements ShardHandlers {
   private async listOccurrences(request: ListRequest): Promise<ListAnswer> {
     const { namespace, filter, afterId, limit } = request
     await this.replica.flush()
-    const scheduleKey = `${namespace}/${filter.scheduleId ?? ''}`
+    const scheduleKey = joinKey(namespace, filter.scheduleId ?? '')
     const query = { scheduleKey, beforeMs: Number(afterId), limit }
     const page = await occurrencePage(this.source, query)
     return { ...page, clockMs: this.replica.machine.clockMs }

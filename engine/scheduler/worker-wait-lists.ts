@@ -1,6 +1,6 @@
 // Wait lists of tasks for workers, one per queue, handler and priority, and their serving order.
 
-import { siblingKey, type TaskRecord, workerWaitList } from '#machine'
+import { joinKey, siblingKey, type TaskRecord, workerWaitList } from '#machine'
 import type { Interest } from './work-calls.ts'
 
 interface WaitList {
@@ -22,8 +22,8 @@ export class WorkerWaitLists {
   constructor(names: Iterable<string>) {
     for (const name of names) {
       if (!name.startsWith(workerWaitList)) continue
-      const [, namespace, queue, handler = '', priority] = name.split('/')
-      const at = `${namespace}/${queue}`
+      const [, namespace = '', queue = '', handler = '', priority] = name.split('/')
+      const at = joinKey(namespace, queue)
       const waitList = { name, handler, priority: Number(priority) }
       const known = this.byQueue.get(at)
       if (known === undefined) this.byQueue.set(at, [waitList])
@@ -61,7 +61,7 @@ export class WorkerWaitLists {
 
   private matching(interests: readonly Interest[]): WaitList[] {
     return interests.flatMap(({ namespace, queue, handlers }) =>
-      (this.byQueue.get(`${namespace}/${queue}`) ?? []).filter(
+      (this.byQueue.get(joinKey(namespace, queue)) ?? []).filter(
         ({ handler }) => handler === '' || handlers.length === 0 || handlers.includes(handler),
       ),
     )

@@ -4,7 +4,7 @@
 import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { hash53 } from '#engine/kernel/hash'
-import { type DeadRow, deadRowOf, type RecordChange } from '#machine'
+import { type DeadRow, deadRowOf, joinKey, type RecordChange } from '#machine'
 import { IndexWriter, keys, type StateStore } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 
@@ -16,7 +16,7 @@ const pagedFormat = 3
 
 /** Hashes may collide, so readers of the index also check the records. */
 export function deadQueueHash(namespace: string, queue: string): number {
-  return hash53(`${namespace}/${queue}`)
+  return hash53(joinKey(namespace, queue))
 }
 
 /** Collects the changes of one flush. */
@@ -51,7 +51,7 @@ export class DeadLetterWriter {
   }
 
   private positionOf({ namespace, endedAtMs: endedMs }: DeadRow, queue: string): number {
-    const name = `${endedMs}/${namespace}/${queue}`
+    const name = `${endedMs}/${joinKey(namespace, queue)}`
     const known = this.positions.get(name)
     if (known !== undefined) return known
     this.positions.set(name, this.prefixes.length)

@@ -1,7 +1,14 @@
 // Per-queue start rate, failure rate and dispatch delay over the last minute, counted from events.
 // They live in memory only; after a restart the log replay restores the recent ones.
 
-import { dueAtMs, type MachineEvent, QueueNamer, type TaskRecord } from '#machine'
+import {
+  dueAtMs,
+  joinKey,
+  keyPrefix,
+  type MachineEvent,
+  QueueNamer,
+  type TaskRecord,
+} from '#machine'
 import { activityColumns, activityCounts, activityShape, CounterRing } from './activity.ts'
 import { bucketOf, delayBuckets } from './dispatch-delay.ts'
 import { NamespaceActivity } from './namespace-activity.ts'
@@ -98,7 +105,7 @@ export class QueueRateTracker {
   }
 
   of(namespace: string, queue: string, nowMs: number): QueueRates {
-    const found = this.queues.get(`${namespace}/${queue}`)
+    const found = this.queues.get(joinKey(namespace, queue))
     const started = found?.counts.total(columns.started, nowMs) ?? 0
     const failed = found?.counts.total(columns.failed, nowMs) ?? 0
     const delays =
@@ -115,7 +122,7 @@ export class QueueRateTracker {
   ofNamespace(namespace: string, nowMs: number): { started: number; written: number } {
     let [started, written] = [0, 0]
     for (const [name, { counts }] of this.queues) {
-      if (!name.startsWith(`${namespace}/`)) continue
+      if (!name.startsWith(keyPrefix(namespace))) continue
       started += counts.total(columns.started, nowMs)
       written += counts.total(columns.written, nowMs)
     }

@@ -48,6 +48,8 @@ function engineRule(height: number): FolderRule {
     'proto/field-list.ts',
     'proto/limits.ts',
     'engine/machine/index.ts',
+    // For the threads that send webhooks, which do not load the machine.
+    'engine/machine/qualified-name.ts',
   ]
   return { mayImport: [...foundations, ...engineLayers.slice(0, height)], outside: true }
 }

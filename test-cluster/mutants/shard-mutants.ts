@@ -128,7 +128,7 @@ export const shardMutants: readonly Mutant[] = [
     id: 'namespace-prefix-open',
     rule: 'S-13',
     file: 'engine/shard/query/schedule-scan.ts',
-    find: "const prefix = namespace === '' ? '' : `${namespace}/`",
+    find: "const prefix = namespace === '' ? '' : keyPrefix(namespace)",
     replace: 'const prefix = namespace',
     effect: 'a namespace sees the schedules of another one whose name begins alike (Dapr 1.16.4)',
   },

@@ -17,7 +17,7 @@ import {
 } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { idOf, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'
+import { idOf, joinKey, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 import { shardOf } from '#proto'
 import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
@@ -219,7 +219,7 @@ export class CalendarChanges {
   }
 }
 
-const keyOf = ({ namespace, calendarId }: Calendar): string => `${namespace}/${calendarId}`
+const keyOf = ({ namespace, calendarId }: Calendar): string => joinKey(namespace, calendarId)
 
 function daysOf({ days, annualDays, weekdays }: Calendar): string {
   return JSON.stringify([days.map(({ date }) => date), annualDays, weekdays])

@@ -9,6 +9,7 @@ import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceOutcome } from '#engine/catalog/resource-table'
 import type { Resource } from '#engine/catalog/resource-view'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { joinKey } from '#machine'
 import { apiLimits } from '#proto'
 import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { daysOfIcal } from './ical-days.ts'
@@ -169,7 +170,7 @@ export class CalendarFollower {
   }
 }
 
-const keyOf = ({ namespace, calendarId }: Calendar): string => `${namespace}/${calendarId}`
+const keyOf = ({ namespace, calendarId }: Calendar): string => joinKey(namespace, calendarId)
 
 /** The calendar with its own days plus the file's, or an error message. */
 function daysAfter(calendar: Calendar, download: Download, nowMs: number): Calendar | string {

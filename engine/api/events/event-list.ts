@@ -6,6 +6,7 @@
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, EventSieve, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
+import { joinKey } from '#machine'
 import { apiLimits } from '#proto'
 import { PageBudget } from '../request/paging.ts'
 import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
@@ -96,7 +97,7 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
 function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Wanted): EventSieve {
   return {
     // The id of a run begins with that of its schedule.
-    keyPrefix: namespace === '-' ? '' : `${namespace}/${taskId || scheduleId || ''}`,
+    keyPrefix: namespace === '-' ? '' : joinKey(namespace, taskId || scheduleId || ''),
     types: types.map((type) => type.replace('EVENT_TYPE_', '')),
     stopBeforeMs: fromMs - eventListLimits.clockSlackMs,
     untilMs,

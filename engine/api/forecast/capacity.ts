@@ -14,7 +14,7 @@ import {
   type Throughput,
 } from '#engine/scheduler/forecast/throughput-meter'
 import type { LimitView, ScopeLimit } from '#engine/scheduler/limits/limit-view'
-import { namespaceOf, splitKey } from '#machine'
+import { keyPrefix, namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {
   /** A smaller backlog or burst is no measurement. */
@@ -87,7 +87,7 @@ export class Capacities {
 
   ofNamespace(namespace: string): Capacity {
     const { view, limits } = this.#context
-    const scope = `${namespace}/`
+    const scope = keyPrefix(namespace)
     const limit = limits.limitOf(scope)
     const all = limit === undefined ? [] : [...this.#byQueue.values()].flat()
     const measures = all.filter(({ queue }) => namespaceOf(queue) === namespace)

@@ -9,6 +9,7 @@ import { secretCount } from '#engine/catalog/secrets/secret-records'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { rateLimits } from '#engine/shard/queue-rates'
+import { keyPrefix } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import { grantRemovals } from '../access/access-records.ts'
 import type { ServiceContext } from '../request/context.ts'
@@ -60,7 +61,8 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
     const others = queueCount(view, id) + view.calendars(id).length + view.connections(id).length
     assertNone(id, others, 'queues, calendars or connections')
     assertNone(id, secretCount(table, id), 'secrets or credentials')
-    const notifying = table.list('rule', `${id}/`).length + table.list('channel', `${id}/`).length
+    const notifying =
+      table.list('rule', keyPrefix(id)).length + table.list('channel', keyPrefix(id)).length
     assertNone(id, notifying, 'notification rules or channels')
     const keys = keyRemovals(table, { namespace: id })
     return [...keys, ...targetRemovals(table, id), ...grantRemovals(table, id)]

@@ -12,7 +12,7 @@ import {
 import type { Notification } from '#engine/delivery/notifications/notification'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration } from '#engine/kernel/wire-time'
-import { idOf } from '#machine'
+import { idOf, keyPrefix } from '#machine'
 import { statusObject } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { richStatusOf } from '../request/status.ts'
@@ -114,14 +114,14 @@ function sampleOf(
 
 /** A channel that fails may go with a message still owed: it might never work again. */
 function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceName): void {
-  const rules = table.list('rule', `${namespace}/`)
+  const rules = table.list('rule', keyPrefix(namespace))
   const users = rules.filter((record) => ruleOf(record).channels.includes(id)).slice(0, namedMax)
   if (users.length > 0) {
     const names = users.map((record) => idOf(record.key)).join(', ')
     throw busy('channel', key, `channel ${key} is used by rule ${names}; change or delete it first`)
   }
   const isOwed = table
-    .list('ruleState', `${namespace}/`)
+    .list('ruleState', keyPrefix(namespace))
     .flatMap((record) => stateOf(record).alerts)
     .some(({ status, deliveries }) =>
       deliveries.some(({ channel, isSent, error }) => {

@@ -10,6 +10,7 @@ import {
   type RuleState,
 } from '#engine/catalog/notification-records'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
+import { joinKey } from '#machine'
 import { ProblemList } from '../problems/problem-list.ts'
 import { listCriteria } from '../problems/problem.ts'
 import { Survey, type SurveyContext } from '../problems/survey.ts'
@@ -86,7 +87,7 @@ export class Evaluator {
     const readsAll = store.table.countOf('acknowledgement') > 0
     const query = {
       scopes: [
-        ...new Set(rules.map(({ namespace, queue }) => `${namespace}/${readsAll ? '' : queue}`)),
+        ...new Set(rules.map(({ namespace, queue }) => joinKey(namespace, readsAll ? '' : queue))),
       ],
       readsDue: readsAll || rules.some(({ lateTasks }) => lateTasks),
       readsSchedules: rules.some((rule) => rule.pausedSchedules || rule.missedRuns),

@@ -9,6 +9,7 @@ import {
 } from '#engine/catalog/notification-records'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import { keyPrefix } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { brokenChannelsOf, missingOf } from '../problems/rule-problems.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
@@ -84,7 +85,9 @@ function assertStorable({ store }: ResourceContext, name: ResourceName, next: Ru
   if (next.missedRuns) store.assertKnown?.('missed_runs')
   if (next.queue !== '') return
   const max = ruleLimits.namespaceRulesMax
-  const wide = store.table.list('rule', `${name.namespace}/`).filter((one) => !ruleOf(one).queue)
+  const wide = store.table
+    .list('rule', keyPrefix(name.namespace))
+    .filter((one) => !ruleOf(one).queue)
   if (wide.length < max || wide.some(({ key }) => key === name.key)) return
   const problem = `${max} rules watch the whole namespace already, which is the limit`
   throw invalid('rule.queue', `is required: ${problem}; a rule can have several channels`)

@@ -3,7 +3,7 @@
 import { clusterPauseInForce, type PauseInfo } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
+import { joinKey, splitKey } from '#machine'
 import { counted, type Problem, roughSpan, sentences } from './problem.ts'
 import { hasBegun, ofQueue } from './queue-problems.ts'
 import type { Scene } from './scene.ts'
@@ -68,7 +68,7 @@ export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[
     if (!isPaused(message, nowMs)) return []
     const { namespace, queueId: id, pause } = message
     const { lateMs = 0, dueCount = 0 } = survey.queuesOf(namespace).get(id) ?? {}
-    const ahead = forecast.get(`${namespace}/${id}`)?.find((period) => period.isPaused)
+    const ahead = forecast.get(joinKey(namespace, id))?.find((period) => period.isPaused)
     if (lateMs === 0 && ahead === undefined) return []
     const count = lateMs > 0 ? dueCount : Math.round(ahead?.taskCount ?? 0)
     const words = () => {
@@ -134,7 +134,7 @@ export function lateForecasts(scene: Scene): Problem[] {
         queue: id,
         count,
         sinceMs: worst.fromMs,
-        causes: isNow ? [`${namespace}/late/${id}`] : [],
+        causes: isNow ? [joinKey(namespace, `late/${id}`)] : [],
         words,
       },
     ]

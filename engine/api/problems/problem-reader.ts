@@ -4,6 +4,7 @@
 
 import type { Clock } from '#base/clock'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
+import { keyPrefix } from '#machine'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { forecastLimits, minuteMs } from '../forecast/forecast-input.ts'
 import { isLowerBound } from '../forecast/forecast-notes.ts'
@@ -81,7 +82,7 @@ export class ProblemReader {
   }
 
   private survey(): Promise<Survey> {
-    const scopes = this.options.view.namespaces().map(({ message }) => `${message.namespace}/`)
+    const scopes = this.options.view.namespaces().map(({ message }) => keyPrefix(message.namespace))
     const query = { scopes, readsDue: true, readsSchedules: true, readsDetails: true }
     return Survey.take(this.options, query, problemLimits.timeoutMs)
   }

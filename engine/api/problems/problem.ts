@@ -2,6 +2,7 @@
 
 import { defaultNamespace } from '#engine/kernel/default-names'
 import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { spanWords } from '../service/time-words.ts'
 
@@ -76,7 +77,7 @@ export const listCriteria: Criteria = {
 }
 
 export const keyOf = ({ namespace, id }: Pick<Problem, 'namespace' | 'id'>): string =>
-  `${namespace}/${id}`
+  joinKey(namespace, id)
 
 export function commandOf({ namespace }: Problem, { command }: Words): string {
   const isImplied = namespace === '' || namespace === defaultNamespace

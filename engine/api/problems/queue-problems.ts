@@ -2,6 +2,7 @@
 
 import { durationMs } from '#engine/kernel/wire-time'
 import type { HoldReason } from '#engine/scheduler/stats/task-hold'
+import { joinKey } from '#machine'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
 import { counted, namesOf, type Problem, roughSpan, sentences } from './problem.ts'
@@ -66,8 +67,8 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
     }
   }
   const target = blockedHost === '' ? sample?.target : targetOfHost(blockedHost)
-  const causes = [`${namespace}/receiver-down/${target}`]
-  if (retrying === 0) causes.push(`${namespace}/dead-letters/${id}`)
+  const causes = [joinKey(namespace, `receiver-down/${target}`)]
+  if (retrying === 0) causes.push(joinKey(namespace, `dead-letters/${id}`))
   return [
     {
       ...ofQueue(queue, 'attempts-failing'),
@@ -156,7 +157,7 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
     if (queue.handlers.size > 0) holds.push('a lack of free workers')
     const stuck = workersOf(queue, scene).find(({ overdueCount = 0 }) => overdueCount > 0)
     const ahead = scene.forecast
-      .get(`${namespace}/${id}`)
+      .get(joinKey(namespace, id))
       ?.find((period) => hasBegun(period, scene))
     return {
       title: `queue ${id} is ${roughSpan(lateMs)} behind`,
@@ -193,18 +194,22 @@ export const hasBegun = (
 
 const pausesOver = ({ namespace, id }: QueueTotals): string[] => [
   '/cluster-paused',
-  `${namespace}/namespace-paused`,
-  `${namespace}/queue-paused/${id}`,
+  joinKey(namespace, 'namespace-paused'),
+  joinKey(namespace, `queue-paused/${id}`),
 ]
 
 /** None while a limit holds tasks back too: those would be late anyway. */
 function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
   const { namespace, id, blockedHost, limitedBy } = queue
   if ([...limitedBy].some((reason) => reason !== 'CIRCUIT_OPEN')) return []
-  const stoppers = [`${namespace}/no-worker/${id}`]
-  if (blockedHost !== '') stoppers.push(`${namespace}/receiver-down/${targetOfHost(blockedHost)}`)
+  const stoppers = [joinKey(namespace, `no-worker/${id}`)]
+  if (blockedHost !== '')
+    stoppers.push(joinKey(namespace, `receiver-down/${targetOfHost(blockedHost)}`))
   const stuck = queue.handlers.size === 0 ? [] : workersOf(queue, scene).filter(isFullyStuck)
-  return [...stoppers, ...stuck.map(({ workerId }) => `${namespace}/worker-stuck/${workerId}`)]
+  return [
+    ...stoppers,
+    ...stuck.map(({ workerId }) => joinKey(namespace, `worker-stuck/${workerId}`)),
+  ]
 }
 
 /** A worker that polls does not tell its capacity. */

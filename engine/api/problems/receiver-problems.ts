@@ -3,7 +3,7 @@
 import { targetCodec } from '#engine/catalog/disabled-targets'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { receiverLimits } from '#engine/scheduler/limits/receiver-stats'
-import { namespaceOf } from '#machine'
+import { joinKey, namespaceOf } from '#machine'
 import { stateOf } from '../tasks/receiver-list.ts'
 import { counted, type Problem, roughSpan, sentences } from './problem.ts'
 import type { Scene } from './scene.ts'
@@ -58,7 +58,7 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
           retrying.map(({ firstRetryMs }) => firstRetryMs).reduce(earliest, undefined),
         sample:
           stored !== undefined && (stored.error === lastError || lastError === '') ? stored : seen,
-        causes: dead.map(({ id }) => `${namespace}/dead-letters/${id}`),
+        causes: dead.map(({ id }) => joinKey(namespace, `dead-letters/${id}`)),
         words,
       },
     ]
@@ -72,7 +72,7 @@ export function disabledTargets({ table }: Scene): Problem[] {
     const target = targetCodec.decode(value)
     return { ...target, namespace: namespaceOf(key), host: targetOfHost(target.url) }
   })
-  const groups = Map.groupBy(targets, ({ namespace, host }) => `${namespace}/${host}`)
+  const groups = Map.groupBy(targets, ({ namespace, host }) => joinKey(namespace, host))
   return [...groups.values()].map((all): Problem => {
     const { namespace = '', host = '', reason = '' } = all[0] ?? {}
     const words = () => ({

@@ -4,6 +4,7 @@
 import { compareText } from '#base/order'
 import type { Missed, MissReason } from '#engine/scheduler/stats/missed-tally'
 import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import { joinKey } from '#machine'
 import {
   counted,
   namedMax,
@@ -47,7 +48,7 @@ export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
     const ofAll = ofQueue(queue, name)
     if (bySchedule.has('') || bySchedule.size > namedMax) return [{ ...ofAll, ...common(all, '') }]
     // A rule looks less far back than the list, which may sum up what the rule names.
-    const causes = [`${queue.namespace}/${ofAll.id}`]
+    const causes = [joinKey(queue.namespace, ofAll.id)]
     return [...bySchedule].map(([id, own]) => ({
       ...ofSchedule(queue, `${name}-runs`, id),
       ...common(own, id),
@@ -187,6 +188,6 @@ function summedUp(
     ),
     words: () => ({ ...words(), detail: `They are ${namesOf(names, sum.count)}.` }),
   }
-  const causes = [`${sum.namespace}/${sum.id}`]
+  const causes = [joinKey(sum.namespace, sum.id)]
   return [ofAll, ...named.map((problem) => ({ ...problem, causes }))]
 }

@@ -155,7 +155,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
   async PurgeQueue(context, request, call) {
     const { namespace, queueId } = await getResource(queues, context, request, call)
     const details = { filter: { queues: [queueId], states: ['PENDING', 'READY', 'RETRYING'] } }
-    const what = `cancels what waits in queue ${namespace}/${queueId}`
+    const what = `cancels what waits in queue ${joinKey(namespace, queueId)}`
     const kind = 'OPERATION_KIND_PURGE_QUEUE'
     return await startOperation(context, { kind, namespace, details, what }, request.options, call)
   },

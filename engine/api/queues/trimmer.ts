@@ -16,6 +16,7 @@ import type { ShardCalls } from '#engine/scheduler/local-shard'
 import type { RetainedTask, RetainedTasks } from '#engine/scheduler/stats/retained-tasks'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import { joinKey } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { resourceName } from '../service/crud.ts'
 import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
@@ -63,7 +64,9 @@ export class Trimmer {
     )
     const scopes = new Map<string, RetentionScope>()
     for (const { crowds } of answers) {
-      for (const scope of crowds) scopes.set(`${scope.type} ${scope.namespace}/${scope.id}`, scope)
+      for (const scope of crowds) {
+        scopes.set(`${scope.type} ${joinKey(scope.namespace, scope.id)}`, scope)
+      }
     }
     for (const scope of scopes.values()) await this.trim(scope)
   }
@@ -114,7 +117,7 @@ export class Trimmer {
   }
 
   private emitFull({ namespace, id }: Omit<RetentionScope, 'type'>, message: string): void {
-    const key = `${namespace}/${id}`
+    const key = joinKey(namespace, id)
     this.options.emit(
       metadataEvent('DEAD_LETTERS_FULL', this.options.clock.wallMs(), { key, message }),
     )

@@ -12,7 +12,7 @@ import {
   type ScheduleSearch,
 } from '#engine/shard/query/schedule-index'
 import { rankOf, type RowFilter, rowOf } from '#engine/shard/query/schedule-rows'
-import { idOf, lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
+import { idOf, keyPrefix, lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { checkPaging, type Paging } from '../request/paging.ts'
@@ -144,7 +144,7 @@ async function pageByIndex(
   { pageToken, pageSize }: Paging,
 ): Promise<Page> {
   const isById = query.order === 'schedule_id'
-  const prefix = isById && !query.descending && source.namespace ? `${source.namespace}/` : ''
+  const prefix = isById && !query.descending && source.namespace ? keyPrefix(source.namespace) : ''
   const [rank, key = ''] = isById ? [0, prefix + pageToken] : pageToken.split(' ')
   const after = pageToken === '' ? null : { rank: Number(rank), key }
   const parts = await search(source, { ...query, after, limit: pageSize })

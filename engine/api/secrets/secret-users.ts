@@ -2,7 +2,7 @@
 // not even report that. A connection without its credential shows as impaired, so it holds none.
 
 import { shownChannel } from '#engine/catalog/secrets/channel-record'
-import { idOf } from '#machine'
+import { idOf, keyPrefix } from '#machine'
 import type { ResourceType } from '../service/crud.ts'
 import { busy } from '../service/errors.ts'
 
@@ -15,7 +15,7 @@ export function unlessNamed(
   const field = kind === 'secret' ? 'signingSecret' : 'credential'
   return async ({ store: { table } }, { namespace, id, key }) => {
     const channels = table
-      .list('channel', `${namespace}/`)
+      .list('channel', keyPrefix(namespace))
       .filter((record) => shownChannel(record).webhook?.[field] === id)
     const users = channels.slice(0, namedMax)
     if (users.length === 0) return

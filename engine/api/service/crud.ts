@@ -5,7 +5,7 @@ import type { ResourceChange, ResourceKind, ResourceRecord } from '#engine/catal
 import type { Resource } from '#engine/catalog/resource-view'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { idOf, joinKey, type QualifiedName } from '#machine'
+import { idOf, joinKey, keyPrefix, type QualifiedName } from '#machine'
 import { apiCodec, type MessageName } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { type MaskedChange, mergeMasked } from '../request/field-mask.ts'
@@ -105,7 +105,7 @@ export async function listResources<M, C extends ResourceContext>(
   const paging = checkPaging(v, request)
   v.check()
   await refresh(context, call)
-  const all = context.store.table.list(type.kind, `${namespace}/`)
+  const all = context.store.table.list(type.kind, keyPrefix(namespace))
   const tokenOf = ({ key }: ResourceRecord): string => type.pageTokenOf?.(key) ?? idOf(key)
   const page = pageOf(all, paging, tokenOf)
   const names = page.items.map(({ key }) => resourceName(namespace, idOf(key)))

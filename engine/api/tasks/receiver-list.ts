@@ -11,6 +11,7 @@ import {
   receiverLimits,
   type ReceiverStats,
 } from '#engine/scheduler/limits/receiver-stats'
+import { keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
@@ -33,12 +34,12 @@ export const receiverMethods: Methods<'TargetService'> = {
     const { table } = context.store
     const limits = new Map(
       table
-        .list('hostLimit', `${namespace}/`)
+        .list('hostLimit', keyPrefix(namespace))
         .map(({ value }) => apiCodec('HostLimit').decode(value))
         .map(({ host, limit }) => [host, limit]),
     )
     const disabled = Map.groupBy(
-      table.list('disabledTarget', `${namespace}/`),
+      table.list('disabledTarget', keyPrefix(namespace)),
       ({ value }) => URL.parse(targetCodec.decode(value).url)?.origin ?? '',
     )
     const configured = [...limits.keys(), ...disabled.keys()].map(quietReceiver)

@@ -6,7 +6,7 @@ import { hash53 } from '#engine/kernel/hash'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { WireJitter, WireTask } from '#engine/kernel/wire-types'
-import type { Fairness, Reservation } from '#machine'
+import { type Fairness, joinKey, type Reservation } from '#machine'
 import { apiLimits } from '#proto'
 import { checkDuration, checkText } from '../request/policy-input.ts'
 import type { InputContext } from '../request/validate.ts'
@@ -55,7 +55,7 @@ export function reservationOf(
   }
   checkDuration({ v, field: `${path}dedupe.max_wait` }, dedupe.maxWait, dedupeRange)
   const reservation = {
-    key: `${namespace}/${task.queue || defaultQueue}${ordered}\n${key}`,
+    key: `${joinKey(namespace, task.queue || defaultQueue)}${ordered}\n${key}`,
     windowMs: durationMs(dedupe.window) ?? 0,
     onConflict: onConflict ?? 'REJECT',
   }

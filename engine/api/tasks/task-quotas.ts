@@ -6,6 +6,7 @@
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
+import { joinKey } from '#machine'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { UsageReader } from './usage-reader.ts'
 import { type RatedWrites, WriteRates } from './write-rates.ts'
@@ -145,12 +146,12 @@ export class TaskQuotas {
 }
 
 function nameOf({ limit, namespace, queue }: Omit<Bound, 'adds' | 'max'>): string {
-  return `${limit} ${namespace}/${queue}`
+  return `${limit} ${joinKey(namespace, queue)}`
 }
 
 function exhausted({ limit, namespace, queue, max, adds }: Bound, used: number): SchedulerError {
   const [is, whose] = {
-    max_tasks: ['tasks wait in', `queue ${namespace}/${queue}`],
+    max_tasks: ['tasks wait in', `queue ${joinKey(namespace, queue)}`],
     max_live_tasks: ['tasks live in', `namespace ${namespace}`],
     max_payload_bytes: ['bytes are kept in', `namespace ${namespace}`],
   }[limit]

@@ -4,6 +4,7 @@
 
 import type { GroupId } from '#base/brand'
 import type { Interest } from '#engine/scheduler/work-calls'
+import { joinKey } from '#machine'
 
 export interface WorkerInfo {
   readonly namespace: string
@@ -70,7 +71,7 @@ export class ConnectedWorker {
   }
 
   get name(): string {
-    return `${this.info.namespace}/${this.info.workerId}`
+    return joinKey(this.info.namespace, this.info.workerId)
   }
 
   /** Credits that are not reserved. */

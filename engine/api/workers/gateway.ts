@@ -20,7 +20,7 @@ import type {
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { countedAttempts, idOf, splitKey, type TaskRecord } from '#machine'
+import { countedAttempts, idOf, joinKey, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { PollingWorkers } from './polling-workers.ts'
@@ -388,7 +388,7 @@ export class WorkerGateway {
 }
 
 function nameOf({ namespace, queue, handlers }: Interest): string {
-  return `${namespace}/${queue}/${[...handlers].sort().join(',')}`
+  return `${joinKey(namespace, queue)}/${[...handlers].sort().join(',')}`
 }
 
 export function assignmentOf(

@@ -10,7 +10,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
-import { namespaceOf, type TaskRecord } from '#machine'
+import { joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { answerMs } from '../request/status.ts'
@@ -98,7 +98,7 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   // Worker ids contain no newline, so this never names the session of a stream.
   const name =
     requestId === '' ? `${random(0, 2 ** 31)} ${random(0, 2 ** 31)}` : `request ${requestId}`
-  const base = `${namespace}/${workerId}\n${name}`
+  const base = `${joinKey(namespace, workerId)}\n${name}`
   const nowMs = clock.monotonicMs()
   const deadlineMs = nowMs + call.timeoutMs
   const overdueCount = Math.max(0, request.overdueCount ?? 0)

@@ -4,6 +4,7 @@
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import { joinKey } from '#machine'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
@@ -62,7 +63,7 @@ export const workerListMethods: Methods<'WorkerService', ApiNode> = {
     const page = pageOfMessages(
       found,
       paging,
-      (one) => `${one.namespace}/${one.workerId}/${one.nodeId}`,
+      (one) => `${joinKey(one.namespace, one.workerId)}/${one.nodeId}`,
       { message: 'Worker', toWire },
     )
     return { workers: page.items, nextPageToken: page.nextPageToken }

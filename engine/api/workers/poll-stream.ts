@@ -9,7 +9,7 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
 import { stopOf } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
-import { idOf, type TaskRecord } from '#machine'
+import { idOf, joinKey, type TaskRecord } from '#machine'
 import { type MessageOutputs, statusObject } from '#proto'
 import { assertDecoded } from '../request/bounded-requests.ts'
 import type { Demand } from '../request/context.ts'
@@ -178,7 +178,7 @@ export class PollStream {
   private async forward(worker: ConnectedWorker, message: WireReport): Promise<void> {
     const { namespace } = worker.info
     const { taskId = '', leaseToken = '0' } = message.report ?? {}
-    const held = { key: `${namespace}/${taskId}`, token: Number(leaseToken) }
+    const held = { key: joinKey(namespace, taskId), token: Number(leaseToken) }
     const { gateway } = this
     if (message.started || message.progress) {
       const progress = truncatedProgress(message.progress?.progress)

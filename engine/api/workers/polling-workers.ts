@@ -3,6 +3,7 @@
 
 import type { Clock } from '#base/clock'
 import type { HeldTask } from '#engine/scheduler/work-calls'
+import { joinKey } from '#machine'
 
 /** A worker is listed this long after its last poll or lease has ended. */
 const lingerMs = 30_000
@@ -56,7 +57,7 @@ export class PollingWorkers {
     ttlMs: number,
     poll: () => Promise<readonly Leased[]>,
   ): Promise<readonly Leased[]> {
-    const name = `${worker.namespace}/${worker.workerId}`
+    const name = joinKey(worker.namespace, worker.workerId)
     const fresh = { connectedAtMs: this.clock.wallMs(), seenAtMs: 0, openCount: 0, heardAtMs: 0 }
     const poller = this.pollers.get(name) ?? { worker, ...fresh }
     putLast(this.pollers, name, poller, workersMax)

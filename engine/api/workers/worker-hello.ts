@@ -4,6 +4,7 @@ import type { ResourceView } from '#engine/catalog/resource-view'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { type HeldTask, workerSessionsFrom } from '#engine/scheduler/work-calls'
+import { joinKey } from '#machine'
 import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels } from '../request/label-input.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
@@ -44,7 +45,7 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
   checkLabels(labels, { violations: v, path: 'hello.', nowMs })
   v.check()
   const held = heldLeases.map(({ taskId, leaseToken }) => ({
-    key: `${namespace}/${taskId}`,
+    key: joinKey(namespace, taskId),
     token: Number(leaseToken),
   }))
   const info: WorkerInfo = {
@@ -56,7 +57,7 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     capacity,
     labels,
     clientVersion: clientVersion.slice(0, clientVersionCharsMax),
-    sessionId: sessionOf(`${namespace}/${workerId}`),
+    sessionId: sessionOf(joinKey(namespace, workerId)),
     address,
     connectedAtMs: nowMs,
     reportsStops: hello.reportsStops === true,

@@ -11,7 +11,7 @@ import { toDuration } from '#engine/kernel/wire-time'
 import { stopOf } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
 import { taskToWire } from '#engine/shard/task-output'
-import { idOf, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
+import { idOf, joinKey, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
@@ -102,7 +102,7 @@ function heldOf(context: WorkerContext, v: Violations, { report, requestId }: Re
   if (!Number.isSafeInteger(token) || token < 1) {
     v.add('report.lease_token', 'is required: the token of the assignment')
   }
-  const key = `${namespace}/${taskId}`
+  const key = joinKey(namespace, taskId)
   return { key, token, shard: context.gateway.shardOf(key) }
 }
 

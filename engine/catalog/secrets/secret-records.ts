@@ -1,6 +1,7 @@
 // The catalog records of secrets and credentials: a public part, and the encrypted material.
 
 import { memoized } from '#engine/kernel/caches'
+import { keyPrefix } from '#machine'
 import { apiCodec, internalCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
@@ -80,7 +81,7 @@ export function credentialOf(keyring: Keyring, record: ResourceRecord): Credenti
 
 /** Secrets and credentials, which must be deleted before their namespace. */
 export function secretCount(table: ResourceReader, namespace: string): number {
-  const prefix = `${namespace}/`
+  const prefix = keyPrefix(namespace)
   return table.list('secret', prefix).length + table.list('credential', prefix).length
 }
 

@@ -3,6 +3,7 @@
 
 import type { Clock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
+import { joinKey } from '#machine'
 import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
 import { DecryptionError, type Keyring } from './keyring.ts'
@@ -57,12 +58,12 @@ export class StoredSecrets implements SecretSource {
   }
 
   credential(namespace: string, id: string): OpenCredential | undefined {
-    const record = this.#table().get('credential', `${namespace}/${id}`)
+    const record = this.#table().get('credential', joinKey(namespace, id))
     return record && this.#credentialOf(record)
   }
 
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined {
-    const record = this.#table().get('secret', `${namespace}/${id}`)
+    const record = this.#table().get('secret', joinKey(namespace, id))
     if (record === undefined) return undefined
     const cached = this.#keysOf(record)
     const nowMs = this.#clock.wallMs()

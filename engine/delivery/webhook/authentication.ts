@@ -7,6 +7,7 @@ import type {
   SecretSource,
 } from '#engine/catalog/secrets/secret-source'
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
+import { joinKey } from '#engine/machine/qualified-name'
 import type { WebhookAttempt } from '../attempt.ts'
 import type { Destination } from './destination.ts'
 
@@ -36,9 +37,11 @@ export function proofOf(
     const name = webhook.credential ?? ''
     if (name === '') return keys.length === 0 ? noProof : { keys, credential: undefined }
     const credential = secrets.credential(namespace, name)
-    if (credential === undefined) return `there is no credential ${namespace}/${name}`
+    if (credential === undefined) return `there is no credential ${joinKey(namespace, name)}`
     const refusal = refusalOf(credential, destination)
-    return refusal === '' ? { keys, credential } : `credential ${namespace}/${name} ${refusal}`
+    return refusal === ''
+      ? { keys, credential }
+      : `credential ${joinKey(namespace, name)} ${refusal}`
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }
@@ -51,7 +54,7 @@ function keysOf(
 ): readonly SigningKey[] | string {
   const keys = secrets.signingKeys(namespace, name === '' ? defaultSecret : name)
   if (keys !== undefined) return keys
-  return name === '' ? noKeys : `there is no webhook secret ${namespace}/${name}`
+  return name === '' ? noKeys : `there is no webhook secret ${joinKey(namespace, name)}`
 }
 
 function refusalOf(

@@ -4,6 +4,7 @@ import type { Clock } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { memoized } from '#engine/kernel/caches'
+import { joinKey } from '#engine/machine/qualified-name'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 import { credentialHeader, proofOf, setHeader } from './authentication.ts'
 import { createDestinations, type Destination } from './destination.ts'
@@ -50,7 +51,7 @@ export function createPreparer(parts: PreparerOptions): Prepare {
     const headers = requestHeaders(attempt, timestampClock.wallMs(), proof.keys)
     if (typeof headers === 'string') return refused(destination, headers)
     const reportToken = parts.reportTokens?.of({
-      key: `${attempt.namespace}/${attempt.taskId}`,
+      key: joinKey(attempt.namespace, attempt.taskId),
       token: attempt.token,
     })
     if (reportToken !== undefined) headers.push(reportTokenHeader, reportToken)

@@ -6,6 +6,7 @@ import type {
   SigningKey,
 } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey } from '#engine/catalog/secrets/signing-key'
+import { joinKey } from '#engine/machine/qualified-name'
 import type { WebhookAttempt } from '../attempt.ts'
 import { defaultSecret } from './authentication.ts'
 import type { Lookup, SecretUpdate } from './thread-messages.ts'
@@ -25,7 +26,7 @@ export class SecretSender {
     const updates: SecretUpdate[] = []
     if (webhook.unsigned !== true) {
       const id = webhook.signingSecret || defaultSecret
-      const name = `${namespace}/${id}`
+      const name = joinKey(namespace, id)
       const found = lookUp(() => this.source.signingKeys(namespace, id))
       if (this.isNew(`keys ${name}`, found)) {
         const lookup = mapped(found, (keys) => keys.map((key) => key.text))
@@ -34,7 +35,7 @@ export class SecretSender {
     }
     const { credential: id = '' } = webhook
     if (id !== '') {
-      const name = `${namespace}/${id}`
+      const name = joinKey(namespace, id)
       const lookup = lookUp(() => this.source.credential(namespace, id))
       if (this.isNew(`credential ${name}`, lookup))
         updates.push({ type: 'credential', name, lookup })
@@ -79,11 +80,11 @@ export class ReceivedSecrets implements SecretSource {
   }
 
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined {
-    return valueOf(this.keys.get(`${namespace}/${id}`))
+    return valueOf(this.keys.get(joinKey(namespace, id)))
   }
 
   credential(namespace: string, id: string): OpenCredential | undefined {
-    return valueOf(this.credentials.get(`${namespace}/${id}`))
+    return valueOf(this.credentials.get(joinKey(namespace, id)))
   }
 }
 

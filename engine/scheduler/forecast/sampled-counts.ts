@@ -1,7 +1,7 @@
 // Counts tasks whose queue is known only for a sample of them. The sum of a namespace is exact in
 // every slot, and is split among its queues as the sample is.
 
-import { namespaceOf } from '#machine'
+import { keyPrefix, namespaceOf } from '#machine'
 import { pageMs, type QueueSlots, SlotCounts, slotMs, type Span } from './slot-counts.ts'
 
 /** Sampled tasks by `namespace/queue`. */
@@ -31,7 +31,7 @@ export class SampledCounts {
 
   /** Announces queues whose tasks will be added, the largest last. */
   expect(queues: readonly string[]): void {
-    for (const queue of queues) this.#largest.set(`${namespaceOf(queue)}/`, queue)
+    for (const queue of queues) this.#largest.set(keyPrefix(namespaceOf(queue)), queue)
   }
 
   /** By a hash of the task's number, so that the scan and every flush choose the same tasks. */

@@ -6,7 +6,7 @@ import { stableJitterMs } from '#engine/schedule/index'
 import { decodeSchedule as decodeRecord } from '#engine/shard/codec/record-codec'
 import { decodeSchedule, type StoredSchedule } from '#engine/shard/codec/schedule-spec'
 import type { TaskSource } from '#engine/shard/state-rows'
-import { idOf, lifeOf, type ScheduleRecord, siblingKey } from '#machine'
+import { idOf, keyPrefix, lifeOf, type ScheduleRecord, siblingKey } from '#machine'
 import { keys } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import { slotMs } from './slot-counts.ts'
@@ -68,7 +68,7 @@ export async function groupSchedules(
   const groups = new Map<string, ScheduleGroup>()
   const found = { changedIds: [] as string[], changedCount: 0, scheduleCount: 0 }
   const ids = new Set(whatIf?.scheduleIds)
-  const range = keys.scheduleRange(shard, { prefix: namespace === '' ? '' : `${namespace}/` })
+  const range = keys.scheduleRange(shard, { prefix: namespace === '' ? '' : keyPrefix(namespace) })
   for await (const page of store.scan(range)) {
     for (const row of page) {
       if (pacer.spend(workCosts.schedule)) await pacer.rest()

@@ -2,7 +2,7 @@
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { durationMs } from '#engine/kernel/wire-time'
-import { siblingKey } from '#machine'
+import { childKey, keyPrefix, siblingKey } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 
 /** The scope of a limit: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
@@ -47,7 +47,7 @@ export class LimitView {
     const ofQueue = siblingKey(taskKey, queue)
     const scopes: LimitScope[] = []
     if (concurrencyKey !== undefined) {
-      const ofKey = `${ofQueue}/${concurrencyKey}`
+      const ofKey = childKey(ofQueue, concurrencyKey)
       if (this.limitOf(ofKey) !== undefined) scopes.push(ofKey)
     }
     if (this.queues.get(ofQueue)?.own !== undefined) scopes.push(ofQueue)
@@ -74,7 +74,7 @@ export class LimitView {
   /** The weight that an operator gave to a key within `namespace/queue`; 0: none. */
   weightOf(queue: LimitScope, key: string): number {
     this.refresh()
-    return this.weights.size === 0 ? 0 : (this.weights.get(`${queue}/${key}`) ?? 0)
+    return this.weights.size === 0 ? 0 : (this.weights.get(childKey(queue, key)) ?? 0)
   }
 
   private refresh(): void {
@@ -93,7 +93,7 @@ export class LimitView {
     for (const { key, value } of table.list('namespace')) {
       const { quotas } = apiCodec('Namespace').decode(value)
       const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
-      if (own !== undefined) queues.set(`${key}/`, { own, ofKeys: undefined, slowStartMs: 0 })
+      if (own !== undefined) queues.set(keyPrefix(key), { own, ofKeys: undefined, slowStartMs: 0 })
     }
     const keys = new Map<LimitScope, ScopeLimit | undefined>()
     const weights = new Map<LimitScope, number>()

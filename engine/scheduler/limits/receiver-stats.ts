@@ -3,7 +3,7 @@
 
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import { CounterRing } from '#engine/shard/activity'
-import type { AttemptRecord } from '#machine'
+import { type AttemptRecord, keyPrefix } from '#machine'
 
 export const receiverLimits = {
   /** The window over which attempts are counted. */
@@ -66,7 +66,7 @@ export class ReceiverTracker {
 
   /** The hosts of a namespace that had an attempt within the window. */
   of(namespace: string, nowMs: number): ReceiverStats[] {
-    const prefix = `${namespace}/`
+    const prefix = keyPrefix(namespace)
     return [...this.hosts].flatMap(([name, { counts, ...last }]) => {
       const attemptCount = name.startsWith(prefix) ? counts.total(columns.attempts, nowMs) : 0
       if (attemptCount === 0) return []

@@ -16,9 +16,12 @@ import type {
 import { hostOfTask, signalOf } from '#engine/delivery/host-of'
 import {
   type AttemptRecord,
+  childKey,
   dueExtraOf,
   idOf,
   isSnoozed,
+  joinKey,
+  keyPrefix,
   type Machine,
   missedStart,
   siblingKey,
@@ -51,7 +54,7 @@ export const concurrencyKeys: LimitedResource = {
   kind: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
-    return concurrencyKey === '' ? '' : `${siblingKey(key, queue)}/${concurrencyKey}`
+    return concurrencyKey === '' ? '' : childKey(siblingKey(key, queue), concurrencyKey)
   },
   signalOf: (attempt) => {
     const signal = signalOf(attempt)
@@ -262,7 +265,7 @@ export class ResourceQueues {
     const nowMs = this.monotonicMs()
     const waitedFor = machine
       .waitLists()
-      .filter((waitList) => waitList.startsWith(`${this.prefix}${namespace}/`))
+      .filter((waitList) => waitList.startsWith(`${this.prefix}${keyPrefix(namespace)}`))
       .map((waitList) => ({
         ...quietReceiver(idOf(hostAt(waitList))),
         waitingCount: machine.heldCount(waitList),
@@ -270,7 +273,7 @@ export class ResourceQueues {
     const open = new Map(this.breakers.openHosts().map(({ host, wait }) => [host, wait]))
     const onWall = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
     return joinReceivers([...this.receivers.of(namespace, wallMs), ...waitedFor]).map((stats) => {
-      const host = `${namespace}/${stats.host}`
+      const host = joinKey(namespace, stats.host)
       const wait = open.get(host) ?? this.breakers.waitAt(host, nowMs)
       const [openSinceMs, nextProbeMs] = [onWall(wait?.sinceMs), onWall(wait?.untilMs)]
       return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs }

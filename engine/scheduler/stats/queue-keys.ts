@@ -2,6 +2,7 @@
 
 import { indexTermOf } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
+import { keyPrefix } from '#machine'
 import { keys, scanIndex } from '#storage'
 
 /** Keyed tasks that one call scans per shard; beyond it the answer is marked incomplete. */
@@ -53,7 +54,7 @@ export async function queueKeys(
       const key = task?.definition.extra?.concurrencyKey
       // Another queue may have the same hash, and a row may be older than its task.
       if (task === undefined || key === undefined || task.endedAtMs !== 0) continue
-      if (task.definition.queue !== queue || !task.key.startsWith(`${namespace}/`)) continue
+      if (task.definition.queue !== queue || !task.key.startsWith(keyPrefix(namespace))) continue
       if (key <= query.after || !key.startsWith(query.prefix)) continue
       let of = counts.get(key)
       if (of === undefined) counts.set(key, (of = { key, ready: 0, inFlight: 0, pending: 0 }))

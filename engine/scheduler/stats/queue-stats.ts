@@ -3,7 +3,7 @@
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
-import { countedStates, type Machine, type TaskState, workerWaitList } from '#machine'
+import { countedStates, joinKey, type Machine, type TaskState, workerWaitList } from '#machine'
 import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
 
@@ -41,9 +41,9 @@ export function shardQueueStats(
     dueRetrying: retrying,
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
-    limitedBy: limitedBy(machine, `${namespace}/${queue}`, known.reasons),
-    handlersWaiting: handlersAt(waitLists, `${workerWaitList}${namespace}/${queue}/`),
-    hostDelays: known.reasons.hostDelaysOf(`${namespace}/${queue}`),
+    limitedBy: limitedBy(machine, joinKey(namespace, queue), known.reasons),
+    handlersWaiting: handlersAt(waitLists, `${workerWaitList}${joinKey(namespace, queue)}/`),
+    hostDelays: known.reasons.hostDelaysOf(joinKey(namespace, queue)),
   }
 }
 

@@ -10,6 +10,8 @@ import { indexTermOf, isQueueIndexed } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import {
   hasEnded,
+  joinKey,
+  keyPrefix,
   type Machine,
   splitKey,
   type TaskRecord,
@@ -103,7 +105,7 @@ export class RetainedScan {
   }
 
   private maxOf(machine: Machine, scope: RetentionScope): number {
-    const schedule = machine.readSchedule(`${scope.namespace}/${scope.id}`)
+    const schedule = machine.readSchedule(joinKey(scope.namespace, scope.id))
     return schedule === undefined ? Infinity : this.bounds.maxOf(scope, retentionOf(schedule.spec))
   }
 
@@ -115,11 +117,11 @@ export class RetainedScan {
     const { machine } = source
     const { type, namespace, id } = scope
     if (type === 'schedule') {
-      this.runs.forget(`${namespace}/${id}`)
+      this.runs.forget(joinKey(namespace, id))
       const { count, oldest } = await oldestRuns(source, scope, limit)
       const max = this.maxOf(machine, scope)
       // The others of the excess are too young, and no later run may come to remind of them.
-      this.runs.add(`${namespace}/${id}`, count - max - oldest.length)
+      this.runs.add(joinKey(namespace, id), count - max - oldest.length)
       return { count, oldest, max }
     }
     const count = countOf(machine.countsOf(namespace, id) ?? [], type)
@@ -196,7 +198,7 @@ async function oldestRuns(
   const { store, group, machine } = source
   // Records that were just removed must not be counted again.
   await source.written()
-  const scheduleKey = `${namespace}/${id}`
+  const scheduleKey = joinKey(namespace, id)
   const from = keys.taskKey(group, `${scheduleKey}@`)
   const until = keys.taskKey(group, `${scheduleKey}A`)
   const oldest: RetainedTask[] = []
@@ -221,7 +223,7 @@ function finishedOf(
   scope: RetentionScope,
 ): TaskRecord | undefined {
   const key = keys.decodeLeaseValue(row)
-  if (!key.startsWith(`${scope.namespace}/`)) return undefined
+  if (!key.startsWith(keyPrefix(scope.namespace))) return undefined
   const task = machine.readTask(key)
   return task?.definition.queue === scope.id && hasEnded(task) ? task : undefined
 }

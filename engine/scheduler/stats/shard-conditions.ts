@@ -11,6 +11,8 @@ import type { QueueRateTracker } from '#engine/shard/queue-rates'
 import {
   countedStates,
   idOf,
+  joinKey,
+  keyPrefix,
   type Machine,
   type MachineEvent,
   namespaceOf,
@@ -132,14 +134,14 @@ export class ConditionReader {
   async answer(source: ConditionSource, query: ConditionsQuery): Promise<ShardConditions> {
     const scopes = new Set(query.scopes)
     const isWatched = (queue: string): boolean =>
-      scopes.has(queue) || scopes.has(`${namespaceOf(queue)}/`)
+      scopes.has(queue) || scopes.has(keyPrefix(namespaceOf(queue)))
     const followed = query.readsSchedules
       ? (this.followed ??= startFollowing(source, this.clock))
       : undefined
     const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
     const nowMs = this.clock.wallMs()
     const due = query.readsDue ? oldestDue(source.machine, isWatched) : undefined
-    const stored = source.machine.counts().map(({ namespace, queue }) => `${namespace}/${queue}`)
+    const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
     // A queue that retains no finished tasks has attempts, but may have no task.
     const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
     const blocked = blockedHosts(source, isWatched)
@@ -240,9 +242,9 @@ function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
   for (const waitList of machine.waitLists()) {
     if (!waitList.startsWith(workerWaitList)) continue
-    const [namespace, id, ...rest] = waitList.slice(workerWaitList.length).split('/')
-    const handlers = found.get(`${namespace}/${id}`) ?? []
-    found.set(`${namespace}/${id}`, handlers)
+    const [namespace = '', id = '', ...rest] = waitList.slice(workerWaitList.length).split('/')
+    const handlers = found.get(joinKey(namespace, id)) ?? []
+    found.set(joinKey(namespace, id), handlers)
     handlers.push([rest.slice(0, -1).join('/'), machine.heldCount(waitList)])
   }
   return found

@@ -1,6 +1,6 @@
 // Pages through a shard's dead letters, the newest first, using their own index.
 
-import type { TaskRecord } from '#machine'
+import { keyPrefix, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
@@ -50,7 +50,7 @@ export async function findDeadLetters(
       // namespace may have the same hash.
       if (task?.state !== 'FAILED' || task.number !== number) continue
       if (task.endedAtMs !== endedMs) continue
-      if (!task.key.startsWith(`${namespace}/`)) continue
+      if (!task.key.startsWith(keyPrefix(namespace))) continue
       if (queue === '' || task.definition.queue === queue) page.addIfMatches(task)
     }
   }

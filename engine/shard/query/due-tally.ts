@@ -2,7 +2,7 @@
 // Beyond `keysMax` due tasks it reads a sample, and the numbers are estimates.
 
 import { type Clock, nextTurn, pause } from '#base/clock'
-import { type Machine, siblingKey, type TaskRecord } from '#machine'
+import { joinKey, type Machine, siblingKey, type TaskRecord } from '#machine'
 
 export const tallyLimits = {
   /** Due tasks that one count reads. */
@@ -51,7 +51,7 @@ export class DueTally {
 
   async of(namespace: string, queue: string): Promise<DueOfQueue> {
     const found = await this.look()
-    return found.get(`${namespace}/${queue}`) ?? nothingDue
+    return found.get(joinKey(namespace, queue)) ?? nothingDue
   }
 
   /** By `namespace/queue`. */

@@ -3,7 +3,7 @@
 //   FAILURE-1. Tasks are grouped by values that a filter can ask for, so a filter selects exactly
 //       one group, and retrying a group touches no other.
 
-import { dueAtMs, idOf, type TaskRecord } from '#machine'
+import { dueAtMs, idOf, keyPrefix, type TaskRecord } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf } from '../index-terms.ts'
 import { lastFailure, lastFailureKind } from '../task-view.ts'
@@ -140,7 +140,7 @@ async function visitState(
     const entries = await entriesBefore(source, term, { before, limit })
     for (const { key, number } of entries) {
       before = number
-      const task = key.startsWith(`${namespace}/`) ? machine.readTask(key) : undefined
+      const task = key.startsWith(keyPrefix(namespace)) ? machine.readTask(key) : undefined
       if (task?.number !== number || task.state !== state) continue
       if (matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs })) visit(task)
     }

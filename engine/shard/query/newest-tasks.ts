@@ -2,7 +2,7 @@
 // Index terms are in that order. A filter that no narrower term covers reads the creation index;
 // until a shard has that, it is answered from the records, and only while these are few.
 
-import { countedStates, type Machine, noSession, type VisibleTaskState } from '#machine'
+import { countedStates, keyPrefix, type Machine, noSession, type VisibleTaskState } from '#machine'
 import { hasCreationIndex } from '../creation-index.ts'
 import { indexTermOf } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
@@ -60,7 +60,7 @@ export async function findNewest(
       if (page.isFull) return { tasks: page.tasks, next: { before, createdAtMs } }
       page.scanned += 1
       before = number
-      const task = key.startsWith(`${query.namespace}/`) ? machine.readTask(key) : undefined
+      const task = key.startsWith(keyPrefix(query.namespace)) ? machine.readTask(key) : undefined
       // A key that was deleted and reused is another task.
       if (task?.number !== number) continue
       createdAtMs = task.createdAtMs

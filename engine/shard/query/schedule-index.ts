@@ -4,7 +4,7 @@
 
 import type { Clock } from '#base/clock'
 import { compareText } from '#base/order'
-import type { Machine, RecordChange, ScheduleRecord } from '#machine'
+import { keyPrefix, type Machine, type RecordChange, type ScheduleRecord } from '#machine'
 import { keys } from '#storage'
 import { decodeSchedule } from '../codec/record-codec.ts'
 import { countThatFits, scheduleBytes } from './record-bytes.ts'
@@ -139,7 +139,7 @@ function select(
   { namespace, filter, order, descending, after, limit }: ScheduleSearch,
 ): { readonly counts: ScheduleCounts; readonly first: readonly Position[] } {
   const counts = { count: 0, activeCount: 0, pausedCount: 0, failingCount: 0 }
-  const prefix = namespace === '' ? '' : `${namespace}/`
+  const prefix = namespace === '' ? '' : keyPrefix(namespace)
   const compare = comparePositions(descending)
   let first: Position[] = []
   /** Enough rows before this one are known. Sorting all would take ten times as long. */

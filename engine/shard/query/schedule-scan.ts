@@ -1,6 +1,6 @@
 // Pages through a shard's schedules in key order, unfiltered. The caller must flush first.
 
-import type { ScheduleRecord } from '#machine'
+import { keyPrefix, type ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { keys } from '#storage'
 import { decodeSchedule } from '../codec/record-codec.ts'
@@ -19,7 +19,7 @@ export async function scanSchedules(
   { group, store, machine }: TaskSource,
   { namespace, afterId, limit }: ScheduleQuery,
 ): Promise<{ readonly schedules: ScheduleRecord[]; readonly nextAfterId: string | undefined }> {
-  const prefix = namespace === '' ? '' : `${namespace}/`
+  const prefix = namespace === '' ? '' : keyPrefix(namespace)
   const bounds = afterId === '' ? { prefix } : { prefix, after: `${prefix}${afterId}` }
   const schedules: ScheduleRecord[] = []
   let bytes = 0
@@ -43,7 +43,7 @@ export async function countSchedules(
   { namespace }: Pick<ScheduleQuery, 'namespace'>,
 ): Promise<number> {
   let count = 0
-  const range = keys.scheduleRange(group, { prefix: `${namespace}/` })
+  const range = keys.scheduleRange(group, { prefix: keyPrefix(namespace) })
   for await (const page of store.scan(range)) count += page.length
   return count
 }

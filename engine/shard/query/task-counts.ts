@@ -1,7 +1,7 @@
 // Counts the tasks that match a filter, by visible state: from the machine's counters where they
 // suffice, otherwise by a bounded search.
 
-import { countedStates, type TaskRecord, type VisibleTaskState } from '#machine'
+import { countedStates, keyPrefix, type TaskRecord, type VisibleTaskState } from '#machine'
 import { countOf, findNewest, hasOtherOrder } from './newest-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
@@ -56,7 +56,7 @@ function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTa
     for (const [position, state] of countedStates.entries()) add(state, ofQueue[position] ?? 0)
   }
   const due = machine.dueSample(dueLookedAtMax)
-  const prefix = `${query.namespace}/`
+  const prefix = keyPrefix(query.namespace)
   for (const key of [...due.free, ...due.held]) {
     const task = key.startsWith(prefix) ? machine.readTask(key) : undefined
     if (task === undefined || queues?.includes(task.definition.queue) === false) continue

@@ -1,7 +1,7 @@
 // Pages through a shard's tasks in key order, merging the store with unflushed changes.
 
 import { assert } from '#base/assert'
-import { idOf, type Machine, type TaskRecord } from '#machine'
+import { idOf, joinKey, keyPrefix, type Machine, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { keys } from '#storage'
 import { decodeTask } from '../codec/record-codec.ts'
@@ -35,14 +35,14 @@ function prefixOf({ namespace, filter }: TaskQuery): string {
   const ofSchedule = scheduleId === undefined ? '' : `${scheduleId}@`
   // If the two prefixes contradict each other, the filter rejects every task anyway.
   const longer = ofSchedule.length > idPrefix.length ? ofSchedule : idPrefix
-  return `${namespace}/${longer}`
+  return joinKey(namespace, longer)
 }
 
 /** The cursor is the id of the last task scanned. */
 export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<FoundTasks> {
   const { machine, store, group } = source
   const prefix = prefixOf(query)
-  const start = `${query.namespace}/`
+  const start = keyPrefix(query.namespace)
   const from = query.after === '' ? prefix : `${start}${query.after}`
   const isIn = (key: string): boolean =>
     key.startsWith(prefix) && (query.after === '' || key > from)

@@ -1,7 +1,7 @@
 // Task search: executes a query plan (task-plan.ts) page by page, with bounded work per page.
 // A task that changes state between two pages may be missed or repeated; any other appears once.
 
-import { noSession } from '#machine'
+import { keyPrefix, noSession } from '#machine'
 import { keys, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
 import { type AccessPath, planOf } from './task-plan.ts'
@@ -54,7 +54,7 @@ class IndexSearch {
     this.page = new TaskPage(source.machine, query)
     this.source = source
     this.query = query
-    this.prefix = `${query.namespace}/`
+    this.prefix = keyPrefix(query.namespace)
   }
 
   /** Starts at a page's worth and grows with each read. A size of 0 would never advance. */
