@@ -15,8 +15,8 @@ export const openApiPath = '/v1/openapi.json'
 const introduction = `The REST API of schedd, a clustered task scheduler. Every node serves it on \
 its admin port and forwards calls to the right leader.
 
-- A write that is repeated with the same \`requestId\` within 24 hours returns the same answer and \
-changes nothing.
+- A write that is repeated with the same \`requestId\` changes nothing, as long as the id is \
+remembered (see "Request ids" in the manual's limits).
 - An update changes the fields in \`updateMask\`, or all that are set. It needs no others, even \
 required ones.
 - Answers omit fields that are unset, zero, false or empty, except empty result lists. A list ends \
