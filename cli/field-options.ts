@@ -4,23 +4,33 @@
 import { Option } from 'commander'
 import type { OptionPaths } from './clear-option.ts'
 import { clearable, mayBeEmpty, type OptionSpec, repeatable } from './command.ts'
+import { UsageError } from './failure.ts'
 import { mapOf, namesIn, setOf } from './pairs.ts'
 import { parseDuration, spanOf } from './times.ts'
 import { camelCase, countOf, numberOf } from './values.ts'
 
-type Read = (value: never, option: string) => unknown
+export type Read = (value: never, option: string) => unknown
 
-interface FieldOption extends OptionSpec {
+export interface FieldOption extends OptionSpec {
   /** The field's path in an update mask. */
   readonly path: string
   readonly read: Read
+  /** The message that is replaced as a whole, and its option that the others need. */
+  readonly whole?: { readonly path: string; readonly first: string; readonly example: string }
+}
+
+/** By their flags. */
+export type FieldOptions = Readonly<Record<string, FieldOption>>
+
+export interface Purpose {
+  readonly isNew?: boolean
 }
 
 function fieldType(read: Read, specOf = (help: string): OptionSpec => ({ help })) {
   return (path: string, help: string): FieldOption => ({ ...specOf(help), path, read })
 }
 
-const asGiven = (value: unknown): unknown => value
+export const asGiven = (value: unknown): unknown => value
 
 export const field = {
   text: fieldType(asGiven, mayBeEmpty),
@@ -28,32 +38,23 @@ export const field = {
   texts: fieldType(asGiven, repeatable),
   flag: fieldType(asGiven),
   number: fieldType(numberOf),
-  count: fieldType((text, option) => countOf(text, option, { min: -1 })),
   quota: fieldType(countOf),
-  limit: fieldType(warnAtZero(numberOf)),
-  countLimit: fieldType(warnAtZero(countOf)),
   duration: fieldType((text, option) => spanOf(parseDuration(text, option))),
   labels: fieldType(setOf, repeatable),
 }
 
-/** In other systems a limit of 0 stops everything; here it means unlimited. */
-function warnAtZero(read: Read): Read {
-  return (text, option) => {
-    const limit = read(text, option)
-    if (limit === 0) process.stderr.write(`${option} 0 is no limit; "pause" holds tasks back\n`)
-    return limit
-  }
-}
+export const needsOption = (option: string, other: string, example: string): UsageError =>
+  new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
 
 /** Only the fields that were given. */
 export function fieldsOf(
-  fields: Readonly<Record<string, FieldOption>>,
+  fields: FieldOptions,
   options: object,
-  { isNew = false }: { readonly isNew?: boolean } = {},
+  { isNew = false }: Purpose = {},
 ): { readonly message: object; readonly paths: string[] } {
   const message: Record<string, unknown> = {}
   const named: string[] = []
-  for (const [flags, { path, read }] of Object.entries(fields)) {
+  for (const [flags, { path, read, whole }] of Object.entries(fields)) {
     const option = new Option(flags)
     const given: unknown = options[option.attributeName() as never]
     // `--paused` and `--no-paused` share one value.
@@ -64,21 +65,24 @@ export function fieldsOf(
       // A new resource has no labels to remove.
       if (isNew) mapOf(texts, name)
       for (const one of namesIn(texts, name)) named.push(`${path}.${one}`)
-    } else named.push(path)
+    } else if (whole === undefined) named.push(path)
+    else if (name === `--${whole.first}`) named.push(whole.path)
     put(message, path.split('.').map(camelCase), read(given as never, name))
+    if (whole !== undefined && !named.includes(whole.path)) {
+      throw needsOption(name, `--${whole.first}`, whole.example)
+    }
   }
   return { message, paths: named }
 }
 
 /** For `--clear`. */
-export function optionPathsOf(fields: Readonly<Record<string, FieldOption>>): OptionPaths {
-  const options = Object.entries(fields).map(([flags, { path }]) => ({
-    option: new Option(flags),
-    path,
-  }))
-  return Object.fromEntries(
-    options.filter(({ option }) => !option.negate).map(({ option, path }) => [option.name(), path]),
-  )
+export function optionPathsOf(fields: FieldOptions): OptionPaths {
+  const paths = Object.entries(fields).flatMap(([flags, { path, whole }]) => {
+    const option = new Option(flags)
+    const name = option.name()
+    return option.negate ? [] : [[name, name === whole?.first ? whole.path : path] as const]
+  })
+  return Object.fromEntries(paths)
 }
 
 function put(into: Record<string, unknown>, keys: readonly string[], value: unknown): void {

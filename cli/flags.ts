@@ -13,7 +13,7 @@ import {
   spanOf,
   timeOf,
 } from './times.ts'
-import { countOf, numberOf, payloadOf } from './values.ts'
+import { countOf, numberOf, payloadOf, snakeCase } from './values.ts'
 
 export const flags = {
   requestId: { '--request-id <id>': 'request id of an earlier run, to retry it idempotently' },
@@ -120,5 +120,5 @@ export function assertChanges(fields: readonly string[], example: string): void 
 
 /** The update mask for the fields that are set in `message`. */
 export function pathsOf(message: object): string[] {
-  return Object.keys(message).map((name) => name.replaceAll(/[A-Z]/g, '_$&').toLowerCase())
+  return Object.keys(message).map(snakeCase)
 }

@@ -52,7 +52,7 @@ export async function taskFilterOf(
       errorContains: options.error,
       causeId: options.cause,
       failureKinds: namesOf(options.failure, '--failure', failureKinds),
-      httpStatuses: statusesOf(options.status),
+      httpStatuses: statusesOf(options.status, '--status'),
       attemptCountMin: countOf(options.attempts, '--attempts'),
       overdueByMs: durationOf(options.overdue, '--overdue'),
       scheduleTime: rangeOf(options.dueFrom, options.dueUntil, '--due'),
@@ -100,14 +100,17 @@ function targetKindsOf(text: string | undefined): TargetKind[] | undefined {
   return names?.map((name) => name.toLowerCase() as TargetKind)
 }
 
-function statusesOf(text: string | undefined): (readonly [number, number])[] | undefined {
+export function statusesOf(
+  text: string | undefined,
+  option: string,
+): (readonly [number, number])[] | undefined {
   if (text === undefined) return undefined
-  return listOf(text, '--status').map((part) => {
+  return listOf(text, option).map((part) => {
     if (part === 'none') return [0, 0]
     const found = /^([1-5]\d\d)(?:-([1-5]\d\d))?$|^([1-5])xx$/i.exec(part)
     if (found === null) {
       throw new UsageError(
-        `--status: "${part}" is not an HTTP status`,
+        `${option}: "${part}" is not an HTTP status`,
         'a status is 100 to 599',
         'write for example 429, 500-599 or 5xx, separated by commas',
       )

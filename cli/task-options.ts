@@ -1,88 +1,94 @@
-// The options that define a task or a schedule's task template, and their conversion to SDK fields.
+// The options that define a task or a schedule's task template, and their conversion to a message
+// and its update mask. Most come from proto/fields.ts; here is what a row cannot say.
 
+import type { Callback, Target, Task } from '#proto'
+import { fieldAt, offeredFields } from '#proto/fields'
 import { readText } from '#proto/read'
-import type { TaskChanges, Webhook } from '#sdk'
-import { clearable, mayBeEmpty, type Options, repeatable } from './command.ts'
+import type { Options } from './command.ts'
 import { errorMessage, UsageError } from './failure.ts'
-import { messageHelp, messageOf } from './message-option.ts'
-import { mapOf, namesIn, setOf } from './pairs.ts'
-import { durationOf } from './times.ts'
-import { countOf, numberOf, payloadOf, withoutUndefined } from './values.ts'
+import { type FieldOptions, fieldsOf, type Purpose } from './field-options.ts'
+import { dueOf, flags } from './flags.ts'
+import { tableOptions } from './table-options.ts'
+import { spanOf } from './times.ts'
+import { payloadOf, snakeCase } from './values.ts'
 
-export const methodNames = ['POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
+const fields = offeredFields('Task')
+const fieldOptions = tableOptions(fields)
 
 export const taskOptions = {
-  '--url <url>': 'webhook to call',
-  '--message <destination>': messageHelp,
-  '--worker [handler]': 'deliver to a worker that pulls from the queue',
-  '--method <method>': `HTTP method: ${methodNames.join(', ')}`,
-  '--header <name=value>': repeatable('request header, also as "Name: value"'),
-  '--sign-with <secret>': clearable('secret that signs the request (see "schedctl secret")'),
-  '--unsigned': 'send the request unsigned, even if the namespace has a secret',
-  '--credential <name>': clearable('credential for the request (see "schedctl credential")'),
-  '--data <text>': mayBeEmpty('payload: text, @file, or - for stdin'),
-  '--content-type <type>': clearable('content type of the payload'),
-  '--template-payload': 'replace {{task_id}}, {{attempt}}, {{schedule_id}} and {{scheduled_time}}',
-  '--response-bytes <count>': 'how much of a response to keep (default: 4096); -1: nothing',
-  '--queue <queue>': 'queue of the task',
-  '--concurrency-key <key>': clearable('tasks with one key share limits and pauses ("queue key")'),
-  '--fairness-key <key>': "keys share the queue's capacity, regardless of their backlog",
-  '--fairness-weight <1-100>': 'share of the fairness key (default: 1)',
-  '--priority <0-9>': '9 is the most urgent',
-  '--label <key=value>': repeatable('label for filtering'),
-  '--metadata <key=value>': repeatable('metadata to store'),
-  '--max-attempts <count>': 'maximum attempts, including the first; -1: limited by --max-age only',
-  '--max-age <duration>': 'stop retrying this long after the due time',
-  '--min-backoff <duration>': 'delay after the first failed attempt',
-  '--max-backoff <duration>': 'longest delay between attempts',
-  '--backoff-multiplier <factor>': 'growth factor of the delay between attempts',
-  '--retry-jitter <0-1>': 'random part of the delay between attempts (default: 0.2)',
-  '--max-retry-after <duration>': 'longest delay that a response may ask for (default: 1h)',
-  '--ignore-retry-after': 'ignore the delay that a response asks for',
-  '--attempt-timeout <duration>': 'fail an attempt that takes longer than this',
-  '--start-deadline <duration>': 'expire the task if it has not started this long after it is due',
-  '--at-most-once': 'never retry an attempt that may have been delivered',
+  ...tableOptions(fields.filter(({ isImmutable }) => !isImmutable)),
+  '--on-success <url>': 'webhook to notify when the task is COMPLETED',
+  '--on-failure <url>': 'webhook to notify when the task is FAILED, EXPIRED or SKIPPED',
+  ...flags.due,
 }
 
-type TaskOptions = Options<typeof taskOptions>
+export const newTaskOptions = tableOptions(fields.filter(({ isImmutable }) => isImmutable))
 
-/** Only the fields that were given. */
-export async function taskFieldsOf(options: TaskOptions): Promise<TaskChanges> {
+interface Definition {
+  /** Only the fields that were given. */
+  readonly task: Task
+  readonly paths: string[]
+}
+
+export async function taskOf(
+  options: Options<typeof taskOptions>,
+  purpose: Purpose = {},
+): Promise<Definition> {
+  const { task, paths } = await definitionOf(fieldOptions, options, purpose)
+  task.jitter &&= { mode: 'JITTER_MODE_STABLE', ...task.jitter }
+  task.dedupe &&= { onConflict: 'DEDUPE_CONFLICT_REJECT', ...task.dedupe }
+  task.callbacks = [
+    ...callbackTo(options.onSuccess, ['CALLBACK_EVENT_SUCCESS']),
+    ...callbackTo(options.onFailure, ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED']),
+  ]
+  if (task.callbacks.length > 0) paths.push('callbacks')
+  const due = dueOf(options)
+  if (due === undefined) return { task, paths }
+  if ('at' in due) task.scheduleTime = spanOf(due.at.getTime())
+  else task.delay = spanOf(due.delayMs)
+  return { task, paths: [...paths, 'at' in due ? 'schedule_time' : 'delay'] }
+}
+
+export const callbackTo = (url: string | undefined, events: Callback['events'] = []): Callback[] =>
+  url === undefined ? [] : [{ events, target: { webhook: { url } } }]
+
+interface HandledOptions {
+  readonly url?: string
+  readonly message?: string
+  readonly worker?: string | true
+  readonly data?: string
+  readonly maxAttempts?: string
+}
+
+/** The part that tasks and templates share. */
+export async function definitionOf(
+  table: FieldOptions,
+  options: HandledOptions & object,
+  purpose: Purpose,
+): Promise<Definition> {
   assertOneTarget(options)
-  const bytes = options.data === undefined ? undefined : await payloadOf(options.data)
-  // With an explicit content type, the bytes are sent unchanged.
-  const given = { payload: bytes, contentType: options.contentType }
-  const { payload, contentType } =
-    bytes === undefined || options.contentType !== undefined ? given : typedPayload(bytes)
-  const webhook = webhookOf(options)
-  const headers = setOf(options.header, '--header')
-  const message = options.message === undefined ? undefined : messageOf(options.message, headers)
-  const worker = workerOf(options)
-  const retry = retryOf(options)
-  const fields = {
-    webhook,
-    message,
-    worker,
-    payload,
-    contentType,
-    queue: options.queue,
-    concurrencyKey: options.concurrencyKey,
-    fairness: fairnessOf(options),
-    priority: countOf(options.priority, '--priority', { min: 0, max: 9 }),
-    labels: setOf(options.label, '--label'),
-    metadata: setOf(options.metadata, '--metadata'),
-    retry,
-    attemptTimeoutMs: durationOf(options.attemptTimeout, '--attempt-timeout'),
-    startDeadlineMs: durationOf(options.startDeadline, '--start-deadline'),
-    deliveryGuarantee: options.atMostOnce === true ? ('AT_MOST_ONCE' as const) : undefined,
+  const { message, paths } = fieldsOf(table, options, purpose)
+  const task: Task = message
+  // It looks like "never", but selects the queue's policy, which retries for days.
+  if (task.retryPolicy?.maxAttempts === 0) {
+    throw new UsageError(
+      `--max-attempts: "${options.maxAttempts}" is not a valid number of attempts`,
+      'the first attempt counts too',
+      'use 1 for a single attempt, or -1 to retry until --max-age',
+    )
   }
-  return withoutUndefined(fields)
+  const mask = paths.flatMap((path) => targetPaths(path, task.target ?? {}))
+  task.target &&= targetOf(task.target)
+  if (options.data !== undefined) {
+    const payload = await payloadOf(options.data)
+    // With an explicit content type, the bytes are sent unchanged.
+    Object.assign(task, task.contentType === undefined ? typedPayload(payload) : { payload })
+    mask.push('content_type')
+  }
+  return { task, paths: [...new Set(mask)] }
 }
 
-export const needsOption = (option: string, other: string, example: string): UsageError =>
-  new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
-
-function assertOneTarget({ url, message, worker }: TaskOptions): void {
+function assertOneTarget({ url, message, worker }: HandledOptions): void {
   const targets = { '--url': url, '--message': message, '--worker': worker }
   const given = Object.entries(targets).flatMap(([name, value]) => (value ? [name] : []))
   if (given.length < 2) return
@@ -90,17 +96,10 @@ function assertOneTarget({ url, message, worker }: TaskOptions): void {
   throw new UsageError(what, 'a task has one', 'give one of them')
 }
 
-function workerOf({ worker }: TaskOptions): TaskChanges['worker'] {
-  if (worker === undefined) return undefined
-  return worker === true ? {} : { handler: worker }
-}
-
-/** A new task or schedule needs a target, and has no pairs to remove. */
-export function assertNew(what: string, options: PairOptions): void {
-  for (const [option, name] of Object.values(pairsOfPaths)) {
-    mapOf(options[option] as readonly string[] | undefined, name)
-  }
-  const { url, message, worker } = options
+export function assertTarget(
+  what: string,
+  { url, message, worker }: HandledOptions & object,
+): void {
   if ((url ?? message ?? worker) !== undefined) return
   throw new UsageError(
     `${what} needs a target`,
@@ -109,99 +108,30 @@ export function assertNew(what: string, options: PairOptions): void {
   )
 }
 
-/** An update may omit the URL, which then stays unchanged. */
-function webhookOf(options: TaskOptions): Webhook | undefined {
-  const { url, method, header, signWith: signingSecret, credential, message, worker } = options
-  const { unsigned, templatePayload, responseBytes } = options
-  const named = message === undefined ? worker && '--worker' : '--message'
-  if (named !== undefined) {
-    // Broker messages have headers too.
-    const headers = message === undefined ? header : undefined
-    const parts = {
-      method,
-      header: headers,
-      'sign-with': signingSecret,
-      credential,
-      unsigned,
-      'template-payload': templatePayload,
-      'response-bytes': responseBytes,
-    }
-    const given = Object.entries(parts).find(([, value]) => value !== undefined)
-    if (given === undefined) return undefined
-    const what = `--${given[0]} applies only to webhooks`
-    throw new UsageError(what, `${named} is another target`, 'drop one of them')
+/** The table reads --header as a webhook's, but the messages of brokers have headers too. */
+function targetOf({ webhook, queue, worker }: Target): Target {
+  if (!queue && !worker) return { webhook: webhook ?? null }
+  const stray = Object.keys(webhook ?? {}).find((name) => !queue || name !== 'headers')
+  if (stray !== undefined) {
+    const [option] = fieldAt('WebhookTarget', stray).flag?.split(' ') ?? []
+    const why = `${queue ? '--message' : '--worker'} is another target`
+    throw new UsageError(`${option} applies only to webhooks`, why, 'drop one of them')
   }
-  const upper = method?.toUpperCase() as Webhook['method']
-  const headers = setOf(header, '--header')
-  const responseBytesMax = countOf(responseBytes, '--response-bytes', { min: -1 })
-  const webhook = withoutUndefined({
-    url,
-    method: upper,
-    headers,
-    signingSecret,
-    credential,
-    unsigned,
-    templatePayload,
-    responseBytesMax,
-  })
-  return Object.keys(webhook).length === 0 ? undefined : (webhook as Webhook)
+  return queue
+    ? { queue: { ...queue, headers: webhook?.headers ?? {} } }
+    : { worker: worker ?? null }
 }
 
-function fairnessOf({ fairnessKey: key, fairnessWeight }: TaskOptions): TaskChanges['fairness'] {
-  const weight = countOf(fairnessWeight, '--fairness-weight')
-  if (key !== undefined) return { key, ...withoutUndefined({ weight }) }
-  if (weight === undefined) return undefined
-  throw needsOption('--fairness-weight', '--fairness-key', 'tenant-1')
-}
+/** Setting one of the two unsets the other. */
+const signingPaths = ['target.webhook.signing_secret', 'target.webhook.unsigned']
 
-function retryOf(options: TaskOptions): TaskChanges['retry'] {
-  const retry = withoutUndefined({
-    maxAttempts: triesOf(options.maxAttempts),
-    maxAgeMs: durationOf(options.maxAge, '--max-age'),
-    minBackoffMs: durationOf(options.minBackoff, '--min-backoff'),
-    maxBackoffMs: durationOf(options.maxBackoff, '--max-backoff'),
-    backoffMultiplier: numberOf(options.backoffMultiplier, '--backoff-multiplier'),
-    jitter: numberOf(options.retryJitter, '--retry-jitter'),
-    maxRetryAfterMs: durationOf(options.maxRetryAfter, '--max-retry-after'),
-    ignoreRetryAfter: options.ignoreRetryAfter,
-  })
-  return Object.keys(retry).length === 0 ? undefined : retry
-}
-
-/** 0 is refused: it looks like "never", but selects the queue's policy, which retries for days. */
-function triesOf(text: string | undefined): number | undefined {
-  const tries = countOf(text, '--max-attempts', { min: -1 })
-  if (tries !== 0) return tries
-  throw new UsageError(
-    `--max-attempts: "${text}" is not a valid number of attempts`,
-    'the first attempt counts too',
-    'use 1 for a single attempt, or -1 to retry until --max-age',
-  )
-}
-
-/** The `name=value` options, keyed by the suffix of their field path. */
-const pairsOfPaths: Readonly<Record<string, readonly [keyof PairOptions, string]>> = {
-  'task_template.labels': ['taskLabel', '--task-label'],
-  'task_template.metadata': ['taskMetadata', '--task-metadata'],
-  'target.webhook.headers': ['header', '--header'],
-  'target.queue.headers': ['header', '--header'],
-  labels: ['label', '--label'],
-  metadata: ['metadata', '--metadata'],
-}
-
-interface PairOptions extends TaskOptions {
-  readonly taskLabel?: readonly string[]
-  readonly taskMetadata?: readonly string[]
-}
-
-/** Narrows an update mask to the labels, metadata and headers that the options name. */
-export function onlyNamed(paths: readonly string[], options: PairOptions): string[] {
-  return paths.flatMap((path) => {
-    const pairs = Object.entries(pairsOfPaths).find(([end]) => path.endsWith(end))
-    if (pairs === undefined) return [path]
-    const [option, name] = pairs[1]
-    return namesIn(options[option] as readonly string[], name).map((one) => `${path}.${one}`)
-  })
+/** An update keeps the parts of a target that its options do not name. */
+function targetPaths(path: string, { queue }: Target): string[] {
+  if (path === 'target.worker') return ['target']
+  if (signingPaths.includes(path)) return [path, ...signingPaths]
+  if (!queue) return [path]
+  if (path === 'target.queue') return Object.keys(queue).map((name) => `${path}.${snakeCase(name)}`)
+  return [path.replace(/^target\.webhook\./, 'target.queue.')]
 }
 
 /** Detects the content type: JSON, plain text, or none for binary data. */

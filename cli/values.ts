@@ -52,6 +52,9 @@ export const kebabCase = (name: string): string => name.toLowerCase().replaceAll
 export const camelCase = (name: string): string =>
   name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 
+/** `maxAge` → `max_age`. */
+export const snakeCase = (name: string): string => name.replaceAll(/[A-Z]/g, '_$&').toLowerCase()
+
 /** Finds `text` among `names`, ignoring case and the difference between `-` and `_`. */
 export function parseName<T extends string>(text: string, option: string, names: readonly T[]): T {
   const name = names.find((one) => kebabCase(one) === kebabCase(text.trim()))

@@ -44,8 +44,8 @@ export function listFields(message: DefinedMessage): ListedField[] {
 }
 
 function fieldsIn(message: string, parent: ListedField | undefined): ListedField[] {
-  const { help, hint, section, isImmutable } = parent ?? {}
-  const handedDown = Object.entries({ help, hint, section, isImmutable }).filter(([, is]) => is)
+  const { hint, section, isImmutable } = parent ?? {}
+  const handedDown = Object.entries({ hint, section, isImmutable }).filter(([, is]) => is)
   return Object.entries(rows[message] ?? {}).flatMap(([name, row]) => {
     const type = types[message]?.[name]
     if (type === undefined) return []
@@ -59,6 +59,12 @@ function fieldsIn(message: string, parent: ListedField | undefined): ListedField
     }
     return [field, ...fieldsIn(type.type, field)]
   })
+}
+
+export function fieldAt(message: DefinedMessage, path: string): ListedField {
+  const field = listFields(message).find((one) => one.path === path)
+  if (field === undefined) throw new Error(`${message} has no field ${path}`)
+  return field
 }
 
 /** The fields that have an option of their own. */

@@ -24,10 +24,10 @@ type Excused = Required<Pick<FieldRow, 'byHand'>> | Required<Pick<FieldRow, 'not
 type GroupFor<Type> = Type extends { readonly isList: true }
   ? never
   : Type extends { readonly type: infer M extends keyof Types }
-    ? Pick<FieldRow, 'help' | 'hint' | 'section'> & Group<keyof Types[M]>
+    ? Pick<FieldRow, 'hint' | 'section'> & Group<keyof Types[M]>
     : never
 
-/** The `help`, `hint` and `section` of a group replace those of its fields. */
+/** The `hint` and `section` of a group replace those of its fields. */
 export interface Group<Name extends PropertyKey = string> {
   /** What differs in this use of the message. */
   readonly parts?: { readonly [F in Name]?: FieldRow }

@@ -11,7 +11,6 @@ const inRule = { byHand: '--retry-rule' }
 const inCallback = { byHand: '--on-success and its like' }
 const rare = { notOffered: 'few need it' }
 const ofQueue = 'as in the queue'
-const taskDefault = 'default for tasks that do not set it'
 const description = {
   flag: '--description <text>',
   help: 'free-form description',
@@ -32,11 +31,13 @@ const metadata = {
 } as const
 const attemptTimeout = {
   flag: '--attempt-timeout <duration>',
+  help: 'fail an attempt that takes longer than this',
   label: 'Timeout of an attempt',
   section: 'retries',
 } as const
 const startDeadline = {
   flag: '--start-deadline <duration>',
+  help: 'expire the task if it has not started this long after it is due',
   label: 'Expire if not started within',
   section: 'retries',
 } as const
@@ -71,13 +72,8 @@ export const fieldRows: FieldTable = {
     labels: { ...labels, section: 'keys' },
     metadata: { ...metadata, section: 'keys' },
     retryPolicy: { hint: ofQueue, section: 'retries' },
-    attemptTimeout: {
-      ...attemptTimeout, help: 'fail an attempt that takes longer than this', hint: ofQueue,
-    },
-    startDeadline: {
-      ...startDeadline, hint: ofQueue,
-      help: 'expire the task if it has not started this long after it is due',
-    },
+    attemptTimeout: { ...attemptTimeout, hint: ofQueue },
+    startDeadline: { ...startDeadline, hint: ofQueue },
     deliveryGuarantee: {
       flag: '--at-most-once', sets: 'AT_MOST_ONCE',
       help: 'never retry an attempt that may have been delivered',
@@ -191,16 +187,10 @@ export const fieldRows: FieldTable = {
       flag: '--max-tasks <count>', help: 'refuse new tasks while this many are waiting',
       label: 'Most waiting tasks', hint: "namespace's quota",
     },
-    retryPolicy: {
-      help: taskDefault, section: 'retries',
-      parts: { maxAttempts: { help: `${taskDefault}; counts the first` } },
-    },
-    attemptTimeout: { ...attemptTimeout, help: taskDefault },
-    startDeadline: { ...startDeadline, help: taskDefault, hint: 'never' },
-    jitter: {
-      help: taskDefault, section: 'retries',
-      parts: { max: { help: `${taskDefault}; the longest added delay` } },
-    },
+    retryPolicy: { section: 'retries' },
+    attemptTimeout,
+    startDeadline: { ...startDeadline, hint: 'never' },
+    jitter: { section: 'retries' },
     retention: { section: 'retention' },
     deadLetterPolicy: { section: 'retention' },
     overdueAfter: {
@@ -256,7 +246,7 @@ export const fieldRows: FieldTable = {
     },
     rules: {
       flag: '--retry-rule <when=action>',
-      help: 'what follows a failure: 404,500-599,timeout,type:Name=fail, or 429=retry:30s',
+      help: 'what follows a failure: 404,5xx,timeout,type:Name=fail, or 429=retry:30s',
       noForm: 'a list of rules needs an editor of its own',
     },
   },

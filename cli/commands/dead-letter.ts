@@ -4,9 +4,9 @@ import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../bulk.ts'
 import { command, type Options } from '../command.ts'
 import { dueTimestampOf, flags, overridesOf } from '../flags.ts'
 import { deadLetterKind, taskKind } from '../kinds.ts'
-import { messageOf } from '../message-option.ts'
 import { followOperation } from '../operation-wait.ts'
 import type { Session } from '../session.ts'
+import { destinationOf } from '../table-options.ts'
 import { failureFilterOptions, taskFilterOf } from '../task-filter.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
@@ -100,7 +100,7 @@ async function filterOf({ queue = '', ...others }: Options<typeof filters>) {
 async function redriveOverridesOf(options: Options<typeof redriveOptions>) {
   const { data, contentType, url, host, message, toQueue, label } = options
   if ((data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label) === undefined) return null
-  const broker = message === undefined ? {} : { target: { queue: messageOf(message, undefined) } }
+  const broker = message === undefined ? {} : { target: { queue: destinationOf(message) } }
   return { ...(await overridesOf(options)), ...broker, host: host ?? '', queue: toQueue ?? '' }
 }
 

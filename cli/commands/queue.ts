@@ -1,60 +1,28 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
+import { offeredFields } from '#proto/fields'
 import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../bulk.ts'
 import { clearOption, withCleared } from '../clear-option.ts'
 import { command } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
+import { fieldsOf, optionPathsOf } from '../field-options.ts'
 import { assertChanges, flags, pauseEndOf } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
 import { jsonOf } from '../output.ts'
 import { queueKind, queueStatsKind } from '../resource-kinds.ts'
 import type { Session } from '../session.ts'
+import { tableOptions } from '../table-options.ts'
 import { liveStates } from '../task-filter.ts'
 import { parseDuration } from '../times.ts'
 
 const drainPollMs = 1_000
 
-const { text, number, count, limit, countLimit, duration, labels } = field
-const taskDefault = 'default for tasks that do not set it'
-
-const fields = {
-  '--description <text>': text('description', 'free-form description'),
-  '--label <key=value>': labels('labels', 'label for filtering'),
-  '--rate <per second>': limit(
-    'rate_limit.max_dispatches_per_second',
-    'maximum attempts started per second, across the cluster',
-  ),
-  '--burst <count>': count('rate_limit.max_burst_size', 'maximum attempts started in one burst'),
-  '--concurrency <count>': countLimit(
-    'rate_limit.max_concurrent_dispatches',
-    'maximum attempts in flight',
-  ),
-  '--key-rate <per second>': limit(
-    'default_key_limit.max_dispatches_per_second',
-    'default --rate of each concurrency key',
-  ),
-  '--key-concurrency <count>': countLimit(
-    'default_key_limit.max_concurrent_dispatches',
-    'default --concurrency of each concurrency key',
-  ),
-  '--max-tasks <count>': count('max_tasks', 'refuse new tasks while this many are waiting'),
-  '--max-attempts <count>': count('retry_policy.max_attempts', `${taskDefault}; counts the first`),
-  '--max-age <duration>': duration('retry_policy.max_age', taskDefault),
-  '--min-backoff <duration>': duration('retry_policy.min_backoff', taskDefault),
-  '--max-backoff <duration>': duration('retry_policy.max_backoff', taskDefault),
-  '--backoff-multiplier <factor>': number('retry_policy.backoff_multiplier', taskDefault),
-  '--attempt-timeout <duration>': duration('attempt_timeout', taskDefault),
-  '--start-deadline <duration>': duration('start_deadline', taskDefault),
-  '--jitter <duration>': duration('jitter.max', `${taskDefault}; the longest added delay`),
-  '--retention <duration>': duration('retention.max_age', 'how long to retain finished tasks'),
-  '--keep <count>': count('retention.max_count', 'maximum finished tasks to retain'),
-  '--dlq-retention <duration>': duration('dead_letter_policy.retention', 'dead letter retention'),
-  '--dlq-keep <count>': count('dead_letter_policy.max_count', 'newest dead letters to retain'),
-  '--overdue-after <duration>': duration('overdue_after', 'emit an event when a task is this late'),
-}
+const fields = tableOptions(offeredFields('Queue'))
 
 const definitionOptions = { ...fields, ...flags.requestId, ...flags.validate }
+
+const notes =
+  'The options for retries, time limits and jitter are defaults for tasks that set none.'
 
 export const clearedOfQueue = { of: 'a queue', paths: optionPathsOf(fields) }
 
@@ -64,6 +32,7 @@ export const queueCommands = [
     summary: 'create a queue',
     options: definitionOptions,
     examples: ['queue create mail --rate 50 --max-attempts 5'],
+    notes,
     async run({ write, done, out, namespace }, { dryRun = false, ...options }, queueId) {
       const queue = { namespace, queueId, ...fieldsOf(fields, options, { isNew: true }).message }
       const response = await write('CreateQueue', { queue, validateOnly: dryRun })
@@ -75,6 +44,7 @@ export const queueCommands = [
     usage: 'update <id>',
     summary: 'change the given fields of a queue',
     options: { ...definitionOptions, ...clearOption('max-age,retention'), ...flags.etag },
+    notes,
     async run({ write, done, out, namespace }, options, queueId) {
       const { dryRun: validateOnly = false, etag = '' } = options
       const { message, paths: set } = fieldsOf(fields, options)

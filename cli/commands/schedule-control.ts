@@ -1,5 +1,7 @@
 // `schedctl schedule pause|resume|delete`, by id or by filter, and `trigger|backfill`.
 
+import type { OverlapPolicy } from '#proto'
+import { fieldAt } from '#proto/fields'
 import { announce, bulkOf, bulkOptions } from '../bulk.ts'
 import { command, type Options, repeatable } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
@@ -11,10 +13,9 @@ import { mapOf } from '../pairs.ts'
 import { announceBackfill, announceCancelledTasks } from '../schedule-counts.ts'
 import { filterHelp, type ScheduleFilter, scheduleFilterOf } from '../schedule-filter.ts'
 import { scheduleKind } from '../schedule-kinds.ts'
-import { overlapHelp, overlapNames } from '../schedule-options.ts'
 import type { Session } from '../session.ts'
 import { timestampOf } from '../times.ts'
-import { countOf, nameOf, numberOf, withoutUndefined } from '../values.ts'
+import { countOf, kebabCase, nameOf, numberOf, withoutUndefined } from '../values.ts'
 import { nextRunText } from './schedule.ts'
 import { noteInFlight } from './task.ts'
 
@@ -27,8 +28,10 @@ const selectOptions = {
 
 type SelectOptions = Options<typeof selectOptions>
 
+const overlapNames = fieldAt('Schedule', 'overlapPolicy').values ?? []
+
 const runOptions = {
-  '--overlap <policy>': `override the overlap policy: ${overlapHelp}`,
+  '--overlap <policy>': `override the overlap policy: ${overlapNames.map(kebabCase).join(', ')}`,
   ...flags.overrides,
   '--queue <queue>': 'override the queue',
   '--priority <0-9>': 'override the priority',
@@ -230,7 +233,7 @@ async function preview(session: Session, ids: readonly string[], verb: string): 
 async function runFieldsOf(options: Options<typeof runOptions>) {
   const { data, contentType, url, queue, label } = options
   const overlap = nameOf(options.overlap, '--overlap', overlapNames) ?? 'UNSPECIFIED'
-  const overlapPolicy = `OVERLAP_POLICY_${overlap}` as const
+  const overlapPolicy = `OVERLAP_POLICY_${overlap}` as OverlapPolicy
   const priority = countOf(options.priority, '--priority', { min: 0, max: 9 })
   const metadata = mapOf(options.metadata, '--metadata')
   const hasOverrides =

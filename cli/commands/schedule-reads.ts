@@ -63,7 +63,7 @@ export const scheduleReadCommands = [
     },
     examples: ['schedule explain report --at 2027-03-28T01:30:00Z'],
     async run({ call, out, namespace }, options, id) {
-      const spec = await unsavedOf(id, options, 'explain')
+      const spec = unsavedOf(id, options, 'explain')
       const horizonMs = durationOf(options.horizon, '--horizon')
       const response = await call('ExplainSchedule', {
         namespace,
@@ -87,7 +87,10 @@ export const nextCommand = command({
   summary: 'show the next times of a cron expression; see also "schedule times"',
   options: { '--tz, --time-zone <name>': { help: 'time zone', default: 'UTC' }, ...countOption },
   examples: ["next '30 2 * * *' --tz Europe/Berlin --count 3"],
-  run: (session, options, cron) => times(session, { ...options, cron: [cron] }, undefined),
+  run(session, options, cron) {
+    const withCron = { ...options, cron: [cron] }
+    return times(session, withCron, undefined)
+  },
 })
 
 function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
@@ -97,11 +100,7 @@ function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
 }
 
 /** The unsaved definition in the options, or undefined if an id was given. */
-async function unsavedOf(
-  id: string | undefined,
-  options: Options<typeof timesOptions>,
-  what: string,
-) {
+function unsavedOf(id: string | undefined, options: object, what: string) {
   const given = timesOf(options)
   if (id !== undefined && Object.keys(given).length > 0) {
     throw new UsageError(
@@ -118,8 +117,7 @@ async function unsavedOf(
       `write for example schedctl schedule ${what} --cron "0 9 * * 1-5" --time-zone Europe/Berlin`,
     )
   }
-  const { wireTimesOf } = await import('#sdk')
-  return wireTimesOf(given)
+  return given
 }
 
 async function times(
@@ -127,7 +125,7 @@ async function times(
   options: Options<typeof previewOptions>,
   id: string | undefined,
 ): Promise<void> {
-  const spec = await unsavedOf(id, options, 'times')
+  const spec = unsavedOf(id, options, 'times')
   const jitterMs = durationOf(options.jitter, '--jitter')
   const mode = nameOf(options.jitterMode, '--jitter-mode', ['STABLE', 'RANDOM']) ?? 'STABLE'
   const jitter =

@@ -17,9 +17,9 @@ import {
   scheduleOptions,
 } from '../schedule-options.ts'
 import type { Session } from '../session.ts'
-import { assertNew, onlyNamed } from '../task-options.ts'
+import { assertTarget } from '../task-options.ts'
 import { msOf } from '../times.ts'
-import { nameOf, withoutUndefined } from '../values.ts'
+import { nameOf } from '../values.ts'
 import { noteInFlight } from './task.ts'
 
 const writeOptions = {
@@ -114,27 +114,30 @@ export const scheduleCommands = [
 
 async function create(session: Session, options: Options<typeof createOptions>): Promise<void> {
   const { write, show, done, out, namespace } = session
-  const { settings, task } = await scheduleOf(options)
-  if (!hasTimes(settings)) {
+  const { schedule: given } = await scheduleOf(options, { isNew: true })
+  if (!hasTimes(given.spec)) {
     throw new UsageError(
       'a schedule needs times',
       'none of --cron, --every, --rrule and --time was given',
       'add for example --cron "0 9 * * 1-5" --time-zone Europe/Berlin, or --every 5m',
     )
   }
-  assertNew('a schedule', options)
-  const { wireScheduleOf } = await import('#sdk')
-  const { id: scheduleId, paused: pausedFor } = options
-  const wire = wireScheduleOf({ ...settings, ...withoutUndefined({ scheduleId, pausedFor }), task })
+  assertTarget('a schedule', options)
+  const { newTaskId } = await import('#sdk')
+  const { id: scheduleId = newTaskId(), paused: initialPauseReason = '' } = options
   const { dryRun = false, allowExisting = false } = options
-  const request = { schedule: { ...wire, namespace }, validateOnly: dryRun, allowExisting }
+  // A jitter without a length leaves the queue's in force.
+  const { seconds, nanos } = given.jitter?.max ?? {}
+  if (!seconds && !nanos) given.jitter = null
+  const wire = { ...given, namespace, scheduleId, initialPauseReason }
+  const request = { schedule: wire, validateOnly: dryRun, allowExisting }
   const { schedule, existing } = await write('CreateSchedule', request).catch(blameOptions)
   if (dryRun) {
-    out.note(`schedule ${wire.scheduleId} would be created (dry run)`)
+    out.note(`schedule ${scheduleId} would be created (dry run)`)
     return await show(scheduleKind, schedule)
   }
   const outcome = `${existing ? 'already exists' : 'created'}${nextRunText(out, schedule)}`
-  await done(scheduleKind, schedule, `schedule/${wire.scheduleId} ${outcome}`)
+  await done(scheduleKind, schedule, `schedule/${scheduleId} ${outcome}`)
 }
 
 async function update(
@@ -143,18 +146,11 @@ async function update(
   scheduleId: string,
 ): Promise<void> {
   const { write, show, done, out, namespace } = session
-  const { settings, task } = await scheduleOf(options)
-  const hasTask = Object.keys(task).length > 0
-  const { wireScheduleChangesOf } = await import('#sdk')
-  // A template without a target changes only its other fields.
-  const changes = { ...settings, ...(hasTask ? { task: task as never } : {}) }
-  const given = Object.keys(changes)
-  const named = given.length > 0 ? wireScheduleChangesOf(changes) : { schedule: {}, paths: [] }
-  const set = onlyNamed(named.paths, options)
+  const { schedule: changes, paths: set } = await scheduleOf(options)
   const paths = withCleared(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
-  assertChanges([...given, ...paths], '--every 10m or --clear end')
+  assertChanges(paths, '--every 10m or --clear end')
   const request = {
-    schedule: { ...named.schedule, namespace, scheduleId, etag: options.etag ?? '' },
+    schedule: { ...changes, namespace, scheduleId, etag: options.etag ?? '' },
     updateMask: { paths },
     validateOnly: options.dryRun === true,
     updatePendingTasks: options.pendingTasks === true,

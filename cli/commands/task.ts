@@ -1,26 +1,17 @@
 // `schedctl task create|update|reschedule|retry|report`.
 
 import type { MessageOutputs } from '#proto'
-import type { TaskChanges } from '#sdk'
 import { command, mayBeEmpty, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, dueOf, dueTimestampOf, flags } from '../flags.ts'
 import { taskKind } from '../kinds.ts'
 import { jsonOf, Output } from '../output.ts'
 import type { Session } from '../session.ts'
-import { dedupeOf, dedupeOptions, extraOptions, extrasOf } from '../task-extra-options.ts'
-import { assertNew, onlyNamed, taskFieldsOf, taskOptions } from '../task-options.ts'
+import { assertTarget, newTaskOptions, taskOf, taskOptions } from '../task-options.ts'
 import { durationOf, spanOf } from '../times.ts'
-import { inputBytes, payloadOf, withoutUndefined } from '../values.ts'
+import { inputBytes, payloadOf } from '../values.ts'
 
-const definitionOptions = {
-  ...taskOptions,
-  ...extraOptions,
-  ...flags.due,
-  '--retention <duration>': 'how long to retain the task after it ends',
-  ...flags.requestId,
-  ...flags.validate,
-}
+const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 
 const reportOptions = {
   '--result <text>': mayBeEmpty('report success with this result: text or @file'),
@@ -34,29 +25,25 @@ export const taskCommands = [
   command({
     usage: 'create',
     summary: 'create a task; without a time it is due now',
-    options: {
-      '--id <id>': 'task id (default: generated)',
-      ...definitionOptions,
-      ...dedupeOptions,
-      '--ordering-key <key>': 'tasks with the same key run one at a time, in order',
-    },
+    options: { '--id <id>': 'task id (default: generated)', ...definitionOptions, ...newTaskOptions },
     async run({ write, out, namespace }, options) {
-      assertNew('a task', options)
-      const fields = await changesOf(options)
-      const { wireTaskOf } = await import('#sdk')
-      const { id: taskId, orderingKey, dryRun: validateOnly = false } = options
-      const dedupe = dedupeOf(options)
-      const wire = wireTaskOf({ ...fields, ...withoutUndefined({ taskId, orderingKey, dedupe }) })
-      const response = await write('CreateTask', { task: { ...wire, namespace }, validateOnly })
+      assertTarget('a task', options)
+      const { task } = await taskOf(options, { isNew: true })
+      const { newTaskId } = await import('#sdk')
+      const { dedupe, orderingKey } = task
+      // With a key the server picks the id, so that the task lands on the key's shard.
+      const taskId = options.id ?? (dedupe || orderingKey ? '' : newTaskId())
+      const validateOnly = options.dryRun === true
+      const response = await write('CreateTask', { task: { ...task, namespace, taskId }, validateOnly })
       const name = `task/${response.task?.taskId}`
       if (validateOnly) {
-        out.note(`task ${wire.taskId || '(a new id)'} would be created (dry run)`)
+        out.note(`task ${taskId || '(a new id)'} would be created (dry run)`)
       } else if (response.deleted) {
         const remedy = 'to create it again, use another --request-id'
         out.note(`${name} was created by an earlier request and has since been deleted; ${remedy}`)
       } else {
         const cause = dedupe === undefined ? 'from an earlier request' : 'with this dedupe key'
-        const replaces = dedupe?.onConflict === 'REPLACE' || dedupe?.onConflict === 'DEBOUNCE'
+        const replaces = /_(?:REPLACE|DEBOUNCE)$/.test(String(dedupe?.onConflict))
         const found = `already exists ${cause}${replaces ? ' and has the new definition' : ''}`
         const outcome = response.existing ? found : 'created'
         await reportDue(out, response.task, `${name} ${outcome}`)
@@ -68,13 +55,10 @@ export const taskCommands = [
     summary: 'change the given fields of a task',
     options: { ...definitionOptions, ...flags.etag },
     async run({ write, done, out, namespace }, options, taskId) {
-      const changes = await changesOf(options)
-      assertChanges(Object.keys(changes), '--in 10m or --priority 9')
-      const { wireChangesOf } = await import('#sdk')
-      const wire = wireChangesOf(changes)
-      const paths = onlyNamed(wire.paths, options)
+      const { task: changes, paths } = await taskOf(options)
+      assertChanges(paths, '--in 10m or --priority 9')
       const { dryRun: validateOnly = false, etag = '' } = options
-      const task = { ...wire.task, namespace, taskId, etag }
+      const task = { ...changes, namespace, taskId, etag }
       const response = await write('UpdateTask', { task, updateMask: { paths }, validateOnly })
       if (validateOnly) return out.note(`task ${taskId} would be changed (dry run)`)
       await done(taskKind, response.task, `task/${taskId} changed: ${paths.join(', ')}`)
@@ -121,15 +105,6 @@ export const taskCommands = [
     run: reportAttempt,
   }),
 ]
-
-async function changesOf(options: Options<typeof definitionOptions>): Promise<TaskChanges> {
-  return {
-    ...(await taskFieldsOf(options)),
-    ...extrasOf(options),
-    ...dueOf(options),
-    ...withoutUndefined({ retentionMs: durationOf(options.retention, '--retention') }),
-  }
-}
 
 async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {
   const json = await jsonOf('Task', task)

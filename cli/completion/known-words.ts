@@ -1,6 +1,7 @@
 // Option values that can be completed without a cluster. The lists are the ones that the commands
 // validate against.
 
+import { fieldAt, offeredFields } from '#proto/fields'
 import { clearedOfCalendar, weekdayNames } from '../commands/calendar.ts'
 import { smtpSecurities } from '../commands/channel.ts'
 import { resourceKinds } from '../commands/config-resources.ts'
@@ -14,22 +15,17 @@ import { clearedOfRule, conditionNames, severities } from '../commands/rule.ts'
 import { algorithms } from '../commands/secret.ts'
 import { channelKinds } from '../notification-kinds.ts'
 import { scheduleStates } from '../schedule-filter.ts'
-import {
-  catchupNames,
-  dstGapNames,
-  dstOverlapNames,
-  jitterModeNames,
-  overlapNames,
-  pathsOfOptions,
-} from '../schedule-options.ts'
+import { pathsOfOptions } from '../schedule-options.ts'
 import { outputFormats } from '../settings.ts'
-import { conflictNames } from '../task-extra-options.ts'
 import { failureKinds, taskStates, triggerSources } from '../task-filter.ts'
-import { methodNames } from '../task-options.ts'
 import { timeFormats } from '../times.ts'
 import { kebabCase } from '../values.ts'
 
 const written = (names: readonly string[]): string[] => names.map(kebabCase)
+
+const enumWords = (['Task', 'Schedule', 'Queue'] as const)
+  .flatMap(offeredFields)
+  .flatMap(({ flag, values, sets }) => (values && !sets ? [[flag, written(values)] as const] : []))
 
 /** Keyed by the option's flags, optionally prefixed with a group or a command. */
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
@@ -40,13 +36,8 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   'schedule occurrences --state <states>': written(taskStates),
   '--failure <kinds>': written(failureKinds),
   '--source <sources>': written(triggerSources),
-  '--method <method>': methodNames,
-  '--on-duplicate <what>': written(conflictNames),
-  '--jitter-mode <mode>': written(jitterModeNames),
-  '--overlap <policy>': written(overlapNames),
-  '--catchup <mode>': written(catchupNames),
-  '--dst-gap <policy>': written(dstGapNames),
-  '--dst-overlap <policy>': written(dstOverlapNames),
+  ...Object.fromEntries(enumWords),
+  '--method <method>': fieldAt('WebhookTarget', 'method').values ?? [],
   'schedule --clear <options>': Object.keys(pathsOfOptions),
   'queue --clear <options>': Object.keys(clearedOfQueue.paths),
   'ns --clear <options>': Object.keys(clearedOfNamespace.paths),
