@@ -45,3 +45,19 @@ test('a create refuses to remove labels or headers', async () => {
   }
   assert.equal(node.calls.length, 0)
 })
+
+test('a create that is repeated with its --request-id sends the same request', async () => {
+  node.answers = {
+    CreateTask: { task: task('t') },
+    CreateSchedule: { schedule: { scheduleId: 's' } },
+  }
+  for (const create of [
+    ['task', 'create'],
+    ['schedule', 'create', '--every', '1h'],
+  ]) {
+    const args = [...create, '--worker', '--request-id', 'r-1']
+    assert.match((await run(args)).stdout, /^(?:task\/t|schedule\/s) created/)
+    await run(args)
+    assert.deepEqual(node.calls.at(-1), node.calls.at(-2))
+  }
+})

@@ -124,20 +124,22 @@ async function create(session: Session, options: Options<typeof createOptions>):
   }
   assertTarget('a schedule', options)
   const { newTaskId } = await import('#sdk')
-  const { id: scheduleId = newTaskId(), paused: initialPauseReason = '' } = options
-  const { dryRun = false, allowExisting = false } = options
+  // The server derives the id from a request id, so that a repeated command names the same one.
+  const scheduleId = options.id ?? (options.requestId ? '' : newTaskId())
+  const { dryRun = false, allowExisting = false, paused: initialPauseReason = '' } = options
   // A jitter without a length leaves the queue's in force.
   const { seconds, nanos } = given.jitter?.max ?? {}
   if (!seconds && !nanos) given.jitter = null
   const wire = { ...given, namespace, scheduleId, initialPauseReason }
   const request = { schedule: wire, validateOnly: dryRun, allowExisting }
   const { schedule, existing } = await write('CreateSchedule', request).catch(blameOptions)
+  const id = scheduleId || schedule?.scheduleId
   if (dryRun) {
-    out.note(`schedule ${scheduleId} would be created (dry run)`)
+    out.note(`schedule ${id} would be created (dry run)`)
     return await show(scheduleKind, schedule)
   }
   const outcome = `${existing ? 'already exists' : 'created'}${nextRunText(out, schedule)}`
-  await done(scheduleKind, schedule, `schedule/${scheduleId} ${outcome}`)
+  await done(scheduleKind, schedule, `schedule/${id} ${outcome}`)
 }
 
 async function update(

@@ -25,16 +25,24 @@ export const taskCommands = [
   command({
     usage: 'create',
     summary: 'create a task; without a time it is due now',
-    options: { '--id <id>': 'task id (default: generated)', ...definitionOptions, ...newTaskOptions },
+    options: {
+      '--id <id>': 'task id (default: generated)',
+      ...definitionOptions,
+      ...newTaskOptions,
+    },
     async run({ write, out, namespace }, options) {
       assertTarget('a task', options)
       const { task } = await taskOf(options, { isNew: true })
       const { newTaskId } = await import('#sdk')
       const { dedupe, orderingKey } = task
-      // With a key the server picks the id, so that the task lands on the key's shard.
-      const taskId = options.id ?? (dedupe || orderingKey ? '' : newTaskId())
+      // The server derives the id: from a key, so that the task lands on the key's shard, and from
+      // a request id, so that a repeated command names the same task (CLIENT-14).
+      const taskId = options.id ?? (dedupe || orderingKey || options.requestId ? '' : newTaskId())
       const validateOnly = options.dryRun === true
-      const response = await write('CreateTask', { task: { ...task, namespace, taskId }, validateOnly })
+      const response = await write('CreateTask', {
+        task: { ...task, namespace, taskId },
+        validateOnly,
+      })
       const name = `task/${response.task?.taskId}`
       if (validateOnly) {
         out.note(`task ${taskId || '(a new id)'} would be created (dry run)`)
