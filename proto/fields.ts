@@ -215,7 +215,8 @@ export const fieldRows: FieldTable = {
       label: 'Attempts at most', hint: 'no limit',
     },
     maxAge: {
-      flag: '--max-age <duration>', help: 'stop retrying this long after the due time',
+      flag: '--max-age <duration>',
+      help: 'stop retrying this long after the due time, or after a late first attempt',
       label: 'Give up after', hint: '3d',
     },
     minBackoff: {
