@@ -4,12 +4,8 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { status } from '@grpc/grpc-js'
-import {
-  type BatchResult,
-  SchedulerClient,
-  type SchedulerClientOptions,
-  SchedulerError,
-} from './index.ts'
+import type { BatchResult } from './client-types.ts'
+import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
 import {
   itemRefused,
   outcomeUnknown,

@@ -1,8 +1,9 @@
 // Run-time checks of bulk calls, where a field that is dropped makes the call change more.
 
 import { invalidArgument } from './errors.ts'
+import type { ScheduleFilterOptions, TimeRange } from './generated/types.ts'
 import type { DeadLetterFilter } from './queue-types.ts'
-import type { BulkScheduleOptions, ScheduleFilterOptions } from './schedule-types.ts'
+import type { BulkScheduleOptions } from './schedule-types.ts'
 import {
   type Check,
   elsewhere,
@@ -14,7 +15,6 @@ import {
   text,
   whole,
 } from './shape.ts'
-import type { TimeRange } from './task-filter.ts'
 
 const isEmpty = (value: unknown): boolean =>
   String(value).trim() === '' || value === undefined || value === null || value === 0
@@ -88,6 +88,8 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
   deadLetterReasons: listOf(text),
   skipReasons: listOf(text),
   attemptCountMin: whole,
+  concurrencyKey: text,
+  orderingKey: text,
 })
 
 const optionFields: Fields<BulkScheduleOptions> = {

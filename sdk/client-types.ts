@@ -1,10 +1,17 @@
 // Options and results of the client's calls.
 
 import type { SchedulerError } from './errors.ts'
-import type { MessageInput } from './message-target.ts'
+import type { Payload } from './field-codecs.ts'
+import type {
+  Attempt,
+  InFlightAttempt,
+  MessageInput,
+  Task,
+  TaskFilterOptions,
+  TaskState,
+  Webhook,
+} from './generated/types.ts'
 import type { CallOptions } from './options.ts'
-import type { TaskFilterOptions } from './task-filter.ts'
-import type { Attempt, InFlightAttempt, Payload, Task, TaskState, Webhook } from './task-types.ts'
 import type { TimeInput } from './wire-values.ts'
 
 /** The result for one task of a batch. It was created unless `error` is set. */

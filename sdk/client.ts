@@ -28,54 +28,62 @@ import type {
   WaitOptions,
   WatchOptions,
 } from './client-types.ts'
-import { type ClusterStatus, clusterStatusOf, type ShardMap, shardMapOf } from './cluster-status.ts'
 import { Cluster } from './cluster.ts'
+import { type ClusterStatus, clusterStatusOf, type ShardMap, shardMapOf } from './cluster-status.ts'
 import { ConfigClient } from './config-client.ts'
 import { ConnectionClient } from './connection-client.ts'
 import { answered, invalidArgument, SchedulerError } from './errors.ts'
 import { watchEvents } from './event-stream.ts'
-import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { FailureClient } from './failure-client.ts'
+import {
+  attemptOf,
+  deadLetterOf,
+  explanationOf,
+  historyOf,
+  inFlightAttemptOf,
+  taskOf,
+  taskResultOf,
+} from './generated/from-wire.ts'
+import { historyQueryToWire, taskFilterToWire } from './generated/to-wire.ts'
+import type {
+  Attempt,
+  DeadLetter,
+  Explanation,
+  History,
+  HistoryQuery,
+  MatchingTime,
+  ScheduleInput,
+  ScheduleTimes,
+  Task,
+  TaskChanges,
+  TaskInput,
+  TaskResult,
+  TaskState,
+} from './generated/types.ts'
+import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { NamespaceClient } from './namespace-client.ts'
 import { ChannelClient, RuleClient } from './notification-client.ts'
 import { OperationClient } from './operation-client.ts'
 import { type CallOptions, type SchedulerClientOptions, settingsOf } from './options.ts'
+import { ProblemClient } from './problem-client.ts'
 import { QueueClient } from './queue-client.ts'
 import { ReportClient } from './report-client.ts'
 import { ScheduleClient } from './schedule-client.ts'
-import type {
-  MatchingTime,
-  Schedule,
-  ScheduleInput,
-  SchedulePage,
-  ScheduleTimes,
-} from './schedule-types.ts'
+import type { Schedule, SchedulePage } from './schedule-types.ts'
 import { CredentialClient, SecretClient } from './secret-client.ts'
 import { securityOf } from './security.ts'
 import { StickyShard } from './sticky-shard.ts'
 import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
 import { overridesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
-import { filterOf } from './task-filter.ts'
-import {
-  attemptOf,
-  countOf,
-  deadLetterOf,
-  explanationOf,
-  inFlightOf,
-  resultOf,
-  taskOf,
-} from './task-responses.ts'
 import { tracedBatch, tracedCreate, withTrace } from './task-tracing.ts'
-import type {
-  Attempt,
-  DeadLetter,
-  Explanation,
-  Task,
-  TaskChanges,
-  TaskInput,
-  TaskResult,
-} from './task-types.ts'
-import { pageOf, type TimeInput, wireDuration, wireEnums, wireTime } from './wire-values.ts'
+import {
+  pageOf,
+  shortName,
+  type TimeInput,
+  wireDuration,
+  wireEnums,
+  wireTime,
+} from './wire-values.ts'
 
 /**
  * Talks to a schedd cluster. One is enough for a process; it keeps one connection per node. Every
@@ -96,6 +104,8 @@ export class SchedulerClient {
   readonly operations: OperationClient
   /** Failures by receiver and error, and the health of receivers. */
   readonly failures: FailureClient
+  /** What needs a person. */
+  readonly problems: ProblemClient
   /** Asynchronous completion of webhooks. */
   readonly reports: ReportClient
   /** Secrets that sign webhooks. */
@@ -132,6 +142,7 @@ export class SchedulerClient {
     this.config = new ConfigClient(this.calls)
     this.operations = new OperationClient(this.calls)
     this.failures = new FailureClient(this.calls)
+    this.problems = new ProblemClient(this.calls)
     this.reports = new ReportClient(this.calls)
     this.secrets = new SecretClient(this.calls)
     this.credentials = new CredentialClient(this.calls)
@@ -216,7 +227,7 @@ export class SchedulerClient {
       ...this.calls.readScope(options),
       ...pageOf(options),
       view: options.full === true ? 'VIEW_FULL' : 'VIEW_BASIC',
-      filter: filterOf(options),
+      filter: taskFilterToWire(options),
       orderBy: options.orderBy ?? '',
     }
     const answer = await this.calls.call('ListTasks', request, options)
@@ -284,7 +295,7 @@ export class SchedulerClient {
   /** The result of a COMPLETED task. */
   async getTaskResult(taskId: string, options: ReadOptions = {}): Promise<TaskResult> {
     const request = { ...this.calls.readScope(options), taskId }
-    return resultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
+    return taskResultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
   }
 
   /** Why the task has or has not run, and what has to happen for it to run. */
@@ -296,13 +307,13 @@ export class SchedulerClient {
 
   /** Counts tasks by state. Very cheap if the filter has only states and queues. */
   async countTasks(options: ListTasksOptions = {}): Promise<TaskCount> {
-    const request = { ...this.calls.readScope(options), filter: filterOf(options) }
+    const request = { ...this.calls.readScope(options), filter: taskFilterToWire(options) }
     return countOf(await this.calls.call('CountTasks', request, options))
   }
 
   /** The FAILED tasks of a queue, or of all of them: the newest first, page by page. */
   async *deadLetters(options: DeadLetterOptions = {}): AsyncGenerator<DeadLetter, void, undefined> {
-    const [queueId, filter] = [options.queue ?? '', filterOf(options)]
+    const [queueId, filter] = [options.queue ?? '', taskFilterToWire(options)]
     const request = { ...this.calls.readScope(options), ...pageOf(options), queueId, filter }
     yield* this.calls.list('ListDeadLetters', request, options, (page) =>
       page.deadLetters.map(deadLetterOf),
@@ -376,6 +387,12 @@ export class SchedulerClient {
     yield* watchEvents(this.cluster, this.calls.defaults, options)
   }
 
+  /** What a namespace did in the last eight days: in steps, by queue and by receiver. */
+  async history(options: HistoryQuery & NamespaceOptions = {}): Promise<History> {
+    const request = { ...this.calls.scope(options), ...historyQueryToWire(options) }
+    return historyOf(await this.calls.call('GetHistory', request, options))
+  }
+
   async clusterStatus(options: CallOptions = {}): Promise<ClusterStatus> {
     return clusterStatusOf(await this.calls.call('GetClusterStatus', {}, options))
   }
@@ -429,5 +446,14 @@ const waitMsDefault = 30_000
 
 function changedOf(answer: ResponseOf<'CancelTask'>, method: MethodName): ChangedTask {
   const task = taskOf(answered(answer.task, method))
-  return { task, inFlightAttempt: inFlightOf(answer.inFlightAttempt) }
+  const { inFlightAttempt: attempt } = answer
+  return { task, inFlightAttempt: attempt ? inFlightAttemptOf(attempt) : undefined }
+}
+
+function countOf(answer: ResponseOf<'CountTasks'>): TaskCount {
+  const byState: Partial<Record<TaskState, number>> = {}
+  for (const { state, count } of answer.byState) {
+    byState[shortName('TASK_STATE_', state)] = Number(count)
+  }
+  return { count: Number(answer.count), byState, lowerBound: answer.lowerBound }
 }

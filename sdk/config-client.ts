@@ -1,19 +1,25 @@
 // `client.config`: declarative export, diff and apply of resources. The server computes the diff.
 
 import type { MessageOutputs } from '../proto/index.ts'
-import { type CalendarInput, wireCalendarOf } from './calendar-client.ts'
+import { wireCalendarOf } from './calendar-client.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
-import { type ConnectionInput, wireConnectionOf } from './connection-client.ts'
+import { wireConnectionOf } from './connection-client.ts'
+import type {
+  CalendarInput,
+  ConnectionInput,
+  NamespaceSettings,
+  QueueInput,
+  RuleInput,
+  ScheduleInput,
+} from './generated/types.ts'
 import { joinKeySlices } from './key-slices.ts'
-import { type NamespaceSettings, wireNamespaceOf } from './namespace-client.ts'
-import { type RuleInput, wireRuleOf } from './notification-client.ts'
-import { wireQueueOf } from './queue-codec.ts'
-import type { QueueInput } from './queue-types.ts'
+import { wireNamespaceOf } from './namespace-client.ts'
+import { wireRuleOf } from './notification-client.ts'
+import { wireQueueOf } from './queue-client.ts'
 import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
-import type { ScheduleInput } from './schedule-types.ts'
 import { shortName, wireEnums } from './wire-values.ts'
 
 export type ResourceKind = 'QUEUE' | 'SCHEDULE' | 'CALENDAR' | 'CONNECTION' | 'NAMESPACE' | 'RULE'

@@ -1,37 +1,13 @@
 // `client.connections`: the message brokers that nodes publish to.
 
-import type { Connection, Connection__Output } from '../proto/index.ts'
+import type { Connection } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
 import { invalidArgument } from './errors.ts'
+import { connectionOf } from './generated/from-wire.ts'
+import { connectionPaths, connectionToWire } from './generated/to-wire.ts'
+import type { BrokerConnection, ConnectionInput, ConnectionSettings } from './generated/types.ts'
 import type { CallOptions } from './options.ts'
-import {
-  definedKeys,
-  msOf,
-  pick,
-  type ResourceFields,
-  resourceOf,
-  shortName,
-  wireEnum,
-} from './wire-values.ts'
-
-export type BrokerKind = 'RABBITMQ' | 'NATS' | 'REDIS' | 'KAFKA' | 'SQS'
-
-export interface ConnectionInput {
-  /** 1 to 100 of `[A-Za-z0-9_.-]`. */
-  readonly connectionId: string
-  readonly kind: BrokerKind
-  /** `host:port`, tried in this order. */
-  readonly addresses: readonly string[]
-  /** Name of a credential of the namespace. Default: none. */
-  readonly credential?: string
-  /** Default false. */
-  readonly tls?: boolean
-  /** For example RabbitMQ's `vhost`; docs/guides/brokers.md lists all. */
-  readonly options?: Readonly<Record<string, string>>
-  readonly description?: string
-}
-
-export interface BrokerConnection extends Required<ConnectionInput>, ResourceFields {}
+import { definedKeys, maskOf, msOf } from './wire-values.ts'
 
 export interface ConnectionTest {
   /** Undefined if the test succeeded. */
@@ -40,10 +16,6 @@ export interface ConnectionTest {
   /** Empty if the broker does not report it. */
   readonly serverVersion: string
 }
-
-type Changes = Partial<Omit<ConnectionInput, 'connectionId' | 'kind'>>
-
-const changeable = ['addresses', 'credential', 'tls', 'options', 'description']
 
 export class ConnectionClient {
   private readonly calls: Calls
@@ -75,12 +47,12 @@ export class ConnectionClient {
   /** Changes only the given fields; with `etag`, only if the connection still has that etag. */
   async update(
     connectionId: string,
-    changes: Changes,
+    changes: ConnectionSettings,
     options: CallOptions & { readonly etag?: string } = {},
   ): Promise<BrokerConnection> {
-    const paths = definedKeys(changes)
-    const unknown = paths.find((name) => !changeable.includes(name))
+    const unknown = definedKeys(changes).find((name) => !(name in connectionPaths))
     if (unknown !== undefined) throw invalidArgument(unknown, 'can not be changed')
+    const paths = maskOf(changes, connectionPaths)
     const wire = wireConnectionOf({ ...changes, connectionId }, this.calls.namespace)
     const request = { connection: { ...wire, etag: options.etag ?? '' }, updateMask: { paths } }
     return connectionOf(await this.calls.fetch('UpdateConnection', 'connection', request, options))
@@ -105,16 +77,5 @@ export class ConnectionClient {
 }
 
 export function wireConnectionOf(input: Partial<ConnectionInput>, namespace: string): Connection {
-  const { connectionId = '', credential = '', tls = false, options = {}, description = '' } = input
-  const kind = wireEnum('CONNECTION_KIND_', input.kind)
-  const addresses = [...(input.addresses ?? [])]
-  return { namespace, connectionId, kind, addresses, credential, tls, options, description }
-}
-
-function connectionOf(wire: Connection__Output): BrokerConnection {
-  return {
-    ...resourceOf(wire),
-    ...pick(wire, 'connectionId', 'addresses', 'credential', 'tls', 'options'),
-    kind: shortName('CONNECTION_KIND_', wire.kind),
-  }
+  return { ...connectionToWire(input), namespace }
 }

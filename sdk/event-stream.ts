@@ -10,10 +10,10 @@ import type {
 import type { EventBatch, SchedulerEvent, WatchOptions } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import { SchedulerError } from './errors.ts'
+import { attemptOf, taskOf } from './generated/from-wire.ts'
 import { methodOf } from './methods.ts'
 import type { ClientSettings } from './options.ts'
 import { type Budget, pause, Retries } from './retries.ts'
-import { attemptOf, taskOf } from './task-responses.ts'
 import { dateOf, optionalName, shortName } from './wire-values.ts'
 
 /** The server sends a heartbeat every 10 seconds. */

@@ -3,10 +3,10 @@
 import type { MessageOutputs } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
-import { limitOf } from './queue-codec.ts'
-import type { Limit } from './queue-types.ts'
-import { filterOf, type TargetKind, type TaskFilterOptions } from './task-filter.ts'
-import type { FailureKind } from './task-types.ts'
+import type { TargetKind } from './field-codecs.ts'
+import { receiverOf } from './generated/from-wire.ts'
+import { taskFilterToWire } from './generated/to-wire.ts'
+import type { FailureKind, ReceiverHealth, TaskFilterOptions } from './generated/types.ts'
 import { counts, dateOf, pick, shortName } from './wire-values.ts'
 
 /** Tasks whose last attempt failed in the same way at the same receiver. */
@@ -58,30 +58,6 @@ export interface FailureGroups {
   readonly lowerBound: boolean
 }
 
-export type ReceiverState = 'IDLE' | 'OK' | 'FAILING' | 'DISABLED' | 'THROTTLED' | 'CIRCUIT_OPEN'
-
-/** A host or a broker connection. Attempts are those of the last 15 minutes. */
-export interface ReceiverHealth {
-  /** An origin such as `https://api.example.com`, or `connection` and the name of one. */
-  readonly host: string
-  /** Its name in a task filter. */
-  readonly target: string
-  readonly state: ReceiverState
-  readonly attemptCount: number
-  readonly failureCount: number
-  /** Due tasks that wait until it answers again or has room. */
-  readonly waitingCount: number
-  readonly lastSuccessTime: Date | undefined
-  readonly lastFailureTime: Date | undefined
-  readonly lastError: string
-  /** Since when its circuit breaker is open. */
-  readonly openTime: Date | undefined
-  readonly nextProbeTime: Date | undefined
-  /** Its URLs that are disabled. */
-  readonly disabledCount: number
-  readonly limit: Limit | undefined
-}
-
 type FailureFilter = Omit<TaskFilterOptions, 'states'>
 
 export class FailureClient {
@@ -93,7 +69,11 @@ export class FailureClient {
 
   /** Dead letters and retrying tasks by cause. `endTime` does not narrow retrying tasks. */
   async groups(filter: FailureFilter = {}, options: ReadOptions = {}): Promise<FailureGroups> {
-    const request = { ...this.calls.readScope(options), filter: filterOf(filter), byCause: true }
+    const request = {
+      ...this.calls.readScope(options),
+      filter: taskFilterToWire(filter),
+      byCause: true,
+    }
     const { groups, lowerBound } = await this.calls.call('CountFailures', request, options)
     return {
       groups: groups.flatMap((group) => (group.expiredFilter ? [] : groupOf(group, filter))),
@@ -144,18 +124,5 @@ function expiredOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): 
     firstTime: dateOf(wire.firstTime),
     lastTime: dateOf(wire.lastTime),
     filter: { ...given, causeId: wire.causeId, states: ['EXPIRED'], endTime },
-  }
-}
-
-function receiverOf(wire: MessageOutputs['Receiver']): ReceiverHealth {
-  return {
-    ...pick(wire, 'host', 'target', 'lastError', 'disabledCount'),
-    ...counts(wire, 'attemptCount', 'failureCount', 'waitingCount'),
-    state: shortName('RECEIVER_STATE_', wire.state),
-    lastSuccessTime: dateOf(wire.lastSuccessTime),
-    lastFailureTime: dateOf(wire.lastFailureTime),
-    openTime: dateOf(wire.openTime),
-    nextProbeTime: dateOf(wire.nextProbeTime),
-    limit: limitOf(wire.limit),
   }
 }

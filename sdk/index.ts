@@ -25,46 +25,18 @@ export {
 export type { Warning } from './warnings.ts'
 export type { SecurityOptions, TlsOptions } from './security.ts'
 export { defaultRetryPolicy, type RetryPolicy } from './retry.ts'
+export { ConnectionClient, type ConnectionTest } from './connection-client.ts'
 export {
-  type BrokerConnection,
-  type BrokerKind,
-  ConnectionClient,
-  type ConnectionInput,
-  type ConnectionTest,
-} from './connection-client.ts'
-export {
-  type Alert,
   ChannelClient,
-  type ChannelInput,
   type ChannelTest,
-  type EmailSettings,
   type NotificationChannel,
-  type NotificationRule,
   RuleClient,
-  type RuleInput,
-  type RuleSettings,
 } from './notification-client.ts'
-export type {
-  Forecast,
-  ForecastBasis,
-  ForecastLimit,
-  ForecastOptions,
-  ForecastPeak,
-  ForecastSource,
-  ForecastStep,
-  LatePeriod,
-  WhatIf,
-} from './forecast.ts'
-export type { MessageInput, MessageOfTask } from './message-target.ts'
+export type { Forecast, ForecastOptions, ForecastStep } from './forecast.ts'
+export type { HttpStatuses, Payload, TargetKind } from './field-codecs.ts'
 export { enqueueTasks, outboxSchema } from './outbox.ts'
 export * from './outbox-relay.ts'
-export {
-  type Calendar,
-  CalendarClient,
-  type CalendarDay,
-  type CalendarInput,
-  type CalendarSettings,
-} from './calendar-client.ts'
+export { CalendarClient } from './calendar-client.ts'
 export {
   type ApplyOptions,
   ConfigClient,
@@ -76,14 +48,8 @@ export type * from './failure-client.ts'
 export { joinKeySlices } from './key-slices.ts'
 export { type ApplyRequest, applyResources, type Change } from './resource-apply.ts'
 export type { Resource } from './resource-parts.ts'
-export {
-  type Namespace,
-  NamespaceClient,
-  type NamespaceInput,
-  type NamespaceSettings,
-  type NamespaceUsage,
-  type Quotas,
-} from './namespace-client.ts'
+export { NamespaceClient } from './namespace-client.ts'
+export type * from './problem-client.ts'
 export { QueueClient } from './queue-client.ts'
 export type * from './queue-types.ts'
 export { OperationClient } from './operation-client.ts'
@@ -93,17 +59,10 @@ export { wireScheduleChangesOf, wireScheduleOf, wireTimesOf } from './schedule-c
 export type * from './schedule-types.ts'
 export * from './secret-client.ts'
 export { wireChangesOf, wireTaskOf } from './task-codec.ts'
-export {
-  type DeadLetterReason,
-  filterOf,
-  type TargetKind,
-  type TaskFilterOptions,
-  type TimeRange,
-  type TriggerSource,
-} from './task-filter.ts'
+export { taskFilterToWire as filterOf } from './generated/to-wire.ts'
 export { dedupe, type DedupeOptions } from './worker-dedupe.ts'
 export { newTaskId } from './task-id.ts'
-export type * from './task-types.ts'
+export type * from './generated/types.ts'
 export { Worker } from './worker.ts'
 export {
   type AbortCause,

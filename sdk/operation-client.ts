@@ -1,14 +1,14 @@
 // `client.operations`: long-running operations, which continue after the call that started them.
 
 import { randomUUID } from 'node:crypto'
-import type { Operation__Output } from '../proto/index.ts'
 import { checkBulkOptions, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, longPoll } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
 import { answered } from './errors.ts'
+import { operationOf } from './generated/from-wire.ts'
+import type { BegunOperation } from './generated/types.ts'
 import type { CallOptions } from './options.ts'
-import type { BegunOperation, BulkScheduleOptions } from './schedule-types.ts'
-import { counts, pick, shortName } from './wire-values.ts'
+import type { BulkScheduleOptions } from './schedule-types.ts'
 
 const waitMsDefault = 300_000
 
@@ -63,13 +63,4 @@ export function bulkOf(options: BulkScheduleOptions, own: OwnOptions = {}) {
   // Bulk requests nest their request id, so `Calls` does not fill it in.
   const requestId = options.requestId ?? randomUUID()
   return { dryRun, maxAffected, maxPerSecond: perSecond, reason, requestId }
-}
-
-export function operationOf(wire: Operation__Output): BegunOperation {
-  return {
-    ...pick(wire, 'operationId', 'detail'),
-    ...counts(wire, 'succeededCount', 'totalCount', 'unchangedCount', 'failedCount'),
-    state: shortName('OPERATION_STATE_', wire.state),
-    error: wire.error?.message,
-  }
 }

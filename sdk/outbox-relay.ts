@@ -8,10 +8,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { monotonicMs } from './base/clock.ts'
 import { isQuotaError, type SchedulerError } from './errors.ts'
-import { type OutboxClient, type Row, sendRows, type Sent } from './outbox-send.ts'
+import type { TaskInput } from './generated/types.ts'
 import { outboxTableDefault } from './outbox.ts'
+import { type OutboxClient, type Row, sendRows, type Sent } from './outbox-send.ts'
 import { borrow, checkedTable, type PostgresClient } from './receiver/postgres-client.ts'
-import type { TaskInput } from './task-types.ts'
 
 export interface OutboxRelayOptions {
   /** A connection for one transaction: `() => pool.connect()`. */

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import * as fc from 'fast-check'
+import { payloadOf } from './field-codecs.ts'
+import type { TaskInput } from './generated/types.ts'
 import { storedTask, taskOfStored } from './outbox-rows.ts'
-import { payloadOf } from './task-codec.ts'
-import type { TaskInput } from './task-types.ts'
 
 function sent(task: TaskInput): [hex: string, contentType: string] {
   const { payload, contentType } = payloadOf(task)

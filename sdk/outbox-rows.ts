@@ -3,8 +3,8 @@
 //       would round a 64-bit id.
 
 import { invalidArgument, SchedulerError } from './errors.ts'
-import { payloadOf } from './task-codec.ts'
-import type { TaskInput } from './task-types.ts'
+import { payloadOf } from './field-codecs.ts'
+import type { TaskInput } from './generated/types.ts'
 
 export function storedTask(task: TaskInput): string {
   const { payload, at, ...others } = task

@@ -3,9 +3,10 @@
 
 import type { SchedulerClient } from './client.ts'
 import { isQuotaError, SchedulerError } from './errors.ts'
+import { payloadOf } from './field-codecs.ts'
+import type { Task, TaskInput } from './generated/types.ts'
 import { refusalOf, taskOfStored } from './outbox-rows.ts'
-import { payloadOf, wireTaskOf } from './task-codec.ts'
-import type { Task, TaskInput } from './task-types.ts'
+import { wireTaskOf } from './task-codec.ts'
 import { msOf, wireTime } from './wire-values.ts'
 
 /** Without `getTask`, a second row with the id of a task is refused even if it is identical. */

@@ -1,10 +1,10 @@
 // The transactional outbox: creates tasks atomically with other writes to PostgreSQL.
 
 import { activeTraceContext } from './base/tracing.ts'
+import type { TaskInput } from './generated/types.ts'
 import { storedTask } from './outbox-rows.ts'
 import { checkedTable, migrationLock, type PostgresClient } from './receiver/postgres-client.ts'
 import { wireTaskOf } from './task-codec.ts'
-import type { TaskInput } from './task-types.ts'
 
 export const outboxTableDefault = 'schedd_outbox'
 

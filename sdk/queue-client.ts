@@ -1,29 +1,34 @@
 // `client.queues`: queues, their concurrency keys and their dead letters.
 
+import type { MessageInputs } from '../proto/index.ts'
 import { checkDeadLetterFilter } from './bulk-checks.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
 import { answered } from './errors.ts'
-import { bulkOf, operationOf } from './operation-client.ts'
-import type { CallOptions } from './options.ts'
-import { keyOf, queueOf, queueStatsOf, wireLimitOf, wireQueueOf } from './queue-codec.ts'
+import { checkQueueSettings } from './generated/checks.ts'
+import { keyOf, operationOf, queueOf, queueStatsOf } from './generated/from-wire.ts'
+import { queuePaths, queueToWire, rateLimitToWire, taskFilterToWire } from './generated/to-wire.ts'
 import type {
-  DeadLetterFilter,
-  DrainedQueue,
-  DrainQueueOptions,
+  BegunOperation,
   Limit,
-  ListQueuesOptions,
-  PauseQueueOptions,
   Queue,
-  QueueChangeOptions,
   QueueInput,
   QueueKey,
   QueueSettings,
   QueueStats,
+} from './generated/types.ts'
+import { bulkOf } from './operation-client.ts'
+import type { CallOptions } from './options.ts'
+import type {
+  DeadLetterFilter,
+  DrainedQueue,
+  DrainQueueOptions,
+  ListQueuesOptions,
+  PauseQueueOptions,
+  QueueChangeOptions,
 } from './queue-types.ts'
-import type { BegunOperation, BulkScheduleOptions } from './schedule-types.ts'
-import { filterOf } from './task-filter.ts'
-import { pageOf, wireEnums, wireTime } from './wire-values.ts'
+import type { BulkScheduleOptions } from './schedule-types.ts'
+import { maskOf, pageOf, wireEnums, wireTime } from './wire-values.ts'
 
 export type BulkOptions = BulkScheduleOptions
 
@@ -135,7 +140,7 @@ export class QueueClient {
     limit: Limit | undefined,
     options: NamespaceOptions = {},
   ): Promise<QueueKey> {
-    const wire = limit === undefined ? null : wireLimitOf(limit)
+    const wire = limit === undefined ? null : rateLimitToWire(limit)
     const request = { ...this.named(queueId, options), key, limit: wire }
     return keyOf(await this.calls.fetch('SetKeyLimit', 'key', request, options))
   }
@@ -174,10 +179,19 @@ export class QueueClient {
     checkDeadLetterFilter(of)
     const { queue = '', ...filter } = of
     const namespace = options.namespace ?? this.calls.namespace
-    return { namespace, queueId: queue, filter: filterOf(filter), options: bulkOf(options) }
+    return { namespace, queueId: queue, filter: taskFilterToWire(filter), options: bulkOf(options) }
   }
 
   private named(queueId: string, options: NamespaceOptions) {
     return { ...this.calls.scope(options), queueId }
   }
+}
+
+/** The message and its update mask. */
+export function wireQueueOf(settings: QueueSettings): {
+  queue: MessageInputs['Queue']
+  paths: string[]
+} {
+  checkQueueSettings(settings, '')
+  return { queue: queueToWire(settings), paths: maskOf(settings, queuePaths) }
 }

@@ -2,8 +2,8 @@
 
 import { encodeResult } from './base/handler-result.ts'
 import type { Calls } from './calls.ts'
+import type { Payload } from './field-codecs.ts'
 import type { CallOptions } from './options.ts'
-import type { Payload } from './task-types.ts'
 import { msOf, wireDuration } from './wire-values.ts'
 
 export interface ReportedFailure {

@@ -10,33 +10,38 @@ import type {
   ReadOptions,
 } from './client-types.ts'
 import { answered, invalidArgument } from './errors.ts'
+import { type Forecast, forecastOf, type ForecastOptions } from './forecast.ts'
 import {
-  type Forecast,
-  forecastOf,
-  type ForecastOptions,
-  wireForecastOptionsOf,
-} from './forecast.ts'
-import { bulkOf, operationOf } from './operation-client.ts'
+  matchingTimeOf,
+  operationOf,
+  scheduleExplanationOf,
+  taskOf,
+} from './generated/from-wire.ts'
+import { forecastQueryToWire, scheduleFilterToWire } from './generated/to-wire.ts'
+import type {
+  BegunOperation,
+  MatchingTime,
+  ScheduleExplanation,
+  ScheduleFilterOptions,
+  ScheduleInput,
+  ScheduleSettings,
+  ScheduleTimes,
+  Task,
+} from './generated/types.ts'
+import { bulkOf } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
 import {
   definitionPaths,
-  scheduleFilterOf,
+  occurrenceOf,
+  scheduleOf,
   wireScheduleChangesOf,
   wireScheduleOf,
   wireTimesOf,
 } from './schedule-codec.ts'
-import {
-  matchingTimesOf,
-  occurrenceOf,
-  scheduleExplanationOf,
-  scheduleOf,
-} from './schedule-responses.ts'
 import type {
   BackfillOptions,
-  BegunOperation,
   BulkScheduleOptions,
   ListSchedulesOptions,
-  MatchingTime,
   Occurrence,
   OccurrenceOptions,
   PauseOptions,
@@ -44,20 +49,13 @@ import type {
   ResumeOptions,
   Schedule,
   ScheduleCount,
-  ScheduleExplanation,
-  ScheduleFilterOptions,
-  ScheduleInput,
   SchedulePage,
-  ScheduleSettings,
-  ScheduleTimes,
   TriggerOptions,
   UpdateScheduleOptions,
 } from './schedule-types.ts'
-import { overridesOf } from './task-codec.ts'
 import { elsewhere, flag } from './shape.ts'
+import { overridesOf } from './task-codec.ts'
 import { newRequestId } from './task-id.ts'
-import { taskOf } from './task-responses.ts'
-import type { Task } from './task-types.ts'
 import {
   counts,
   pageOf,
@@ -99,7 +97,7 @@ export class ScheduleClient {
 
   /** One page. {@link all} iterates over all of them. */
   async list(options: ListSchedulesOptions = {}): Promise<SchedulePage> {
-    const query = { orderBy: options.orderBy ?? '', filter: scheduleFilterOf(options) }
+    const query = { orderBy: options.orderBy ?? '', filter: scheduleFilterToWire(options) }
     const request = { ...this.calls.scope(options), ...pageOf(options), ...query }
     const answer = await this.calls.call('ListSchedules', request, options)
     return { schedules: answer.schedules.map(scheduleOf), nextPageToken: answer.nextPageToken }
@@ -117,7 +115,7 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions = {},
     options: ReadOptions = {},
   ): Promise<ScheduleCount> {
-    const request = { ...this.calls.readScope(options), filter: scheduleFilterOf(filter) }
+    const request = { ...this.calls.readScope(options), filter: scheduleFilterToWire(filter) }
     const answer = await this.calls.call('CountSchedules', request, options)
     return counts(answer, 'count', 'activeCount', 'pausedCount')
   }
@@ -270,7 +268,7 @@ export class ScheduleClient {
       endTime: wireTime(options.until, 'until'),
     }
     const answer = await this.calls.call('ListScheduleMatchingTimes', request, options)
-    return matchingTimesOf(answer.times)
+    return answer.times.map(matchingTimeOf)
   }
 
   /** Describes a saved or unsaved schedule in words; with `at`, why it did or did not run then. */
@@ -299,14 +297,14 @@ export class ScheduleClient {
   /** The tasks and runs that fall due in the next hours or days, and where they will be late. */
   async forecast(options: ForecastOptions = {}): Promise<Forecast> {
     const namespace = options.namespace ?? this.calls.namespace
-    const request = { namespace, ...wireForecastOptionsOf(options) }
+    const request = { namespace, ...forecastQueryToWire(options) }
     return forecastOf(await this.calls.call('GetForecast', request, options))
   }
 
   private bulk(filter: ScheduleFilterOptions, options: BulkScheduleOptions, own: OwnOptions) {
     checkScheduleFilter(filter)
     const { namespace } = this.calls.scope(options)
-    return { namespace, filter: scheduleFilterOf(filter), options: bulkOf(options, own) }
+    return { namespace, filter: scheduleFilterToWire(filter), options: bulkOf(options, own) }
   }
 
   private named(scheduleId: string, options: NamespaceOptions) {

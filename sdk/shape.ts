@@ -30,7 +30,7 @@ export const flag: Check = (value, field) => {
   }
 }
 
-/** Checked where it is used: times and durations by wire-values.ts, payloads by task-codec.ts. */
+/** Checked where it is used: times and durations by wire-values.ts, payloads by field-codecs.ts. */
 export const elsewhere: Check = () => {}
 
 export const texts: Check = (value, field) => {

@@ -2,8 +2,8 @@
 // they share a request, a log entry and its fsyncs. An outdated shard count only loses that gain.
 
 import type { Cluster } from './cluster.ts'
+import type { TaskInput } from './generated/types.ts'
 import { newRequestId } from './task-id.ts'
-import type { TaskInput } from './task-types.ts'
 
 /** Larger bursts are spread over several shards, whose leaders work in parallel. */
 const togetherMax = 64

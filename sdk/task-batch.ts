@@ -19,6 +19,7 @@ import {
   SchedulerError,
   withRequestId,
 } from './errors.ts'
+import { taskOf } from './generated/from-wire.ts'
 import { methodOf } from './methods.ts'
 import type { ClientSettings } from './options.ts'
 import { type Batch, type Failure, RequestMerger, type Sent } from './request-merger.ts'
@@ -26,7 +27,6 @@ import { type Budget, leftMs, pause } from './retries.ts'
 import { attemptTimeoutMs, decide } from './retry.ts'
 import { partsPerSlot } from './slots.ts'
 import { roughBytesOf } from './task-codec.ts'
-import { taskOf } from './task-responses.ts'
 import { warningsOf } from './warnings.ts'
 
 export interface Created {

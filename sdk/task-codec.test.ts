@@ -5,17 +5,25 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { apiCodec, namePatterns } from '../proto/index.ts'
 import { SchedulerError } from './errors.ts'
+import { taskOf } from './generated/from-wire.ts'
+import type { TaskChanges, TaskInput } from './generated/types.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
 import { roughBytesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { newTaskId } from './task-id.ts'
-import { taskOf } from './task-responses.ts'
-import type { TaskChanges, TaskInput } from './task-types.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
 const webhook = 'http://127.0.0.1:9/hook'
 const codec = apiCodec('Task')
 
 const throughWire = (input: TaskInput) => taskOf(codec.decode(codec.encode(wireTaskOf(input))))
+
+const plainWebhook = {
+  signingSecret: '',
+  credential: '',
+  templatePayload: false,
+  responseBytesMax: 0,
+  unsigned: false,
+}
 
 const words = fc.string({ minLength: 1, maxLength: 20, unit: 'binary' })
 const maps = fc.dictionary(words, words, { maxKeys: 4 })
@@ -45,7 +53,8 @@ test('every field comes back as it was given', () => {
   fc.assert(
     fc.property(full, (input) => {
       const task = throughWire(input)
-      const { at, ...same } = input
+      const { at, webhook, ...rest } = input
+      const same = { ...rest, webhook: { ...plainWebhook, ...webhook } }
       assert.equal(task.scheduleTime?.getTime(), at)
       for (const [name, value] of Object.entries(same)) {
         const got = task[name as keyof typeof same]
@@ -70,7 +79,10 @@ test('the policy for retries comes back as it was given', () => {
     maxBackoffMs: 9_000,
     backoffMultiplier: 1.5,
     jitter: 0,
-  }
+    maxRetryAfterMs: 5_000,
+    ignoreRetryAfter: true,
+    rules: [{ statuses: [404, [500, 599]], kinds: ['DNS'], errorTypes: ['E'], action: 'FAIL' }],
+  } as const
   assert.deepEqual(throughWire({ webhook, retry }).retry, retry)
 })
 
@@ -213,6 +225,7 @@ test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of mess
     key: 'k',
     window: { seconds: 1, nanos: 500_000_000 },
     onConflict: 'DEDUPE_CONFLICT_DEBOUNCE',
+    maxWait: null,
   })
   assert.deepEqual(wire.jitter, {
     max: { seconds: 0, nanos: 250_000_000 },
@@ -221,7 +234,7 @@ test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of mess
   assert.deepEqual(wire.callbacks, [
     {
       events: ['CALLBACK_EVENT_SUCCESS'],
-      target: { webhook: { url: 'https://b/', method: 0, headers: {} } },
+      target: { webhook: { url: 'https://b/', method: 0, headers: {}, ...plainWebhook } },
       includePayload: true,
     },
   ])
@@ -240,7 +253,7 @@ test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of mess
     },
   ])
   const plain = wireTaskOf({ webhook: 'https://a/' })
-  assert.equal('dedupe' in plain, false, 'the plain task keeps its shape')
+  assert.deepEqual(Object.keys(plain), Object.keys(wire), 'all tasks have one shape')
 })
 
 test('a task for workers is one, and has no webhook', () => {

@@ -4,7 +4,7 @@ import type { Task as WireTask } from '../proto/index.ts'
 import { type SendSpan, startSend, type TraceContext } from './base/tracing.ts'
 import type { BatchResult } from './client-types.ts'
 import { SchedulerError } from './errors.ts'
-import type { TaskInput } from './task-types.ts'
+import type { TaskInput } from './generated/types.ts'
 
 type Send<Result> = (traceContext?: TraceContext) => Promise<Result>
 

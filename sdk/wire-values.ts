@@ -1,19 +1,17 @@
 // Conversions that all codecs share: times, durations, enums, counts and update masks.
 // Times are rounded up, so that a task is never due earlier than requested.
 
-import {
-  apiCodec,
-  type MessageName,
-  type MessageOutputs,
-  readTime,
-  snakeCase,
-} from '../proto/index.ts'
+import { apiCodec, type MessageName, type MessageOutputs, readTime } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
 /** A Timestamp or Duration to encode. */
 export type Span = { seconds: number; nanos: number }
 /** A decoded Timestamp or Duration. */
 type WireTime = { readonly seconds?: unknown; readonly nanos?: number }
+
+/** Shared by all messages that leave such a field unset. */
+export const noBytes = new Uint8Array(0)
+export const noTexts: Record<string, string> = {}
 
 /** 10,000 years: what google.protobuf.Timestamp and Duration can hold. */
 const msMax = 253_402_300_799_999
@@ -52,6 +50,19 @@ export function wireDuration(ms: number | undefined, field: string): Span | null
   const seconds = Math.trunc(whole / 1_000)
   return { seconds, nanos: (whole - seconds * 1_000) * 1_000_000 }
 }
+
+export function wireTimes(times: readonly TimeInput[] | undefined, field: string): Span[] {
+  return times?.flatMap((time, i) => wireTime(time, `${field}[${i}]`) ?? []) ?? []
+}
+
+export function wireDurations(all: readonly number[] | undefined, field: string): Span[] {
+  return all?.flatMap((ms, i) => wireDuration(ms, `${field}[${i}]`) ?? []) ?? []
+}
+
+export const durationsOf = (all: readonly WireTime[]): number[] => all.map((one) => msOf(one) ?? 0)
+
+export const datesOf = (all: readonly WireTime[]): Date[] =>
+  durationsOf(all).map((ms) => new Date(ms))
 
 export function dateOf(value: WireTime | null | undefined): Date | undefined {
   const ms = msOf(value)
@@ -125,15 +136,21 @@ export function definedKeys(object: object): string[] {
   return Object.entries(object).flatMap(([key, value]) => (value === undefined ? [] : key))
 }
 
-/** The update mask of the defined settings. Throws for a name that is not among `fields`. */
-export function maskOf<T extends object>(settings: T, fields: readonly (keyof T)[]): string[] {
-  const names = definedKeys(settings)
-  const unknown = names.find((name) => !fields.includes(name as keyof T))
-  if (unknown === undefined) return names.map(snakeCase)
-  throw invalidArgument(unknown, `is not a field; these are: ${fields.join(', ')}`)
+export function withoutUnset<T>(fields: { [K in keyof T]: T[K] | undefined }): T {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T
 }
 
-export function wireStatusRange(status: number | readonly [number, number]) {
-  const [first, last] = typeof status === 'number' ? [status, status] : status
-  return { first, last }
+/** The path of each field in an update mask. */
+export type Paths<T> = Readonly<Record<keyof T, string>>
+
+/** The update mask of the defined settings. Throws for a name that has no path. */
+export function maskOf(
+  settings: object,
+  paths: Readonly<Record<string, string>>,
+  refusal = 'is not a field',
+): string[] {
+  return definedKeys(settings).map((name) => {
+    if (Object.hasOwn(paths, name)) return paths[name] as string
+    throw invalidArgument(name, `${refusal}; these are: ${Object.keys(paths).join(', ')}`)
+  })
 }

@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import type { MessageOutputs } from '../proto/index.ts'
 import { cutText, encodeResult } from './base/handler-result.ts'
 import { inProcessSpan, type Processing } from './base/tracing.ts'
-import { taskOf } from './task-responses.ts'
+import { taskOf } from './generated/from-wire.ts'
 import {
   type AbortCause,
   AttemptAborted,

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { dedupe, RetryAfter, Snooze, type WorkerContext, type WorkerTask } from './index.ts'
+import { dedupe, RetryAfter, Snooze } from './index.ts'
 import { memoryStore } from './receiver/memory-store.ts'
+import type { WorkerContext, WorkerTask } from './worker-types.ts'
 
 const task = { taskId: 'a', payload: { to: 'x' } } as unknown as WorkerTask<{ to: string }>
 

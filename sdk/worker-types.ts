@@ -2,8 +2,8 @@
 
 import type { SchedulerClient } from './client.ts'
 import type { SchedulerError } from './errors.ts'
+import type { Task } from './generated/types.ts'
 import type { SecurityOptions } from './security.ts'
-import type { Task } from './task-types.ts'
 
 /** A task that is to be run now. */
 export interface WorkerTask<Payload = unknown> extends Omit<Task, 'payload'> {

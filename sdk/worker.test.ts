@@ -11,13 +11,11 @@ import {
   SchedulerClient,
   Snooze,
   Worker,
-  type WorkerContext,
-  type WorkerOptions,
-  type WorkerTask,
 } from './index.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
 import { Refusal } from './testing/scripted-cluster.ts'
 import { ScriptedGateway, type ScriptedStream, until } from './testing/scripted-gateway.ts'
+import type { WorkerContext, WorkerOptions, WorkerTask } from './worker-types.ts'
 
 interface Fixture {
   readonly gateway: ScriptedGateway

@@ -1,6 +1,6 @@
 // If this breaks, the SDK cannot read what the server has, or does not say what went wrong.
 // Run: slow
-// Covers: sdk/task-responses sdk/schedule-responses sdk/errors sdk/worker-attempt sdk/task-batch
+// Covers: sdk/generated/ sdk/problem-client sdk/errors sdk/worker-attempt sdk/task-batch
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -25,6 +25,15 @@ test('the SDK reads back progress, errors and templates, and knows the admin por
   const error = (await client.getDeadLetter('a')).attempts[0]?.error
   assert.deepEqual([error?.errorType, error?.message], ['RangeError', '{"done":3}'])
   assert.match(error?.stack ?? '', /at work/)
+
+  const { value: problem } = await client.problems.all().next()
+  assert.deepEqual([problem?.kind, problem?.count], ['DEAD_LETTERS', 1])
+  const problemId = problem?.problemId ?? ''
+  const { acknowledgement } = await client.problems.acknowledge(problemId, { note: 'known' })
+  assert.equal(acknowledgement?.note, 'known')
+  await client.problems.unacknowledge(problemId)
+  const { stepMs, total } = await client.history({ stepMs: 3_600_000 })
+  assert.deepEqual([stepMs, total.deadLetterCount], [3_600_000, 1])
 
   const given = { worker: { handler: 'bill' }, payload: 'gold', retry: { maxAttempts: 4 } }
   await client.schedules.create({ scheduleId: 's', cron: '@yearly', task: given })

@@ -228,7 +228,7 @@ export function findDeadFiles(tree: Tree): Finding[] {
 
 // Started by their path: by npm scripts, by hand, as threads, by who installs the package.
 const startedByPath =
-  /^([\w-]+\/main|.*-main|sdk\/index|proto\/generate|bench\/.*\.bench|(web|examples)\/.*)\.ts$/
+  /^(.*[/-]main|sdk\/index|proto\/generate|bench\/.*\.bench|(web|examples)\/.*)\.ts$/
 
 function isEntry(file: SourceFile, manifest: Manifest): boolean {
   if (file.isTest || startedByPath.test(file.path)) return true

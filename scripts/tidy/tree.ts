@@ -95,5 +95,5 @@ export function isProduct(path: string): boolean {
 }
 
 export function isGenerated(path: string): boolean {
-  return path.startsWith('proto/gen/')
+  return path.startsWith('proto/gen/') || path.startsWith('sdk/generated/')
 }

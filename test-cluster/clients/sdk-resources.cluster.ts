@@ -59,6 +59,7 @@ const checks: Readonly<Record<string, (client: SchedulerClient) => Promise<void>
       {
         ...made,
         maxTasks: 5,
+        version: made.version + 1,
         etag: '',
         updateTime: 0,
       },

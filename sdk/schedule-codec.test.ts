@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { scheduleOf } from './schedule-responses.ts'
+import { scheduleOf } from './schedule-codec.ts'
 import { unset } from './wire-values.ts'
 
 test('policies that a response omits are the defaults', () => {

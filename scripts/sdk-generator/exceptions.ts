@@ -1,0 +1,494 @@
+// The messages that the SDK has types for, and where its released names and shapes differ from the
+// rules of model.ts and values.ts. A new field needs no entry here, nor does a message inside one.
+
+import type { Rule, View } from './view.ts'
+
+const required: Rule = { required: true }
+const always: Rule = { always: true }
+const flat: Rule = { flat: true, required: true }
+const sendsDefault: Rule = { sendsDefault: true }
+const text: Rule = { type: 'string' }
+const token: Rule = { type: 'string', code: 'VALUE' }
+const namespace: Rule = { input: { doc: "Default: the client's." } }
+const someTexts: Rule = {
+  input: {
+    type: 'string | readonly string[]',
+    check: 'textOr(listOf(text))',
+    code: '[VALUE ?? []].flat()',
+  },
+}
+const statuses: Rule = {
+  type: 'readonly HttpStatuses[]',
+  check: 'elsewhere',
+  input: { code: 'VALUE?.map(wireStatusRange) ?? []' },
+  output: { code: 'VALUE.map(statusRangeOf)' },
+}
+const byState: Rule = {
+  type: 'Readonly<Partial<Record<TaskState, number>>>',
+  check: 'elsewhere',
+  output: { code: 'agesOf(VALUE)' },
+}
+const payloadPrelude = 'const { payload, contentType } = payloadOf(input)'
+/** What a task and a template share. */
+const definition: Readonly<Record<string, Rule | string>> = {
+  target: flat,
+  payload: { input: { type: 'Payload', code: 'payload' } },
+  contentType: { input: { code: 'contentType', doc: 'Default: by the form of `payload`.' } },
+  retryPolicy: 'retry',
+}
+
+const isOfSchedule = (event: string): boolean =>
+  ['CONSECUTIVE_FAILURES', 'RECOVERY'].includes(event)
+
+/** Types that have only some values of their enum. */
+export const enumParts: Readonly<Record<string, (value: string) => boolean>> = {
+  CallbackEvent: (event) => !isOfSchedule(event),
+  ScheduleCallbackEvent: isOfSchedule,
+}
+
+const tasks: Readonly<Record<string, View>> = {
+  Task: {
+    input: 'TaskInput',
+    changes: 'TaskChanges',
+    isChecked: true,
+    output: 'Task',
+    doc: 'A task. Lists and writes leave its payload, metadata, headers and result data empty.',
+    isArgument: true,
+    prelude: payloadPrelude,
+    order: `taskId namespace at delayMs webhook message worker payload contentType queue
+      concurrencyKey orderingKey fairness priority labels metadata retry startDeadlineMs
+      attemptTimeoutMs deliveryGuarantee retentionMs jitter callbacks dedupe traceContext`,
+    fields: {
+      ...definition,
+      namespace,
+      scheduleTime: { input: { name: 'at' } },
+      traceContext: {
+        input: { doc: "What its attempts continue. Default: OpenTelemetry's active span." },
+      },
+      state: always,
+      endReason: text,
+      scheduleId: { or: 'undefined' },
+      triggerSource: { ...text, always: true },
+      skipReason: text,
+      deadLetterReason: text,
+    },
+  },
+  Target: { isArgument: true, prelude: 'requireOneTarget(input)', fields: { queue: 'message' } },
+  WebhookTarget: {
+    input: 'Webhook',
+    output: 'WebhookOfTask',
+    shorthand: 'url',
+    hasPaths: true,
+    order: 'url method headers responseBytesMax signingSecret unsigned',
+  },
+  QueueTarget: {
+    input: 'MessageInput',
+    output: 'MessageOfTask',
+    isSparse: true,
+    hasPaths: true,
+    prelude: 'requireOneDestination(input, ONEOF)',
+    order: 'connection headers',
+  },
+  WorkerTarget: { input: 'WorkerInput' },
+  RetryPolicy: {
+    input: 'RetryInput',
+    output: 'RetryPolicyOfTask',
+    hasPaths: true,
+    order:
+      'maxAttempts maxAgeMs minBackoffMs maxBackoffMs backoffMultiplier jitter maxRetryAfterMs',
+    fields: {
+      rules: {
+        input: { code: 'VALUE?.map((rule) => retryRuleToWire(rule, `${at}.rules`)) ?? []' },
+      },
+    },
+  },
+  RetryRule: {
+    input: 'RetryRule',
+    output: 'RetryRule',
+    fields: {
+      httpStatuses: { ...statuses, name: 'statuses' },
+      kinds: { check: 'listOf(text)' },
+      action: required,
+    },
+  },
+  Dedupe: { fields: { key: required, onConflict: sendsDefault } },
+  Jitter: {
+    input: 'JitterInput',
+    output: 'JitterInput',
+    fields: { max: { required: true, always: true }, mode: sendsDefault },
+  },
+  Fairness: { fields: { key: required, weight: { or: '1' } } },
+  TraceContext: { fields: { traceparent: required } },
+  Callback: {
+    fields: {
+      events: { required: true, as: 'CallbackEvent' },
+      target: flat,
+      consecutiveFailures: { omit: true },
+    },
+  },
+  InFlightAttempt: { output: 'InFlightAttempt', fields: { leaseToken: token } },
+  AttemptError: { output: 'AttemptError', fields: { kind: { ...text, always: true } } },
+  Attempt: { output: 'Attempt', fields: { leaseToken: token, outcome: text } },
+  DeadLetter: {
+    output: 'DeadLetter',
+    fields: { task: always, reason: { ...text, always: true }, deadLetterTime: 'since' },
+  },
+  Explanation: { output: 'Explanation' },
+}
+
+const timesOrder = `cron intervals rrules calendars times excludeCron excludeTimes startTime endTime
+  timeZone dstGapPolicy dstOverlapPolicy`
+
+const schedules: Readonly<Record<string, View>> = {
+  ScheduleFields: {
+    message: 'Schedule',
+    input: 'ScheduleInput',
+    changes: 'ScheduleSettings',
+    isChecked: true,
+    output: 'ScheduleFields',
+    isArgument: true,
+    order: `${timesOrder} description labels metadata task overlap
+      maxConcurrentRuns bufferLimit catchup jitterMs jitterMode maxRuns pauseAfterFailures
+      resumeAfterMs deleteAfterMs retentionMs callbacks scheduleId namespace pausedFor`,
+    fields: {
+      namespace,
+      spec: flat,
+      taskTemplate: {
+        name: 'task',
+        as: 'TaskTemplate',
+        always: true,
+        check: 'checkTaskInput',
+        input: { type: "TemplateInput & Pick<TaskChanges, 'jitter'>" },
+      },
+      overlapPolicy: 'overlap',
+      catchup: { always: true, input: { code: "catchupPolicyToWire(VALUE ?? {}, 'catchup')" } },
+      jitter: { ...flat, as: 'ScheduleJitter' },
+      pausePolicy: flat,
+      completion: { flat: true },
+      retention: { flat: true, as: 'ScheduleRetention' },
+      initialPauseReason: {
+        name: 'pausedFor',
+        fixed: true,
+        doc: 'Creates it PAUSED, with this reason.',
+      },
+      callbacks: { as: 'ScheduleCallback' },
+      state: always,
+      lastTaskId: { or: 'undefined' },
+      stats: always,
+    },
+  },
+  ScheduleSpec: {
+    input: 'ScheduleTimes',
+    isArgument: true,
+    order: timesOrder,
+    fields: {
+      cron: someTexts,
+      rrules: someTexts,
+      excludeCron: someTexts,
+      timeZone: { or: "'UTC'" },
+    },
+  },
+  IntervalSpec: {
+    input: 'Interval',
+    fields: { every: always, anchor: sendsDefault, phase: always },
+  },
+  CalendarUse: {
+    input: 'CalendarUse',
+    output: 'CalendarOfSchedule',
+    fields: { mode: sendsDefault },
+  },
+  TaskTemplate: {
+    input: 'TemplateInput',
+    output: 'TemplateOfSchedule',
+    isArgument: true,
+    hasPaths: true,
+    prelude: payloadPrelude,
+    fields: definition,
+  },
+  CatchupPolicy: {
+    input: 'Catchup',
+    hasPaths: true,
+    fields: {
+      window: always,
+      maxCatchupRuns: 'maxRuns',
+      misfireGrace: { name: 'graceMs', always: true },
+    },
+  },
+  ScheduleJitter: {
+    message: 'Jitter',
+    isArgument: true,
+    fields: {
+      max: { name: 'jitterMs', always: true },
+      mode: { name: 'jitterMode', sendsDefault: true },
+    },
+  },
+  PausePolicy: { isArgument: true, fields: { afterConsecutiveFailures: 'pauseAfterFailures' } },
+  CompletionPolicy: { isArgument: true, fields: { deleteAfter: { mask: 'completion' } } },
+  ScheduleRetention: {
+    message: 'RetentionPolicy',
+    isArgument: true,
+    fields: {
+      maxAge: 'retentionMs',
+      maxCount: 'retentionMaxCount',
+      byState: {
+        ...byState,
+        name: 'retentionMsByState',
+        input: { code: "wireAges(VALUE, 'retentionMsByState')" },
+      },
+    },
+  },
+  ScheduleCallback: {
+    message: 'Callback',
+    output: 'CallbackOfSchedule',
+    order: 'events consecutiveFailures webhook includePayload',
+    fields: {
+      events: { required: true, as: 'ScheduleCallbackEvent' },
+      target: flat,
+      consecutiveFailures: required,
+    },
+  },
+  PauseInfo: { output: 'SchedulePause', fields: { pausedBy: 'by', pauseTime: 'since' } },
+  ScheduleStats: {
+    fields: {
+      skipped: {
+        type: 'Readonly<Partial<Record<SkipReason, number>>>',
+        code: 'skipCountsOf(VALUE)',
+      },
+    },
+  },
+  ScheduleExplanation: {
+    message: 'ExplainScheduleResponse',
+    output: 'ScheduleExplanation',
+    doc: 'A description of a schedule in sentences.',
+  },
+  MatchingTime: { output: 'MatchingTime', fields: { nominalTime: always } },
+}
+
+const queues: Readonly<Record<string, View>> = {
+  Queue: {
+    input: 'QueueInput',
+    changes: 'QueueSettings',
+    isChecked: true,
+    output: 'Queue',
+    isArgument: true,
+    fields: {
+      namespace,
+      queueId: required,
+      rateLimit: 'limit',
+      defaultKeyLimit: 'keyLimit',
+      retryPolicy: 'retry',
+      deadLetterPolicy: 'deadLetters',
+      // `queues.stats` has them: two reads of an unchanged queue are equal.
+      stats: { omit: true },
+      state: always,
+    },
+  },
+  RateLimit: {
+    input: 'Limit',
+    output: 'Limit',
+    fields: {
+      maxDispatchesPerSecond: 'perSecond',
+      maxBurstSize: 'burst',
+      maxConcurrentDispatches: 'concurrency',
+    },
+  },
+  RetentionPolicy: {
+    input: 'Retention',
+    output: 'Retention',
+    fields: {
+      byState: {
+        ...byState,
+        name: 'maxAgeMsByState',
+        input: { code: 'wireAges(VALUE, `${at}.maxAgeMsByState`)' },
+      },
+    },
+  },
+  DeadLetterPolicy: { input: 'DeadLetterSettings', output: 'DeadLetterSettings' },
+  QueueStats: {
+    output: 'QueueStats',
+    fields: {
+      latencyP50: 'latencyMsP50',
+      latencyP99: 'latencyMsP99',
+      blockedBy: { type: 'readonly string[]' },
+    },
+  },
+  Key: { output: 'QueueKey' },
+}
+
+const filters: Readonly<Record<string, View>> = {
+  TaskFilter: {
+    input: 'TaskFilterOptions',
+    isArgument: true,
+    fields: {
+      httpStatuses: statuses,
+      targetKinds: { type: 'readonly TargetKind[]' },
+      minAttemptCount: 'attemptCountMin',
+    },
+  },
+  ScheduleFilter: { input: 'ScheduleFilterOptions', isArgument: true },
+  TimeRange: { input: 'TimeRange' },
+}
+
+/** The client's own is sent. */
+const noNamespace: Rule = { omit: 'input' }
+const oneOrMore: Rule = { required: true, input: { code: '[VALUE ?? []].flat()' } }
+const ruleMs: Rule = { input: { type: 'number | undefined' } }
+const error: Rule = { type: 'string', code: 'VALUE?.message' }
+
+/** `{}` watches a condition of a notification rule with its defaults, and `null` does not. */
+function condition(name: string): Rule {
+  const as = `${name.replace(/^./, (first) => first.toUpperCase())}Condition`
+  const output = { type: `${as} | null`, code: `VALUE && ${name}ConditionOf(VALUE)` }
+  return { as, always: true, input: { type: `${as}Input | null` }, output }
+}
+
+const configuration: Readonly<Record<string, View>> = {
+  Namespace: {
+    input: 'NamespaceInput',
+    changes: 'NamespaceSettings',
+    output: 'Namespace',
+    isArgument: true,
+    fields: { namespace: required, quotas: always },
+  },
+  NamespaceQuotas: { input: 'Quotas' },
+  NamespaceUsage: { output: 'NamespaceUsage' },
+  Calendar: {
+    input: 'CalendarInput',
+    changes: 'CalendarSettings',
+    output: 'Calendar',
+    isArgument: true,
+    order: 'description days annualDays weekdays ics icsOnly icsExcept',
+    fields: { namespace, calendarId: required },
+  },
+  CalendarDay: {
+    input: 'CalendarDay',
+    output: 'DayOfCalendar',
+    shorthand: 'date',
+    isSparse: true,
+    fields: { date: required, fromIcsUrl: { omit: false, or: 'undefined' } },
+  },
+  Warning: { output: 'ReadWarning' },
+  Connection: {
+    input: 'ConnectionInput',
+    changes: 'ConnectionSettings',
+    output: 'BrokerConnection',
+    isArgument: true,
+    fields: {
+      namespace: noNamespace,
+      connectionId: required,
+      kind: { as: 'BrokerKind', required: true, always: true },
+      addresses: required,
+    },
+  },
+  NotificationChannel: {
+    input: 'ChannelInput',
+    changes: 'ChannelSettings',
+    output: 'ChannelFields',
+    isArgument: true,
+    isSparse: true,
+    fields: {
+      namespace: noNamespace,
+      channelId: required,
+      slack: { omit: 'output' },
+      createTime: always,
+      updateTime: always,
+    },
+  },
+  WebhookChannel: { fields: { url: required } },
+  SlackChannel: { fields: { url: required } },
+  EmailChannel: {
+    input: 'EmailSettings',
+    fields: { relay: required, from: required, to: oneOrMore },
+  },
+  PagerDutyChannel: { fields: { routingKey: required } },
+  NotificationRule: {
+    input: 'RuleInput',
+    changes: 'RuleSettings',
+    output: 'NotificationRule',
+    isArgument: true,
+    order: `description labels queue channels severity disabled deadLetters failingReceivers
+      lateTasks pausedSchedules missedRuns`,
+    fields: {
+      namespace: noNamespace,
+      ruleId: required,
+      channels: oneOrMore,
+      deadLetters: condition('deadLetters'),
+      failingReceivers: condition('failingReceivers'),
+      lateTasks: condition('lateTasks'),
+      pausedSchedules: condition('pausedSchedules'),
+      missedRuns: condition('missedRuns'),
+      fireAfter: ruleMs,
+      resolveAfter: ruleMs,
+      groupInterval: ruleMs,
+      repeatInterval: ruleMs,
+    },
+  },
+  LateTasksCondition: { fields: { lateAfter: ruleMs } },
+  Alert: { fields: { condition: always } },
+  AlertDelivery: { fields: { lastError: { or: 'undefined' }, failingSinceTime: 'failingSince' } },
+}
+
+const omitted: Rule = { omit: true }
+
+const reports: Readonly<Record<string, View>> = {
+  Operation: { output: 'BegunOperation', fields: { kind: always, state: always, error } },
+  OperationFailure: { fields: { error } },
+  Receiver: { output: 'ReceiverHealth', fields: { state: always } },
+  Problem: { output: 'Problem', fields: { kind: always } },
+  HistoryQuery: {
+    message: 'GetHistoryRequest',
+    input: 'HistoryQuery',
+    isArgument: true,
+    fields: { namespace: omitted },
+  },
+  History: {
+    message: 'GetHistoryResponse',
+    output: 'History',
+    fields: { step: always, total: always },
+  },
+  HistoryStep: { fields: { startTime: always, counts: always } },
+  HistoryTotal: { fields: { counts: always } },
+  ForecastQuery: {
+    message: 'GetForecastRequest',
+    input: 'ForecastQuery',
+    isArgument: true,
+    fields: { namespace: omitted, peakTime: 'peakAt' },
+  },
+  WhatIf: {
+    input: 'WhatIf',
+    fields: {
+      jitter: {
+        name: 'jitterMs',
+        type: 'number',
+        code: 'VALUE === undefined ? null : { max: wireDuration(VALUE, `${at}.jitterMs`) }',
+      },
+    },
+  },
+  ForecastFields: {
+    message: 'Forecast',
+    output: 'ForecastFields',
+    // sdk/forecast.ts turns the columns into steps.
+    fields: {
+      startTime: always,
+      step: always,
+      taskCounts: omitted,
+      runCounts: omitted,
+      startCounts: omitted,
+      waitingCounts: omitted,
+      delaySeconds: omitted,
+    },
+  },
+  LatePeriod: { fields: { cause: always, startTime: always, peakTime: always } },
+  ForecastLimit: { fields: { basis: always } },
+  ForecastPeak: { fields: { startTime: always, endTime: always } },
+  ForecastSource: { fields: { jitter: always, firstTime: always } },
+}
+
+export const views: Readonly<Record<string, View>> = {
+  ...tasks,
+  ...schedules,
+  ...queues,
+  ...filters,
+  ...configuration,
+  ...reports,
+}

@@ -1,0 +1,239 @@
+// The text of the files in sdk/generated: types, checks, and conversions to the wire and back.
+
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import protobuf from 'protobufjs'
+import { views } from './exceptions.ts'
+import {
+  allMembers,
+  type Choice,
+  choiceOf,
+  commentOf,
+  type Direction,
+  type Member,
+  nestedShape,
+  ownMembers,
+  projectRoot,
+  type Shape,
+  shapeOf,
+} from './model.ts'
+import * as values from './values.ts'
+import type { View } from './view.ts'
+
+const notice = 'Generated from proto/sched/v1 by `npm run generate`; do not edit.'
+
+/** By path from the project's root; not formatted yet. */
+export function generatedFiles(root: protobuf.Root): Map<string, string> {
+  const [inputs, outputs] = [reached(root, 'input'), reached(root, 'output')]
+  const members = [
+    ...inputs.flatMap((shape) => ownMembers(shape, 'input')),
+    ...outputs.flatMap((shape) => ownMembers(shape, 'output')),
+  ]
+  const choices = members.flatMap((member) => choiceOf(member) ?? [])
+  const types = [
+    ...inputs.map(inputTypes),
+    ...outputs.filter(({ input, output }) => input !== output).map(outputType),
+    ...new Set(choices.map(choiceType)),
+  ].join('\n\n')
+  const files = [
+    ['types', 'The types of inputs and results. Times are Dates, durations milliseconds.', [types]],
+    [
+      'checks',
+      'Checks of the names and types of fields, for callers without a compiler.',
+      reached(root, 'input', 'isChecked').map(checks),
+    ],
+    [
+      'to-wire',
+      'Converts inputs to wire messages, and names their paths in update masks.',
+      inputs.map(writer),
+    ],
+    ['from-wire', 'Converts wire messages to results.', outputs.map(reader)],
+  ] as const
+  return new Map(
+    files.map(([name, purpose, parts]) => {
+      const path = `sdk/generated/${name}.ts`
+      const body = parts.join('\n\n')
+      const head = `// ${purpose}\n// ${notice}`
+      return [path, `${head}\n\n${imports(body, name === 'types' ? '' : types)}\n\n${body}`]
+    }),
+  )
+}
+
+/** The views that have the mark, and all that they contain; the contained first. */
+function reached(root: protobuf.Root, direction: Direction, mark: keyof View = direction): Shape[] {
+  const found = new Map<string, Shape>()
+  const visit = (shape: Shape): void => {
+    for (const member of ownMembers(shape, direction)) {
+      if (values.isMessage(member) && (member.as || !member.type)) visit(nestedShape(member))
+    }
+    found.set(shape.key, shape)
+  }
+  for (const [key, view] of Object.entries(views)) if (view[mark]) visit(shapeOf(root, key))
+  return [...found.values()]
+}
+
+function doc(text: string | null): string {
+  const words = (text ?? '')
+    .replaceAll(/`[a-z]+(_[a-z]+)+`/g, protobuf.util.camelCase)
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll('*/', '*\\/')
+  if (words.length <= 89) return words && `/** ${words} */\n`
+  const lines = words.match(/\S.{0,94}(?= |$)/g) ?? []
+  return `/**\n${lines.map((line) => ` * ${line}\n`).join('')} */\n`
+}
+
+function declaration(shape: Shape, direction: Direction, name: string, members: Member[]): string {
+  const flat = members.filter((one) => one.flat).map((one) => nestedShape(one)[direction])
+  const bases = name === shape.input && shape.changes ? [shape.changes] : flat
+  const properties = members
+    .filter((member) => !member.flat)
+    .map((member) => {
+      const isUnset = direction === 'input' ? !member.required : values.mayBeUnset(member)
+      const isOptional = isUnset && (direction === 'input' || shape.isSparse === true)
+      const type = values.typeOf(member, direction) + (isUnset && !isOptional ? ' | undefined' : '')
+      const comment = doc(commentOf(member, shape, direction))
+      return `${comment}readonly ${member.name}${isOptional ? '?' : ''}: ${type}\n`
+    })
+  const comment =
+    name === shape.changes
+      ? `The fields of {@link ${shape.input}} that an update can change.`
+      : (shape.doc ?? shape.type.comment)
+  const parents = bases.length === 0 ? '' : ` extends ${bases.join()}`
+  return `${doc(comment)}export interface ${name}${parents} {\n${properties.join('')}}`
+}
+
+function inputTypes(shape: Shape): string {
+  const members = ownMembers(shape, 'input')
+  if (shape.changes === undefined) return declaration(shape, 'input', shape.input, members)
+  const changes = members.filter((one) => !one.fixed).map((one) => ({ ...one, required: false }))
+  const rest = members.filter((one) => one.fixed || one.required)
+  const base = declaration(shape, 'input', shape.changes, changes)
+  return `${base}\n\n${declaration(shape, 'input', shape.input, rest)}`
+}
+
+const outputType = (shape: Shape): string =>
+  declaration(shape, 'output', shape.output, ownMembers(shape, 'output'))
+
+function choiceType({ name, comment, values }: Choice): string {
+  const members = [...values].map(([value, text]) => `${doc(text)}| '${value}'`)
+  return `${doc(comment)}export type ${name} =\n${members.join('\n')}`
+}
+
+function checks(shape: Shape): string {
+  const check = (type: string, members: Member[]): string => {
+    const fields = members.map((member) => `${member.name}: ${values.checkOf(member)}`)
+    const own = `shape<${type}>({\n${fields.join()}})`
+    return `export const check${type}: Check = ${shape.shorthand ? `textOr(${own})` : own}`
+  }
+  const members = allMembers(shape, 'input')
+  const whole = check(shape.input, members)
+  if (shape.changes === undefined) return whole
+  return `${whole}\n\n${check(
+    shape.changes,
+    members.filter((one) => !one.fixed),
+  )}`
+}
+
+/** One object literal, so that all messages of a kind have one shape for the encoder. */
+function writer(shape: Shape): string {
+  const members = ownMembers(shape, 'input')
+  const hasPlace = values.needsPlace(shape)
+  const property = (member: Member): string => {
+    const place = (hasPlace ? '${at}.' : '') + member.name
+    const value = member.flat ? flatWrite(member) : values.writeOf(member, place)
+    return value === member.field.name ? value : `${member.field.name}: ${value}`
+  }
+  const isGiven = ({ name }: Member): string => `input.${name} !== undefined`
+  const properties = members.map((member) =>
+    member.field.partOf ? `...(${isGiven(member)} && { ${property(member)} })` : property(member),
+  )
+  const returns = members.every(({ field }) => field.partOf?.oneof.length === members.length)
+    ? [...members.map((one) => `if (${isGiven(one)}) return { ${property(one)} }`), 'return {}']
+    : [`return {\n${properties.join()}}`]
+  const { input, shorthand } = shape
+  // An update need not have what a creation requires.
+  const whole = shape.changes ? `Partial<${input}>` : input
+  const parameter = shorthand ? `given: ${input} | string` : `input: ${whole}`
+  const expand =
+    shorthand &&
+    `const input: ${input} = typeof given === 'string' ? { ${shorthand}: given } : given`
+  const place = hasPlace ? ', at: string' : ''
+  const head = `export function ${values.writerOf(shape)}(${parameter}${place})`
+  const alternatives = members.filter(({ field }) => field.partOf).map(({ name }) => name)
+  const prelude = shape.prelude?.replace('ONEOF', JSON.stringify(alternatives))
+  const body = [expand, prelude, ...returns].filter(Boolean).join('\n')
+  return `${head}: MessageInputs['${shape.type.name}'] {\n${body}\n}${paths(shape)}`
+}
+
+function flatWrite(member: Member): string {
+  const shape = nestedShape(member)
+  const call = `${values.writerOf(shape)}(input)`
+  const given = allMembers(shape, 'input').map(({ name }) => `input.${name}`)
+  return member.required ? call : `(${given.join(' ?? ')}) === undefined ? null : ${call}`
+}
+
+function paths(shape: Shape): string {
+  if (shape.changes === undefined && !shape.hasPaths) return ''
+  const members = allMembers(shape, 'input').filter((one) => !one.fixed)
+  const entries = members.map((one) => `${one.name}: '${one.mask ?? one.path}'`)
+  const type = `Paths<${shape.changes ?? shape.input}>`
+  return `\n\nexport const ${values.pathsOf(shape)}: ${type} = {\n${entries.join()}}`
+}
+
+function reader(shape: Shape): string {
+  const members = ownMembers(shape, 'output')
+  const flat = members
+    .filter((one) => one.flat)
+    .map((one) => `const ${one.field.name} = ${values.readOf(one)}\n`)
+  const properties = members.flatMap((member) => {
+    if (!member.flat) return `${member.name}: ${values.readOf(member)}`
+    const inner = allMembers(nestedShape(member), 'output')
+    return inner.map(({ name }) => `${name}: ${member.field.name}.${name}`)
+  })
+  const object = `{\n${properties.join()}}`
+  const isSparse =
+    (shape.isSparse ?? shape.input === shape.output) && members.some(values.mayBeUnset)
+  const wire = `MessageOutputs['${shape.type.name}']`
+  const head = `export function ${values.readerOf(shape)}(wire: ${wire})`
+  const result = isSparse ? `withoutUnset<${shape.output}>(${object})` : object
+  return `${head}: ${shape.output} {\n${flat.join('')}return ${result}\n}`
+}
+
+/** Imports what the code uses of the hand-written modules and of the generated types. */
+function imports(body: string, types: string): string {
+  // Without comments, strings, and the names of properties.
+  const code = body.replaceAll(/\/\*[^]*?\*\/|'.*?'|(?<!\.)\.\w+|\w+\??:/g, '')
+  const used = new Set(code.match(/\w+/g))
+  const read = (name: string): string => readFileSync(join(projectRoot, 'sdk', name), 'utf8')
+  const modules = {
+    '../../proto/index.ts': 'export type MessageInputs export type MessageOutputs',
+    '../field-codecs.ts': read('field-codecs.ts'),
+    '../shape.ts': body.includes('shape<') ? read('shape.ts') : '',
+    '../wire-values.ts': read('wire-values.ts'),
+    './types.ts': types,
+  }
+  const statements = Object.entries(modules).flatMap(([path, source]) => {
+    const names = [...source.matchAll(/export (type|interface|const|function) (\w+)/g)]
+      .filter(([, , name = '']) => used.has(name))
+      .sort(([, , a = ''], [, , b = '']) => a.localeCompare(b, 'en'))
+      .map(([, kind = '', name]) => (/type|interface/.test(kind) ? `type ${name}` : `${name}`))
+    if (names.length === 0) return []
+    const isTypes = names.every((name) => name.startsWith('type '))
+    const list = isTypes
+      ? `type { ${names.join().replaceAll('type ', '')} }`
+      : `{ ${names.join()} }`
+    return `import ${list} from '${path}'`
+  })
+  return statements.join('\n')
+}
+
+/** Formats all files as one text: starting the formatter is most of the generator's time. */
+export function formatted(files: ReadonlyMap<string, string>): Map<string, string> {
+  const border = '\n// The next file.\n'
+  const input = [...files.values()].join(`\n${border}`)
+  const args = [join(projectRoot, 'node_modules/.bin/biome'), 'format', '--stdin-file-path=all.ts']
+  const all = execFileSync(process.execPath, args, { cwd: projectRoot, input, encoding: 'utf8' })
+  const texts = all.split(border)
+  return new Map([...files.keys()].map((path, at) => [path, texts[at] ?? '']))
+}
