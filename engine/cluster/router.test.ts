@@ -42,7 +42,7 @@ const notLeader = (leader: number): SchedulerError =>
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
   locals: ReadonlyMap<GroupId, LocalShard> = new Map(),
-  more: Pick<RouterOptions, 'allows'> = {},
+  more: Pick<RouterOptions, 'level'> = {},
 ): { router: Router; asked: Asked[]; clock: StandingClock } {
   const clock = new StandingClock()
   const asked: Asked[] = []
@@ -207,7 +207,7 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
   const newer = commandToFields({ ...create, reservation: { ...reservation, maxWaitMs: 3 } })
   for (const allowsNewFields of [false, true]) {
     const { asked, clock, router } = routerTo(() => answer, new Map(), {
-      allows: () => allowsNewFields,
+      level: () => (allowsNewFields ? 7 : 6),
     })
     await router.call(shard, 'write', { ...write, commands: [newer] }, clock.monotonicMs() + 1_000)
     assert.deepEqual(asked[0]?.request.request, {
@@ -215,6 +215,14 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
       commands: [allowsNewFields ? newer : known],
     })
   }
+})
+
+test('TOPOLOGY-17: a command above the level fails the call, and is sent nowhere', async () => {
+  const { asked, clock, router } = routerTo(() => answer, new Map(), { level: () => 9 })
+  const commands = [commandToFields({ type: 'RaiseLevel', level: 10 })]
+  const call = router.call(shard, 'write', { ...write, commands }, clock.monotonicMs() + 1_000)
+  await assert.rejects(call, { code: 'UPGRADE_NOT_FINALIZED' })
+  assert.deepEqual(asked, [])
 })
 
 test('a node that stood still does not write what its client has given up', async () => {

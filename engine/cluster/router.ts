@@ -14,7 +14,7 @@ import type {
 } from '#engine/scheduler/local-shard'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
-import type { ShardFeature } from './metadata/feature-levels.ts'
+import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
 
 /** Wait between two tries while a shard has no leader; grows to the second value. */
 const retryDelayMinMs = 10
@@ -44,8 +44,8 @@ export interface RouterOptions {
   /** Nodes that hold a replica of the shard. */
   readonly replicasOf: (group: GroupId) => readonly NodeId[]
   readonly remote: RemoteCall
-  /** Default: all. */
-  readonly allows?: (feature: ShardFeature) => boolean
+  /** The cluster's feature level. Default: this build's. */
+  readonly level?: () => number
 }
 
 export class Router {
@@ -61,7 +61,11 @@ export class Router {
 
   /** Whether commands may use the feature: every node understands it (TOPOLOGY-17). */
   allows(feature: ShardFeature): boolean {
-    return this.options.allows?.(feature) ?? true
+    return allowsAt(this.level, feature)
+  }
+
+  get level(): number {
+    return this.options.level?.() ?? commandLevel
   }
 
   stop(): void {
@@ -74,9 +78,12 @@ export class Router {
     request: RequestOf<N>,
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
+    if (name !== 'write') return this.callWithRetries(group, { name, request }, deadlineMs)
     // A leader of an older build would log fields that it does not understand.
-    const isDowngraded = name === 'write' && !this.allows('newFields')
-    const sent = isDowngraded ? downgraded(request as WriteRequest) : request
+    const write = request as WriteRequest
+    const commands = downgrade(write.commands, this.level)
+    if (commands instanceof SchedulerError) return Promise.reject(commands)
+    const sent = commands === write.commands ? request : { ...request, commands }
     return this.callWithRetries(group, { name, request: sent }, deadlineMs)
   }
 
@@ -170,10 +177,6 @@ export class Router {
     this.hints.set(group, leader)
     return before !== leader && leader !== this.options.self
   }
-}
-
-function downgraded(write: WriteRequest): WriteRequest {
-  return { ...write, commands: write.commands.map(downgrade) }
 }
 
 function tooLate(group: GroupId): SchedulerError {

@@ -58,6 +58,8 @@ export interface NodeContext {
   readonly stopping: boolean
   /** Whether shards may use the feature: every node understands it (TOPOLOGY-17). */
   readonly allows: (feature: ShardFeature) => boolean
+  /** The cluster's feature level. */
+  readonly level: () => number
   /** The newest format that no rollback would have to read (FORMAT-1). */
   readonly stateFormat: () => StateFormat
   readonly emit: (event: NodeEvent) => void

@@ -12,7 +12,7 @@ import { checkInSender, type SendCheckIn } from '#engine/cluster/membership/admi
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
 import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
 import { restoreGroup } from '#engine/cluster/membership/restore-group'
-import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
+import { allowsAt, oldestLevel, type ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { rememberUnlistedPeers, unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
@@ -259,12 +259,11 @@ export class SchedNode implements NodeParts {
     })
   }
 
-  readonly allows = (feature: ShardFeature): boolean =>
-    this.startedMetadata?.shardFeatures[feature] === true
+  readonly level = (): number => this.startedMetadata?.clusterLevel ?? oldestLevel
+  readonly allows = (feature: ShardFeature): boolean => allowsAt(this.level(), feature)
   readonly stateFormat = (): StateFormat => {
-    const features = this.startedMetadata?.shardFeatures
-    if (features?.stateFormat3 === true) return 3
-    return features?.packedState === true ? 2 : 1
+    if (this.allows('stateFormat3')) return 3
+    return this.allows('packedState') ? 2 : 1
   }
   readonly propose: Propose = (command, timeoutMs) => this.resources.propose(command, timeoutMs)
 
@@ -279,7 +278,7 @@ export class SchedNode implements NodeParts {
     return new Router({
       self: this.self,
       clock,
-      allows: this.allows,
+      level: this.level,
       shards: this.shards.locals,
       replicasOf: (group) => this.replicasOf(group),
       remote: remoteShards(this.transport, this.self),

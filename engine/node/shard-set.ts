@@ -283,9 +283,10 @@ export class ShardSet {
     this.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
   }
 
-  private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
-    const { quorumBoundedClock, allows } = this.options
-    return new Proposer(handle, quorumBoundedClock, () => allows('newFields'), entries.encode)
+  private proposerOf(handle: GroupHandle, replica: ShardReplica): Proposer {
+    // After a start, the shard may know of a level before this node's metadata does.
+    const level = (): number => Math.max(this.options.level(), replica.machine.level)
+    return new Proposer(handle, this.options.quorumBoundedClock, level, replica.entries.encode)
   }
 
   /** Stops a replica that has left its group. False while it has unrecorded attempts. */

@@ -304,11 +304,26 @@ test('TOPOLOGY-17: while an older node is there, the log says nothing that it do
   const create = { ...named, definition: anyDefinition, reservation }
   const withNewFields = { ...create, reservation: { ...reservation, maxWaitMs: 3 } }
   for (const allowsNewFields of [false, true]) {
-    const proposer = new Proposer(handle, clock, () => allowsNewFields)
+    const proposer = new Proposer(handle, clock, () => (allowsNewFields ? 7 : 6))
     const options = { bytes: 10, deadlineMs: clock.monotonicMs() + 1e9 }
     await new Promise<void>((resolve) => {
       proposer.propose([commandToFields(withNewFields)], options, () => resolve())
     })
     assert.deepEqual(machine.last, [allowsNewFields ? withNewFields : create])
   }
+})
+
+test('TOPOLOGY-17: a command above the level fails its own call, and no other', async (t) => {
+  const { handle, clock, machine } = await start(t, { leads: true })
+  const proposer = new Proposer(handle, clock, () => 9)
+  const renew = { type: 'RenewSession', sessionId: 1 } as const
+  const options = { bytes: 10, deadlineMs: clock.monotonicMs() + 1e9 }
+  const calls = [[renew, { type: 'RaiseLevel', level: 10 } as const], [renew]].map(
+    (commands) =>
+      new Promise((resolve) => {
+        proposer.propose(commands.map(commandToFields), options, (error) => resolve(error?.code))
+      }),
+  )
+  assert.deepEqual(await Promise.all(calls), ['UPGRADE_NOT_FINALIZED', undefined])
+  assert.deepEqual(machine.last, [renew])
 })

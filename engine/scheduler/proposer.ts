@@ -42,7 +42,7 @@ interface Waiting extends ProposeOptions {
 export class Proposer {
   private readonly handle: GroupHandle
   private readonly clock: Clock
-  private readonly allowsNewFields: () => boolean
+  private readonly level: () => number
   private readonly encode: typeof encodeBatch
   private queue: Waiting[] = []
   private queuedCommands = 0
@@ -54,17 +54,17 @@ export class Proposer {
   callCount = 0
   private scheduled = false
 
-  /** `allowsNewFields`: every node supports this build's new command fields (TOPOLOGY-17). */
+  /** `level`: the cluster's feature level (TOPOLOGY-17). */
   constructor(
     handle: GroupHandle,
     clock: Clock,
-    allowsNewFields: () => boolean = () => true,
+    level: () => number = () => Number.POSITIVE_INFINITY,
     encode: typeof encodeBatch = encodeBatch,
   ) {
     this.encode = encode
     this.handle = handle
     this.clock = clock
-    this.allowsNewFields = allowsNewFields
+    this.level = level
   }
 
   get queued(): number {
@@ -73,11 +73,16 @@ export class Proposer {
 
   /** Proposes commands; they share one entry, in order. */
   propose(
-    commands: readonly CommandFields[],
+    proposed: readonly CommandFields[],
     options: ProposeOptions,
     settle: ProposeSettled,
   ): void {
     const { bytes, deadlineMs, isLeaderCommand = false } = options
+    const commands = downgrade(proposed, this.level())
+    if (commands instanceof SchedulerError) {
+      settle(commands, [])
+      return
+    }
     const tooMany = this.queuedCommands + commands.length > commandsQueuedMax
     if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {
       settle(this.overloaded(tooMany), [])
@@ -146,8 +151,7 @@ export class Proposer {
       for (const command of waiting.commands) commands.push(command)
       deadlineMs = Math.max(deadlineMs, waiting.deadlineMs)
     }
-    const known = this.allowsNewFields() ? commands : commands.map(downgrade)
-    const payload = this.encode(this.clock.wallMs(), known)
+    const payload = this.encode(this.clock.wallMs(), commands)
     const clients = batch.some(({ isLeaderCommand }) => !isLeaderCommand) ? 1 : 0
     this.inFlight += 1
     this.clientsInFlight += clients

@@ -103,7 +103,7 @@ async function openShard(
   })
   const group = startSoloGroup(replica, options)
   replica.bind(group.handle, () => {})
-  const proposer = new Proposer(group.handle, clock, () => true, replica.entries.encode)
+  const proposer = new Proposer(group.handle, clock, undefined, replica.entries.encode)
   const { handle } = group
   const parts = { handle, replica, proposer, store, clock }
   const local = new LocalShard(bounds === undefined ? parts : { ...parts, bounds })

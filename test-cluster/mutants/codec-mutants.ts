@@ -15,8 +15,8 @@ export const codecMutants: readonly Mutant[] = [
     id: 'request-ids-not-stored',
     rule: 'request ids',
     file: 'engine/shard/codec/packed-task.ts',
-    find: '    requests,\n    origin,\n',
-    replace: '    requests: [],\n    origin,\n',
+    find: '  return record\n',
+    replace: '  return { ...record, requests: [] }\n',
     effect: 'after a restart a repeated request is done again',
   },
   {

@@ -35,8 +35,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'news-to-old-nodes',
     rule: 'TOPOLOGY-17',
     file: 'engine/scheduler/proposer.ts',
-    find: 'this.allowsNewFields() ? commands : commands.map(downgrade)',
-    replace: 'commands',
+    find: 'downgrade(proposed, this.level())',
+    replace: 'downgrade(proposed, Infinity)',
     effect:
       'while a cluster is upgraded, replicas of two builds make different things of one entry',
   },

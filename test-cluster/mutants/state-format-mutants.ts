@@ -63,8 +63,8 @@ export const stateFormatMutants: readonly Mutant[] = [
     id: 'packed-fields-swapped',
     rule: 'formats',
     file: 'engine/shard/codec/packed-task.ts',
-    find: '  updatedAtMs: 37,\n  nextAttemptAtMs: 45,\n',
-    replace: '  updatedAtMs: 45,\n  nextAttemptAtMs: 37,\n',
+    find: "    updatedAtMs: 'number',\n    nextAttemptAtMs: 'number',\n",
+    replace: "    nextAttemptAtMs: 'number',\n    updatedAtMs: 'number',\n",
     effect: 'a task that is read from disk is due at once',
   },
   {
@@ -95,8 +95,8 @@ export const stateFormatMutants: readonly Mutant[] = [
     id: 'settings-of-the-task-before',
     rule: 'FORMAT-2',
     file: 'engine/shard/codec/packed-entry.ts',
-    find: '    a.retentionMs === b.retentionMs &&\n',
-    replace: '',
+    find: 'sameIn<TaskDefinition>(settingPaths)',
+    replace: "sameIn<TaskDefinition>(settingPaths.filter((path) => path !== 'retentionMs'))",
     effect: 'followers give a task the retention of its neighbour: replicas diverge',
   },
   {

@@ -10,6 +10,7 @@ import {
 import { describeBackup } from '#engine/cluster/backup/backup-listing'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { allowsAt } from '#engine/cluster/metadata/feature-levels'
 import { bucketOf, locationProblem } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
@@ -58,7 +59,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
       createdMs,
       recipients,
       verifies: false,
-      namesStandIns: context.node.metadata.allowsNewFields,
+      namesStandIns: allowsAt(context.node.metadata.clusterLevel, 'standInNames'),
     } satisfies BackupDetails
     const what = `makes backup ${backupId} at ${location}`
     const answer = await startAdminOperation(context, { kind, details, what }, { requestId }, call)

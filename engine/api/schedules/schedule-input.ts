@@ -95,7 +95,7 @@ export async function checkSchedule(
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
     },
     // An older node that came to lead the shard would not count local days (TOPOLOGY-17).
-    localDays: unchangedDays ?? context.router.allows('newFields'),
+    localDays: unchangedDays ?? context.router.allows('localDays'),
   }
   const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
   const content = decodeSpec(template.spec)

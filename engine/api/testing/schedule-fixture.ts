@@ -10,6 +10,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { commandLevel, oldestLevel } from '#engine/cluster/metadata/feature-levels'
 import { Router } from '#engine/cluster/router'
 import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
 import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
@@ -81,7 +82,7 @@ export class ScheduleFixture {
       shards: new Map([[local.group, local]]),
       replicasOf: () => [],
       remote: () => Promise.reject(new Error('there is no other node')),
-      allows: () => this.allowsNewFields,
+      level: () => (this.allowsNewFields ? commandLevel : oldestLevel),
     })
     const view = new ResourceView(store)
     const shardCount = (): number => 1

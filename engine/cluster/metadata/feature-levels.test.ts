@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  shardFeaturesOf,
+  allowsAt,
+  clusterLevelOf,
   assertKnown,
   commandLevel,
   isKnown,
@@ -60,17 +61,21 @@ test('TOPOLOGY-18: what is newer than what was finalized waits, and so does noth
   assertKnown(held, 'clusterPause')
   assertKnown(known({ finalized: commandLevel }), 'ics_url')
   assert.deepEqual(
-    [6, 7, commandLevel].map((finalized) => shardFeaturesOf(known({ finalized })).newFields),
+    [6, 7, commandLevel].map((finalized) =>
+      allowsAt(clusterLevelOf(known({ finalized })), 'localDays'),
+    ),
     [false, true, true],
   )
 })
 
 test('FORMAT-1: the packed state waits for the finalization, and for every node', () => {
   const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 7 } }
-  const packs = [{ finalized: 7 }, older, {}].map((one) => shardFeaturesOf(known(one)).packedState)
+  const packs = [{ finalized: 7 }, older, {}].map((one) =>
+    allowsAt(clusterLevelOf(known(one)), 'packedState'),
+  )
   assert.deepEqual(packs, [false, false, true])
-  const thirds = [{ finalized: 8 }, older, {}].map(
-    (one) => shardFeaturesOf(known(one)).stateFormat3,
+  const thirds = [{ finalized: 8 }, older, {}].map((one) =>
+    allowsAt(clusterLevelOf(known(one)), 'stateFormat3'),
   )
   assert.deepEqual(thirds, [false, false, true])
 })

@@ -1,8 +1,8 @@
 // Feature levels for rolling upgrades: which build understands which commands.
 //   TOPOLOGY-13. A command is proposed only after every node has reported a level that includes it:
 //       an older node would stop at it or misinterpret it.
-//   TOPOLOGY-17. Likewise, new fields of shard commands are omitted (shard/codec/downgrade.ts)
-//       until every node understands them.
+//   TOPOLOGY-17. Likewise, a shard's command or field is left out or refused below the level that
+//       its layout declares (shard/codec/downgrade.ts).
 //   TOPOLOGY-18. The features of a version wait until the upgrade to it is finalized; until then
 //       all nodes can roll back.
 
@@ -16,11 +16,15 @@ import { drainOf, invitationOf, type Topology } from './topology.ts'
 
 /** This build's level. The first new command or field after a release raises it. */
 export const commandLevel = 10
+/** The level of 0.1.0, which every node has. */
+export const oldestLevel = 6
 
 /** What shards may do from which level on. */
 const shardsSince = {
-  /** Commands carry the newest fields (TOPOLOGY-17), schedules local days (schedule-spec.ts). */
-  newFields: 7,
+  /** Schedules count in local days (schedule-spec.ts). */
+  localDays: 7,
+  /** A backup names the parts that another replica wrote. */
+  standInNames: 7,
   /** Replicas write state format 2, which snapshots and backups carry on (FORMAT-1). */
   packedState: 8,
   /** The same for state format 3. */
@@ -38,7 +42,10 @@ const shardsSince = {
 } as const
 
 export type ShardFeature = keyof typeof shardsSince
-export type ShardFeatures = Readonly<Record<ShardFeature, boolean>>
+
+export function allowsAt(level: number, feature: ShardFeature): boolean {
+  return level >= shardsSince[feature]
+}
 
 /** A command, a resource kind, or a field or event that older nodes would drop. */
 export type Known =
@@ -49,7 +56,7 @@ export type Known =
   | 'auditedFields'
   | 'newNodeId'
 
-/** Features newer than level 6, the oldest supported. */
+/** Features newer than `oldestLevel`. */
 const knownSince: Readonly<Partial<Record<Known, number>>> = {
   backupSchedule: 7,
   backup_storage: 7,
@@ -82,9 +89,11 @@ export function nodesWithout(known: KnownLevels, type: Known): number[] {
   return nodesBelow(known, knownSince[type] ?? 0)
 }
 
-export function shardFeaturesOf(known: KnownLevels): ShardFeatures {
-  const all = Object.entries(shardsSince).map(([name, level]) => [name, isInForce(known, level)])
-  return Object.fromEntries(all) as ShardFeatures
+/** The highest level that is in force. */
+export function clusterLevelOf(known: KnownLevels): number {
+  let level = commandLevel
+  while (level > oldestLevel && !isInForce(known, level)) level -= 1
+  return level
 }
 
 /** Whether the feature may be used (TOPOLOGY-13, TOPOLOGY-18). */

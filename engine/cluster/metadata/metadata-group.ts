@@ -13,13 +13,7 @@ import {
 import type { GroupHandle, Host } from '#raft/host'
 import type { StateStore } from '#storage'
 import { FailureDetector } from './failure-detector.ts'
-import {
-  assertKnown,
-  type KnownLevels,
-  receivingNodes,
-  type ShardFeatures,
-  shardFeaturesOf,
-} from './feature-levels.ts'
+import { assertKnown, clusterLevelOf, type KnownLevels, receivingNodes } from './feature-levels.ts'
 import type { ReportedGroupStatus } from './group-status.ts'
 import { JournalWriter } from './journal-writer.ts'
 import { metadataEvent } from './journal.ts'
@@ -79,7 +73,7 @@ export class MetadataGroup {
   readonly jobs: readonly LeaderJob[]
   private bootstrapAskedMs = 0
   /** Every shard entry needs it, so it is kept until the next metadata entry or `maintain`. */
-  private allowed: { readonly atIndex: number; readonly features: ShardFeatures } | undefined
+  private allowed: { readonly atIndex: number; readonly level: number } | undefined
   /** The replica has everything acknowledged before this process started, or gave up waiting. */
   isCurrent = false
   private readonly catchingUp = new SingleFlight()
@@ -155,17 +149,13 @@ export class MetadataGroup {
     return receivingNodes({ state: this.state, isAlive: this.options.isAlive })
   }
 
-  /** Whether shard commands may carry their newest fields (TOPOLOGY-17). */
-  get allowsNewFields(): boolean {
-    return this.shardFeatures.newFields
-  }
-
-  get shardFeatures(): ShardFeatures {
+  /** The feature level that shards may use (TOPOLOGY-17). */
+  get clusterLevel(): number {
     const atIndex = this.machine.appliedIndex
     if (this.allowed?.atIndex !== atIndex) {
-      this.allowed = { atIndex, features: shardFeaturesOf(this.levels) }
+      this.allowed = { atIndex, level: clusterLevelOf(this.levels) }
     }
-    return this.allowed.features
+    return this.allowed.level
   }
 
   get levels(): KnownLevels {

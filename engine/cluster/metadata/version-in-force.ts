@@ -4,13 +4,13 @@
 import { type ClusterVersion, clusterVersionOf } from '#engine/catalog/cluster-version'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { isOlder, version } from '#engine/kernel/version'
-import { commandLevel } from './feature-levels.ts'
+import { commandLevel, oldestLevel } from './feature-levels.ts'
 import type { Topology } from './topology.ts'
 
 export const ownVersion: ClusterVersion = { version, level: commandLevel }
 
 /** The only release that did not record itself as the founder. */
-const firstRelease: ClusterVersion = { version: '0.1.0', level: 6 }
+const firstRelease: ClusterVersion = { version: '0.1.0', level: oldestLevel }
 
 export function versionInForce(
   { foundedBy }: Pick<Topology, 'foundedBy'>,

@@ -11,13 +11,13 @@ import {
   type ResultDetails,
 } from '#machine'
 import { definition, reservation, resultDetailFields } from './definition-codec.ts'
-import { usesNewFields } from './downgrade.ts'
+import { filterFields } from './field-levels.ts'
 import {
   bytes,
   type Codec,
-  type CommandFields,
   type Fields,
   flag,
+  type Introduction,
   layout,
   listOf,
   number,
@@ -28,9 +28,10 @@ import {
 } from './layout.ts'
 import { overlap, policy, source, step } from './schedule-codec.ts'
 
-export type { CommandFields }
+/** A command as it is stored in a log entry: `[code, ...fields]`. */
+export type CommandFields = readonly [number, ...unknown[]]
 
-const resultFields = layout<Omit<AttemptResult, 'resetsAttempts' | 'agesAnew' | 'isInterrupted'>>({
+export const result = layout<AttemptResult>({
   task: number,
   token: number,
   outcome: oneOf(namesByCode(attemptOutcomes, 'command'), 'outcome'),
@@ -41,91 +42,90 @@ const resultFields = layout<Omit<AttemptResult, 'resetsAttempts' | 'agesAnew' | 
   endedAtMs: number,
   retryAfterMs: number,
   jitter: number,
-  details: optional(layout<ResultDetails>(resultDetailFields), 0),
-  backoffMs: optional(number),
+  details: optional(layout<ResultDetails>(resultDetailFields), { since: 0, none: 0 }),
+  backoffMs: optional(number, { since: 0 }),
+  resetsAttempts: optional(flag, { since: 0, bit: 1 }),
+  agesAnew: optional(flag, { since: 6, bit: 2 }),
+  // Below its level the machine ignores it anyway (`stopsAreFree`).
+  isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
 })
 
-/** A result's options are bits of one field, which follows `backoffMs`. */
-const optionsField = 12
-const resetsAttemptsBit = 1
-const resetsAgeBit = 2
-const interruptedBit = 4
-
-const result: Codec<AttemptResult> = {
-  encode: (value) => {
-    const stored = resultFields.encode(value)
-    const bits =
-      (value.resetsAttempts ? resetsAttemptsBit : 0) |
-      (value.agesAnew ? resetsAgeBit : 0) |
-      (value.isInterrupted ? interruptedBit : 0)
-    if (value.backoffMs !== undefined && bits !== 0) stored.push(bits)
-    return stored
-  },
-  decode: (stored) => {
-    let value: AttemptResult = resultFields.decode(stored)
-    if (hasOption(stored, resetsAttemptsBit)) value = { ...value, resetsAttempts: true }
-    if (hasOption(stored, resetsAgeBit)) value = { ...value, agesAnew: true }
-    if (hasOption(stored, interruptedBit)) value = { ...value, isInterrupted: true }
-    return value
-  },
-}
-
-function hasOption(stored: unknown, bit: number): boolean {
-  return (((stored as number[])[optionsField] ?? 0) & bit) !== 0
-}
-
+/** `since`: the feature level that brought the command; 0: it is older than the first release. */
+type Numbered = { readonly code: number; readonly since: number }
 type Declarations = {
-  readonly [C in Command as C['type']]: { readonly code: number } & Fields<Omit<C, 'type'>>
+  readonly [C in Command as C['type']]: Numbered & Fields<Omit<C, 'type'>>
 }
 
 const target = { key: text, expectedVersion: number }
-const removal = { requestHash: number, memoryMs: number, creationMemoryMs: optional(number, 0) }
+const removal = {
+  requestHash: number,
+  memoryMs: number,
+  creationMemoryMs: optional(number, { since: 6, none: 0 }),
+}
 
 /** Each command is stored as its code, followed by its fields in this order. */
 const declared: Declarations = {
-  AdvanceClock: { code: 1, clockMs: number, sparesSessions: flag },
+  AdvanceClock: { code: 1, since: 0, clockMs: number, sparesSessions: flag },
   CreateTask: {
     code: 2,
+    since: 0,
     key: text,
     definition,
     requestHash: number,
-    reservation: optional(reservation, 0),
-    memoryMs: optional(number, 0),
+    reservation: optional(reservation, { since: 0, none: 0 }),
+    memoryMs: optional(number, { since: 0, none: 0 }),
   },
-  UpdateTask: { code: 3, ...target, definition, requestHash: number },
-  CancelTask: { code: 4, ...target, requestHash: number, reason: optional(text, 0) },
-  OpenSession: { code: 5, sessionId: number, nodeId: number, ttlMs: number },
-  RenewSession: { code: 6, sessionId: number },
-  CloseSession: { code: 7, sessionId: number },
+  UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number },
+  CancelTask: {
+    code: 4,
+    since: 0,
+    ...target,
+    requestHash: number,
+    reason: optional(text, { since: 0, none: 0 }),
+  },
+  OpenSession: { code: 5, since: 0, sessionId: number, nodeId: number, ttlMs: number },
+  RenewSession: { code: 6, since: 0, sessionId: number },
+  CloseSession: { code: 7, since: 0, sessionId: number },
   GrantLeases: {
     code: 8,
+    since: 0,
     sessionId: number,
     start: flag,
     keys: listOf(text),
-    worker: optional(text, 0),
+    worker: optional(text, { since: 0, none: 0 }),
   },
-  ExpireTasks: { code: 9, keys: listOf(text) },
-  CompleteAttempts: { code: 10, sessionId: number, results: listOf(result) },
-  RunTask: { code: 20, ...target, atMs: number, requestHash: number },
-  RescheduleTask: { code: 21, ...target, fireAtMs: number, requestHash: number },
+  ExpireTasks: { code: 9, since: 0, keys: listOf(text) },
+  CompleteAttempts: { code: 10, since: 0, sessionId: number, results: listOf(result) },
+  RunTask: { code: 20, since: 0, ...target, atMs: number, requestHash: number },
+  RescheduleTask: { code: 21, since: 0, ...target, fireAtMs: number, requestHash: number },
   RetryTask: {
     code: 22,
+    since: 0,
     ...target,
     fireAtMs: number,
-    definition: optional(definition, 0),
+    definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
   },
-  DeleteTask: { code: 23, ...target, force: flag, ...removal },
+  DeleteTask: { code: 23, since: 0, ...target, force: flag, ...removal },
   TouchLeases: {
     code: 24,
+    since: 0,
     sessionId: number,
-    items: listOf(layout({ task: number, token: number, started: flag, progress: optional(text) })),
+    items: listOf(
+      layout({
+        task: number,
+        token: number,
+        started: flag,
+        progress: optional(text, { since: 0 }),
+      }),
+    ),
   },
-  EndWaits: { code: 25, keys: listOf(text), notes: listOf(text) },
-  RaiseLevel: { code: 26, level: number },
-  StepSchedule: { code: 30, key: text, step },
+  EndWaits: { code: 25, since: 0, keys: listOf(text), notes: listOf(text) },
+  RaiseLevel: { code: 26, since: 10, level: number },
+  StepSchedule: { code: 30, since: 0, key: text, step },
   DefineSchedule: {
     code: 31,
+    since: 0,
     ...target,
     spec: bytes,
     template: definition,
@@ -134,13 +134,14 @@ const declared: Declarations = {
     settledMs: number,
     nextNominalMs: number,
     awaitsEnd: flag,
-    pause: optional(layout({ reason: text, by: text }), 0),
-    step: optional(step, 0),
+    pause: optional(layout({ reason: text, by: text }), { since: 0, none: 0 }),
+    step: optional(step, { since: 0, none: 0 }),
     updatesRuns: flag,
     requestHash: number,
   },
   PauseSchedule: {
     code: 32,
+    since: 0,
     ...target,
     reason: text,
     by: text,
@@ -149,6 +150,7 @@ const declared: Declarations = {
   },
   ResumeSchedule: {
     code: 33,
+    since: 0,
     ...target,
     atMs: number,
     catchUp: flag,
@@ -157,29 +159,31 @@ const declared: Declarations = {
   },
   TriggerSchedule: {
     code: 34,
+    since: 0,
     ...target,
     source: source as Codec<'MANUAL' | 'BACKFILL'>,
     runs: listOf(layout({ nominalMs: number, fireAtMs: number })),
     isExact: flag,
-    overlap: optional(overlap, -1),
-    definition: optional(definition, 0),
+    overlap: optional(overlap, { since: 0, none: -1 }),
+    definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
   },
-  RemoveSchedule: { code: 35, ...target, cancelsRuns: flag, ...removal },
+  RemoveSchedule: { code: 35, since: 0, ...target, cancelsRuns: flag, ...removal },
 }
 
 /** Schedule commands of builds before 0.1.0. No release proposes them. */
 const retiredCodes = [11, 12, 13]
 
-type CommandLayout = Codec<Command, CommandFields>
+type CommandLayout = Codec<Command, CommandFields> & Numbered
 const byType = new Map<string, CommandLayout>()
 const byCode: CommandLayout[] = []
-for (const [name, { code, ...fields }] of Object.entries(declared)) {
-  const type = { encode: () => code, decode: () => name }
-  const compiled = layout<{ type: string }>({ type, ...fields }) as unknown as CommandLayout
-  byType.set(name, compiled)
-  byCode[code] = compiled
+for (const [name, { code, since, ...fields }] of Object.entries(declared)) {
+  const type = { encode: () => code, decode: () => name, shape: { type: 'constant', value: name } }
+  const { encode, decode, shape } = layout<object>({ type, ...fields })
+  byCode[code] = { encode, decode, shape, code, since } as unknown as CommandLayout
+  byType.set(name, byCode[code])
 }
+export const commandLayouts = Object.fromEntries(byType) as Record<Command['type'], CommandLayout>
 
 export function commandToFields(command: Command): CommandFields {
   return (byType.get(command.type) as CommandLayout).encode(command)
@@ -199,8 +203,7 @@ export function commandFromFields(fields: CommandFields): Command {
   )
 }
 
-const { CreateTask, CompleteAttempts, DeleteTask, RemoveSchedule, RenewSession, TouchLeases } =
-  declared
+const { CompleteAttempts, RenewSession, TouchLeases } = declared
 const reportCodes = new Set([RenewSession.code, CompleteAttempts.code, TouchLeases.code])
 
 /** Whether all commands are reports of executors, for which no client waits. */
@@ -220,27 +223,30 @@ export function isWaitBegun(commands: readonly CommandFields[]): boolean {
 }
 
 const latestFormat = 3
+/** The format for the fields of a level. From level 9 on, entries are packed instead. */
+const formatByLevel: Readonly<Record<number, number>> = { 6: 2, 7: latestFormat }
 
 /** The lowest format that covers the commands: an older build stops there rather than diverge. */
 function formatOf(commands: readonly CommandFields[]): number {
-  if (commands.some(usesNewFields)) return latestFormat
-  return commands.some(needsFormat2) ? 2 : 1
+  let format = 1
+  const note = ({ since }: Pick<Introduction, 'since'>): boolean => {
+    format = Math.max(format, formatByLevel[since] ?? 1)
+    return true
+  }
+  for (const fields of commands) {
+    const known = byCode[fields[0]]
+    if (known === undefined) continue
+    const command = known.decode(fields)
+    filterFields(known.shape, command, note)
+    if (remembersHolder(command)) note({ since: 6 })
+  }
+  return format
 }
 
-/** The fields that 0.1.0 added: a remembered dedupe holder or creation, and a reset age. */
-function needsFormat2(command: CommandFields): boolean {
-  switch (command[0]) {
-    case CreateTask.code:
-      if (command.length <= 5 || !Array.isArray(command[4])) return false
-      return reservation.decode(command[4]).onConflict === 'RETURN_EXISTING'
-    case CompleteAttempts.code:
-      return (command[2] as unknown[]).some((stored) => hasOption(stored, resetsAgeBit))
-    case DeleteTask.code:
-    case RemoveSchedule.code:
-      return command.length > 6
-    default:
-      return false
-  }
+/** No new field, but a new use of `memoryMs`. */
+function remembersHolder(command: Command): boolean {
+  if (command.type !== 'CreateTask' || command.memoryMs === undefined) return false
+  return command.reservation?.onConflict === 'RETURN_EXISTING'
 }
 
 export function encodeBatch(atMs: number, commands: readonly CommandFields[]): Uint8Array {

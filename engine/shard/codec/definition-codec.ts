@@ -16,6 +16,7 @@ import {
 import {
   bytes,
   type Codec,
+  declaredBelow,
   type Fields,
   flag,
   type Layout,
@@ -24,6 +25,7 @@ import {
   oneOf,
   optional,
   recordLayout,
+  sameIn,
   text,
 } from './layout.ts'
 
@@ -68,51 +70,46 @@ const retryFields = recordLayout<RetryPolicy>(6, {
   maxAgeMs: number,
 })
 
+const isSamePolicy = sameIn<RetryPolicy>(Object.keys(retryFields.shape.fields))
+
 const retry: Codec<RetryPolicy> = {
   encode: (policy) => (isSamePolicy(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
   decode: (stored) => (stored === 0 ? firstRetryPolicy : sharedPolicy(retryFields.decode(stored))),
+  shape: {
+    ...retryFields.shape,
+    intern: sharedPolicy,
+    note: 'or 0 for the default of 0.1.0: ten attempts, with waits of up to an hour',
+  },
 }
 
 /** Most tasks have the default: a million of them should share one object. */
-export function sharedPolicy(policy: RetryPolicy): RetryPolicy {
+function sharedPolicy(policy: RetryPolicy): RetryPolicy {
   return isSamePolicy(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
-}
-
-export function isSamePolicy(one: RetryPolicy, other: RetryPolicy): boolean {
-  if (one === other) return true
-  return (
-    one.maxAttempts === other.maxAttempts &&
-    one.minBackoffMs === other.minBackoffMs &&
-    one.maxBackoffMs === other.maxBackoffMs &&
-    one.multiplierPercent === other.multiplierPercent &&
-    one.jitterPercent === other.jitterPercent &&
-    one.maxAgeMs === other.maxAgeMs
-  )
 }
 
 export const taskState = oneOf(countedStates, 'state')
 export const callbackEvent = oneOf(callbackEvents, 'callback event')
 
-export const callback = recordLayout<Callback>(3, {
+export const callbackFields: Fields<Callback> = {
   events: listOf(callbackEvent),
   includesPayload: flag,
-  // Recursive: `definition` is declared below.
-  definition: { encode: (own) => definition.encode(own), decode: (own) => definition.decode(own) },
-})
+  definition: declaredBelow(() => definition),
+}
+export const callback = recordLayout<Callback>(3, callbackFields)
 
 export const definitionExtra = recordLayout<DefinitionExtra>(8, {
   jitterMs: number,
   basicSpec: bytes,
   callbacks: listOf(callback),
-  concurrencyKey: optional(text, ''),
-  retentions: optional(
-    listOf(recordLayout(2, { state: taskState, ms: number })),
-    [],
-    (list: unknown[], fields) => list.length === 0 && list !== fields.at(-1),
-  ),
-  handler: optional(text, 0),
-  fairness: optional(recordLayout(2, { key: text, weight: number }), 0),
-  orderingKey: optional(text),
+  concurrencyKey: optional(text, { since: 0, none: '' }),
+  retentions: optional(listOf(recordLayout(2, { state: taskState, ms: number })), {
+    since: 0,
+    none: [],
+    isNone: (list: unknown[], fields) => list.length === 0 && list !== fields.at(-1),
+  }),
+  handler: optional(text, { since: 0, none: 0 }),
+  fairness: optional(recordLayout(2, { key: text, weight: number }), { since: 0, none: 0 }),
+  orderingKey: optional(text, { since: 0 }),
 })
 
 export const definition: Layout<TaskDefinition> = recordLayout<TaskDefinition>(10, {
@@ -125,14 +122,14 @@ export const definition: Layout<TaskDefinition> = recordLayout<TaskDefinition>(1
   guarantee: oneOf(deliveryGuarantees, 'delivery guarantee'),
   retentionMs: number,
   spec: bytes,
-  extra: optional(definitionExtra),
+  extra: optional(definitionExtra, { since: 0 }),
 })
 
 export const reservation = recordLayout<Reservation>(4, {
   key: text,
   windowMs: number,
   onConflict: oneOf(dedupeConflicts, 'dedupe conflict policy'),
-  maxWaitMs: optional(number),
+  maxWaitMs: optional(number, { since: 7, isDroppable: true }),
 })
 
 export const resultDetailFields: Fields<ResultDetails> = {

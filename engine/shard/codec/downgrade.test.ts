@@ -3,12 +3,18 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { defined } from '#base/assert'
+import { SchedulerError } from '#engine/kernel/errors'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import { type CommandFields, commandFromFields, commandToFields } from './command-codec.ts'
 import { downgrade } from './downgrade.ts'
 
-const older = (command: Command): Command => commandFromFields(downgrade(commandToFields(command)))
+function older(command: Command, level = 6): Command | string {
+  const known = downgrade([commandToFields(command)], level)
+  if (known instanceof SchedulerError) return `${known.code}: ${known.message}`
+  return commandFromFields(defined(known[0], 'one command'))
+}
 
 const named = { type: 'CreateTask', key: 'default/a' } as const
 const create = { ...named, definition: anyDefinition, requestHash: 7 }
@@ -30,5 +36,29 @@ test('TOPOLOGY-17: what an older build says itself is the same, byte for byte', 
     commandToFields(create),
     commandToFields({ type: 'RenewSession', sessionId: 1 }),
   ]
-  assert.deepEqual(said.map(downgrade), said)
+  assert.deepEqual(downgrade(said, 6), said)
+})
+
+test('TOPOLOGY-17: each field stays from its own level on', () => {
+  const bounded = { ...create, reservation: { ...reservation, maxWaitMs: 5 } }
+  assert.deepEqual(older(bounded, 7), bounded)
+  const times = { startedAtMs: 1, endedAtMs: 2, retryAfterMs: 0, backoffMs: 0, jitter: 0 }
+  const said = { outcome: 'BROKEN_OFF', status: 0, error: '', response: Buffer.of() } as const
+  const plain = { task: 1, token: 1, ...said, ...times }
+  const report = { type: 'CompleteAttempts', sessionId: 1 } as const
+  const interrupted = { ...report, results: [plain, { ...plain, isInterrupted: true }] }
+  assert.deepEqual(older(interrupted, 9), { ...report, results: [plain, plain] })
+  assert.deepEqual(older(interrupted, 10), interrupted)
+})
+
+test('TOPOLOGY-17: a later command, or a field that must not be dropped, is refused by name', () => {
+  const raise = { type: 'RaiseLevel', level: 10 } as const
+  assert.match(older(raise, 9) as string, /^UPGRADE_NOT_FINALIZED: RaiseLevel is new.*finalize/)
+  const run = { type: 'run', nominalMs: 1, fireAtMs: 1, source: 'CATCHUP', isOwed: true } as const
+  const expected = { expectedVersion: 1, expectedNextMs: 1, expectedEndMs: 0 }
+  const next = { settledMs: 1, nextNominalMs: 2, awaitsEnd: false, lookAtMs: 0, backlog: undefined }
+  const step = { ...expected, items: [run], ...next }
+  const owed = { type: 'StepSchedule', key: 'default/s', step } as const
+  assert.match(older(owed, 9) as string, /^UPGRADE_NOT_FINALIZED: isOwed in StepSchedule is new/)
+  for (const command of [raise, owed]) assert.deepEqual(older(command, 10), command)
 })

@@ -1,16 +1,39 @@
-// Rolling upgrades: downgrades commands until the cluster's feature level is raised. An older node
-// would ignore fields that it does not know, and its replicas would diverge (TOPOLOGY-17). When
-// `commandLevel` is next raised for a shard command, the new fields replace those named here.
+// Rolling upgrades: fits commands to the cluster's feature level. An older node would ignore a
+// field that it does not know, and its replicas would diverge (TOPOLOGY-17). The levels of commands
+// and fields stand in their layouts.
 
-import type { CommandFields } from './layout.ts'
+import { SchedulerError } from '#engine/kernel/errors'
+import {
+  type CommandFields,
+  commandFromFields,
+  commandLayouts,
+  commandToFields,
+} from './command-codec.ts'
+import { filterFields, newestLevelIn } from './field-levels.ts'
 
-/** Whether an older build would apply it differently: a CreateTask that has `maxWaitMs`. */
-export function usesNewFields(command: CommandFields): boolean {
-  return command[0] === 2 && (command[4] as unknown[] | null | undefined)?.[3] !== undefined
-}
+const newestLevel = newestLevelIn(Object.values(commandLayouts))
 
-export function downgrade(command: CommandFields): CommandFields {
-  if (!usesNewFields(command)) return command
-  const [code, key, definition, requestHash, reservation, ...rest] = command
-  return [code, key, definition, requestHash, (reservation as unknown[]).slice(0, 3), ...rest]
+/**
+ * The commands without the fields that came after `level`. If one of those must not be dropped, or
+ * a command itself came later, the refusal of them all.
+ */
+export function downgrade(
+  commands: readonly CommandFields[],
+  level: number,
+): readonly CommandFields[] | SchedulerError {
+  if (level >= newestLevel) return commands
+  let tooNew: string | undefined
+  const known = commands.map((fields) => {
+    const command = commandFromFields(fields)
+    const layout = commandLayouts[command.type]
+    if (layout.since > level) tooNew ??= command.type
+    const kept = filterFields(layout.shape, command, ({ since, isDroppable }, name) => {
+      if (since > level && !isDroppable) tooNew ??= `${name} in ${command.type}`
+      return since <= level
+    })
+    return kept === command ? fields : commandToFields(kept)
+  })
+  if (tooNew === undefined) return known
+  const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
+  return new SchedulerError('UPGRADE_NOT_FINALIZED', `${tooNew} is new in this version: ${remedy}`)
 }

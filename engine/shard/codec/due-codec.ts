@@ -11,7 +11,7 @@ const dueExtra = recordLayout<DueExtra>(4, {
   queue: text,
   fairnessKey: text,
   weight: number,
-  turn: optional(recordLayout(3, { among: text, atMs: number, isBetween: flag })),
+  turn: optional(recordLayout(3, { among: text, atMs: number, isBetween: flag }), { since: 0 }),
 })
 
 export function encodeDueValue({ kind, priority, key, extra }: DueRow): Uint8Array {

@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { flag, number, oneOf, optional, recordLayout, text } from './layout.ts'
+import { PackedReader, PackedWriter } from './byte-cursor.ts'
+import { flag, layout, listOf, number, oneOf, optional, recordLayout, text } from './layout.ts'
+import { packed } from './packed-layout.ts'
 
 interface Sample {
   readonly lane?: number
@@ -12,10 +14,10 @@ interface Sample {
 }
 
 const fields = {
-  lane: optional(number, -1),
+  lane: optional(number, { since: 0, none: -1 }),
   isSet: flag,
-  name: optional(text, 0),
-  waitMs: optional(number),
+  name: optional(text, { since: 0, none: 0 }),
+  waitMs: optional(number, { since: 0 }),
 }
 
 test('absent fields are left off the end, and stored as placeholders elsewhere', () => {
@@ -29,6 +31,48 @@ test('absent fields are left off the end, and stored as placeholders elsewhere',
     assert.deepEqual(sample.encode(value), stored)
     assert.deepEqual(sample.decode(stored), value)
   }
+})
+
+test('without a placeholder of its own, an absent field stays absent before a present one', () => {
+  const sample = layout<{ waitMs?: number; isA?: boolean; isB?: boolean; name?: string }>({
+    waitMs: optional(number, { since: 0 }),
+    isA: optional(flag, { since: 0, bit: 1 }),
+    isB: optional(flag, { since: 0, bit: 2 }),
+    name: optional(text, { since: 0 }),
+  })
+  for (const [value, stored] of [
+    [{ name: 'a' }, [null, 0, 'a']],
+    [{ waitMs: 0, isB: true }, [0, 2]],
+  ] as const) {
+    assert.deepEqual(sample.encode(value), stored)
+    assert.deepEqual(sample.decode(stored), value)
+  }
+})
+
+test('FORMAT-3: a value with a field that its packing does not list does not fit', () => {
+  const inner = recordLayout<Sample>(4, fields)
+  type Outer = { readonly one: Sample; readonly other?: Sample; readonly many: readonly Sample[] }
+  const outer = layout<Outer>({
+    one: inner,
+    many: listOf(inner),
+    other: optional(inner, { since: 0 }),
+  })
+  const item = packed<Sample>(inner, { flags: ['isSet', 'lane'], body: { lane: 'compact' } })
+  const { fits, write, read } = packed<Outer>(outer, {
+    flags: ['other', 'other.isSet'],
+    body: { 'one.isSet': 'byte', many: item },
+  })
+  const plain = { isSet: true }
+  const usual = { one: plain, many: [{ isSet: false, lane: 0 }, plain], other: plain }
+  const out = new PackedWriter()
+  write(out, usual)
+  assert.ok(fits(usual))
+  assert.deepEqual(read(new PackedReader(out.lend())), usual)
+  const more = { ...plain, waitMs: 0 }
+  for (const change of [{ one: more }, { other: more }, { many: [plain, more] }]) {
+    assert.equal(fits({ ...usual, ...change }), false, Object.keys(change).join())
+  }
+  assert.throws(() => packed<Sample>(inner, { body: {} }), /the required field isSet is packed/)
 })
 
 test('a wrong field count fails when the layout is declared', () => {

@@ -2,6 +2,9 @@
 // A field's position in the declaration is its position in the array, so it is a stored format:
 // never reorder fields, only append optional ones. Readers ignore fields that they do not know.
 // Values are not validated here: they come from this code, and checksums cover them.
+//
+// Each codec also describes itself. The packed forms (packed-layout.ts), the commands for older
+// nodes (downgrade.ts) and the manual's tables are derived from these shapes.
 
 import { compileFunction } from 'node:vm'
 import { Packr } from 'msgpackr'
@@ -9,20 +12,55 @@ import { assert, AssertionFailure } from '#base/assert'
 
 export const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 
-/** A command as it is stored in a log entry: `[code, ...fields]`. */
-export type CommandFields = readonly [number, ...unknown[]]
-
 export interface Codec<T, Stored = unknown> {
   readonly encode: (value: T) => Stored
   readonly decode: (stored: unknown) => T
+  readonly shape: Shape
 }
 
-export type Layout<T> = Codec<T, unknown[]>
+export type Shape =
+  | { readonly type: 'plain' | 'flag' }
+  | { readonly type: 'constant'; readonly value: string }
+  | { readonly type: 'oneOf'; readonly names: readonly string[]; readonly what: string }
+  | { readonly type: 'list'; readonly item: Described }
+  | { readonly type: 'orNone'; readonly item: Described; readonly none: number }
+  | { readonly type: 'union'; readonly byType: Readonly<Record<string, Described>> }
+  | RecordShape
 
-interface Optional<T> {
-  readonly codec: Codec<T>
-  readonly placeholder: unknown
-  readonly isPlaceholder: (stored: never, fields: readonly unknown[]) => boolean
+export interface RecordShape {
+  readonly type: 'record'
+  readonly fields: Readonly<Record<string, Field>>
+  /** Replaces a value that was read by an equal one that many records share. */
+  readonly intern?: (value: never) => unknown
+  /** For the manual: how it is stored, if not simply as the array of its fields. */
+  readonly note?: string
+}
+
+export type Described = Pick<Codec<unknown>, 'shape'>
+export type Field = Described & Partial<Pick<Optional<unknown>, 'optional'>>
+export type Layout<T> = Codec<T, unknown[]> & { readonly shape: RecordShape }
+
+export interface Introduction {
+  /** The feature level that brought it; 0: it is older than the first release. */
+  readonly since: number
+  /**
+   * Below that level, a command is proposed without the field. Otherwise it is refused, which is
+   * right whenever it would then do something else than was asked.
+   */
+  readonly isDroppable?: true
+}
+
+interface Presence extends Introduction {
+  /** Stored for an absent value when a later field is present. Default: nil. */
+  readonly none?: unknown
+  readonly isNone?: (stored: never, fields: readonly unknown[]) => boolean
+  /** It is this bit of a number, which the bits declared next to it share. */
+  readonly bit?: number
+}
+
+type Optional<T> = Omit<Codec<T>, 'encode'> & {
+  readonly encodePresent: Codec<T>['encode']
+  readonly optional: Presence
 }
 
 /** One codec for each property of `T`, so that the compiler finds a forgotten one. */
@@ -30,14 +68,20 @@ export type Fields<T> = {
   readonly [K in keyof T]-?: object extends Pick<T, K> ? Optional<NonNullable<T[K]>> : Codec<T[K]>
 }
 
-const identity: Codec<unknown> = { encode: (value) => value, decode: (stored) => stored }
+const same = <T>(value: unknown): T => value as T
 
 /** For values that msgpack stores as they are. */
-export const verbatim = <T>(): Codec<T> => identity as Codec<T>
+export const verbatim = <T>(shape: Shape = { type: 'plain' }): Codec<T> => {
+  return { encode: same, decode: same, shape }
+}
 export const number = verbatim<number>()
 export const text = verbatim<string>()
 export const bytes = verbatim<Uint8Array>()
-export const flag: Codec<boolean> = { encode: (on) => (on ? 1 : 0), decode: (bit) => bit === 1 }
+export const flag: Codec<boolean> = {
+  encode: (on) => (on ? 1 : 0),
+  decode: (stored) => stored === 1,
+  shape: { type: 'flag' },
+}
 
 /** A name, stored as its position in `names`. */
 export function oneOf<T extends string>(names: readonly T[], what: string): Codec<T, number> {
@@ -48,36 +92,44 @@ export function oneOf<T extends string>(names: readonly T[], what: string): Code
       if (name !== undefined) return name
       throw new AssertionFailure(`a stored ${what} is known: ${code as number}`)
     },
+    shape: { type: 'oneOf', names, what },
   }
 }
 
 export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
-  if (item === identity) return verbatim()
+  const shape = { type: 'list', item } as const
+  if (item.encode === same) return verbatim(shape)
   return {
     encode: (values) => values.map(item.encode),
     decode: (stored) => (stored as unknown[]).map(item.decode),
+    shape,
   }
 }
 
 /** A required property whose value may be undefined, which is stored as `none`. */
-export function orNone<T>(codec: Codec<T>, none = 0): Codec<T | undefined> {
+export function orNone<T>(item: Codec<T>, none = 0): Codec<T | undefined> {
   return {
-    encode: (value) => (value === undefined ? none : codec.encode(value)),
-    decode: (stored) => (stored === none ? undefined : codec.decode(stored)),
+    encode: (value) => (value === undefined ? none : item.encode(value)),
+    decode: (stored) => (stored === none ? undefined : item.decode(stored)),
+    shape: { type: 'orNone', item, none },
   }
 }
 
-/**
- * An optional property. If it is absent, it is left off the end of the array, or stored as
- * `placeholder` when a later field is present. Without a placeholder, 0 fills the gap and is read
- * back as a value.
- */
-export function optional<T>(
-  codec: Codec<T>,
-  placeholder?: unknown,
-  isPlaceholder: Optional<T>['isPlaceholder'] = (stored) => stored === placeholder,
-): Optional<T> {
-  return { codec, placeholder: placeholder ?? 0, isPlaceholder }
+/** For a record that contains itself. */
+export function declaredBelow<T>(codec: () => Codec<T>): Codec<T> {
+  return {
+    encode: (value) => codec().encode(value),
+    decode: (stored) => codec().decode(stored),
+    get shape() {
+      return codec().shape
+    },
+  }
+}
+
+/** An optional property. If it and all later ones are absent, it is left off the array. */
+export function optional<T>(codec: Codec<T>, presence: Presence): Optional<T> {
+  const { encode, decode, shape } = codec
+  return { encodePresent: encode, decode, shape, optional: presence }
 }
 
 /**
@@ -94,42 +146,83 @@ export function recordLayout<T>(fieldCount: number, fields: NoInfer<Fields<T>>):
  * Every task passes through several layouts, so each is compiled to straight-line code instead of
  * looping over its fields. `{ key: text, force: flag }` becomes, in effect:
  *
- *     encode: (value) => [value.key, field1.encode(value.force)]
- *     decode: (stored) => ({ key: stored[0], force: field1.decode(stored[1]) })
- *
- * The source is built from the declared property names only, never from data.
+ *     encode: (value) => [value.key, force.encode(value.force)]
+ *     decode: (stored) => ({ key: stored[0], force: force.decode(stored[1]) })
  */
-export function layout<T>(fields: NoInfer<Fields<T>>): Layout<T> {
-  const declared = Object.values<object>(fields as Record<string, object>)
-  const parts = Object.keys(fields).map((name, at) => sourceOf(name, at, declared[at] as object))
-  const tailFrom = parts.findLastIndex((part) => !part.isOptional) + 1
+export function layout<T>(declared: NoInfer<Fields<T>>): Layout<T> {
+  const fields = declared as RecordShape['fields']
+  const parts = positionsOf(fields).map((names, at) => sourceOf(fields, names, at))
+  const tailFrom = parts.findLastIndex((part) => part.isPresent === undefined) + 1
   const tail = parts.slice(tailFrom).map(({ write }, at, all) => {
-    const isNeeded = all.slice(at).map(({ name }) => `value.${name} !== undefined`)
+    const isNeeded = all.slice(at).map((part) => part.isPresent)
     return `if (${isNeeded.join(' || ')}) stored.push(${write})`
   })
   const head = parts.slice(0, tailFrom).map((part) => part.write)
-  const required = parts.filter((part) => !part.isOptional).map((part) => part.read)
-  const optionals = parts.filter((part) => part.isOptional).map((part) => part.read)
-  const source = `
-    const [${parts.map((_, at) => `field${at}`).join()}] = declared
-    return {
-      encode(value) { const stored = [${head.join()}]; ${tail.join(';')}; return stored },
-      decode(stored) { const value = { ${required.join()} }; ${optionals.join(';')}; return value },
-    }`
-  const build = compileFunction(source, ['declared']) as (declared: unknown) => Layout<T>
-  return build(declared)
+  const required = parts.filter((part) => !part.isPresent).map((part) => part.read)
+  const optionals = parts.filter((part) => part.isPresent).map((part) => part.read)
+  const source = `return {
+    encode(value) { const stored = [${head.join()}]; ${tail.join(';')}; return stored },
+    decode(stored) { const value = { ${required.join()} }; ${optionals.join(';')}; return value },
+  }`
+  const scope = Object.fromEntries(Object.entries(fields).map(([name, one]) => [`$${name}`, one]))
+  const { encode, decode } = compile<Layout<T>>(source, scope)
+  return { encode, decode, shape: { type: 'record', fields } }
 }
 
-/** The source code that writes and reads one field. */
-function sourceOf(name: string, at: number, declared: object) {
-  const [field, value, stored] = [`field${at}`, `value.${name}`, `stored[${at}]`]
-  if ('codec' in declared) {
-    const isPresent = `${stored} !== undefined && !${field}.isPlaceholder(${stored}, stored)`
-    const write = `${value} === undefined ? ${field}.placeholder : ${field}.codec.encode(${value})`
-    const read = `if (${isPresent}) ${value} = ${field}.codec.decode(${stored})`
-    return { name, isOptional: true, write, read }
+/** Runs source code that is built from declared names only, never from data. */
+export function compile<T>(source: string, scope: Readonly<Record<string, unknown>>): T {
+  const constants = `const { ${Object.keys(scope).join()} } = scope;`
+  return (compileFunction(constants + source, ['scope']) as (scope: unknown) => T)(scope)
+}
+
+/** The names at each position of the array: one, or those of several bits. */
+export function positionsOf(fields: RecordShape['fields']): string[][] {
+  const positions: string[][] = []
+  for (const [name, field] of Object.entries(fields)) {
+    if ((field.optional?.bit ?? 1) === 1) positions.push([])
+    positions.at(-1)?.push(name)
   }
-  const write = declared === identity ? value : `${field}.encode(${value})`
-  const read = declared === identity ? stored : `${field}.decode(${stored})`
-  return { name, isOptional: false, write, read: `${name}: ${read}` }
+  return positions
+}
+
+/** The source code that writes and reads one position. */
+function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: number) {
+  const [name = ''] = names
+  const declared = fields[name] as Field & Partial<Codec<unknown>>
+  const [field, value, stored] = [`$${name}`, `value.${name}`, `stored[${at}]`]
+  const isVerbatim = declared.decode === same
+  const decoded = isVerbatim ? stored : `${field}.decode(${stored})`
+  if (declared.optional === undefined) {
+    return { write: isVerbatim ? value : `${field}.encode(${value})`, read: `${name}: ${decoded}` }
+  }
+  if (declared.optional.bit !== undefined) {
+    const bits = names.map((one) => [`value.${one}`, fields[one]?.optional?.bit] as const)
+    return {
+      isPresent: bits.map(([one]) => `${one} === true`).join(' || '),
+      write: bits.map(([one, bit]) => `(${one} === true ? ${bit} : 0)`).join(' | '),
+      read: bits.map(([one, bit]) => `if (${stored} & ${bit}) ${one} = true`).join(';'),
+    }
+  }
+  const none = JSON.stringify(declared.optional.none ?? null)
+  const isNone = declared.optional.isNone
+    ? `${field}.optional.isNone(${stored}, stored)`
+    : `${stored} === ${none}`
+  return {
+    isPresent: `${value} !== undefined`,
+    write: `${value} === undefined ? ${none} : ${field}.encodePresent(${value})`,
+    read: `if (${stored} !== undefined && !(${isNone})) ${value} = ${decoded}`,
+  }
+}
+
+/** Compiles a comparison by `===` of these properties, which may be paths such as `a.b`. */
+export function sameIn<T>(paths: readonly string[]): (a: T, b: T) => boolean {
+  const tests = paths.map((path) => `a.${path} === b.${path}`)
+  return compile(`return (a, b) => a === b || (${tests.join(' && ')})`, {})
+}
+
+/** The codecs and fields directly within a shape. */
+export function partsOf(shape: Shape): Field[] {
+  if (shape.type === 'record') return Object.values(shape.fields)
+  if (shape.type === 'union') return Object.values(shape.byType)
+  return 'item' in shape ? [shape.item] : []
 }

@@ -38,13 +38,14 @@ export function decodeTask(stored: Uint8Array, expectedKey?: string): TaskRecord
   return task.decode(packr.unpack(stored))
 }
 
-const reservationRecord = recordLayout<ReservationRecord>(6, {
+export const reservationRecord = recordLayout<ReservationRecord>(6, {
   key: text,
   number,
   task: text,
   untilMs: number,
-  attempt: optional(number),
-  cancelled: optional(number),
+  // Before `cancelled`, an absent one is read back as 0.
+  attempt: optional(number, { since: 0, none: 0, isNone: () => false }),
+  cancelled: optional(number, { since: 0 }),
 })
 
 export function encodeReservation(record: ReservationRecord): Uint8Array {
@@ -55,7 +56,7 @@ export function decodeReservation(stored: Uint8Array): ReservationRecord {
   return reservationRecord.decode(packr.unpack(stored))
 }
 
-const schedule = recordLayout<ScheduleRecord>(13, {
+export const schedule = recordLayout<ScheduleRecord>(13, {
   key: text,
   number,
   version: number,
@@ -68,7 +69,7 @@ const schedule = recordLayout<ScheduleRecord>(13, {
   createdAtMs: number,
   updatedAtMs: number,
   requests,
-  life: optional(life),
+  life: optional(life, { since: 0 }),
 })
 
 export function encodeSchedule(record: ScheduleRecord): Uint8Array {
@@ -101,7 +102,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(15, {
+export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(15, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -119,12 +120,18 @@ const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(15, 
     learnersNext: numbers,
     autoLeave: flag,
   }),
-  counts: optional(listOf(recordLayout(3, { namespace: text, queue: text, counts: numbers })), 0),
-  payloadBytes: optional(verbatim(), 0),
-  creationsUntilMs: optional(number, 0),
-  backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text }), 0),
-  level: optional(number, 0),
-  lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number })),
+  counts: optional(listOf(recordLayout(3, { namespace: text, queue: text, counts: numbers })), {
+    since: 0,
+    none: 0,
+  }),
+  payloadBytes: optional(verbatim(), { since: 0, none: 0 }),
+  creationsUntilMs: optional(number, { since: 0, none: 0 }),
+  backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text }), {
+    since: 9,
+    none: 0,
+  }),
+  level: optional(number, { since: 10, none: 0 }),
+  lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number }), { since: 10 }),
 })
 
 /** The format goes in front: there a build without formats fails rather than skip it. */

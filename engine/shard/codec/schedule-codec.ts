@@ -16,10 +16,11 @@ import {
   type StepItem,
   type TaskOrigin,
 } from '#machine'
-import { callback, definition } from './definition-codec.ts'
+import { callback, callbackFields, definition } from './definition-codec.ts'
 import {
   bytes,
   type Codec,
+  type Fields,
   flag,
   layout,
   listOf,
@@ -41,13 +42,13 @@ const run = recordLayout<RunOrigin>(6, {
   missedCount: number,
   firstMissedMs: number,
   skipReason,
-  times: optional(bytes),
+  times: optional(bytes, { since: 0 }),
 })
 
 export const origin = recordLayout<TaskOrigin>(3, {
   scheduleKey: text,
   nominalMs: number,
-  run: optional(run),
+  run: optional(run, { since: 0 }),
 })
 
 const scheduleCallback: Codec<ScheduleCallback> = {
@@ -55,6 +56,11 @@ const scheduleCallback: Codec<ScheduleCallback> = {
   decode: (stored) => {
     const [failures, rest] = stored as [number, unknown]
     return { ...callback.decode(rest), failures }
+  },
+  shape: {
+    type: 'record',
+    fields: { failures: number, ...callbackFields } satisfies Fields<ScheduleCallback>,
+    note: 'the fields after `failures` are an array of their own',
   },
 }
 
@@ -84,8 +90,8 @@ const bufferedRun = recordLayout<BufferedRun>(7, {
   source,
   missedCount: number,
   firstMissedMs: number,
-  definition: optional(definition, 0),
-  isOwed: optional(flag),
+  definition: optional(definition, { since: 0, none: 0 }),
+  isOwed: optional(flag, { since: 10 }),
 })
 
 const counts = recordLayout<ScheduleCounts>(7, {
@@ -125,11 +131,12 @@ export const life = recordLayout<ScheduleLife>(22, {
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
 
-const runItem = layout<Item<'run'>>({
+/** It must not get a fifth field: see `item`. */
+const runItem = recordLayout<Item<'run'>>(4, {
   nominalMs: number,
   fireAtMs: number,
   source,
-  isOwed: optional(flag),
+  isOwed: optional(flag, { since: 10 }),
 })
 const skipItem = layout<Item<'skip'>>({
   firstMs: number,
@@ -146,6 +153,7 @@ const item: Codec<StepItem> = {
     (stored as unknown[]).length < 5
       ? { type: 'run', ...runItem.decode(stored) }
       : { type: 'skip', ...skipItem.decode(stored) },
+  shape: { type: 'union', byType: { run: runItem, skip: skipItem } },
 }
 
 export const step = layout<ScheduleStep>({

@@ -26,6 +26,7 @@ import {
 } from './definition-codec.ts'
 import {
   bytes,
+  declaredBelow,
   flag,
   type Layout,
   listOf,
@@ -45,7 +46,7 @@ const details = recordLayout<AttemptDetails>(7, {
   nextAttemptAtMs: number,
 })
 
-const attempt = recordLayout<AttemptRecord>(12, {
+export const attempt = recordLayout<AttemptRecord>(12, {
   attempt: number,
   token: number,
   sessionId: number,
@@ -56,8 +57,8 @@ const attempt = recordLayout<AttemptRecord>(12, {
   status: number,
   error: text,
   response: bytes,
-  details: optional(details, 0),
-  worker: optional(text),
+  details: optional(details, { since: 0, none: 0 }),
+  worker: optional(text, { since: 0 }),
 })
 
 const lease = recordLayout<Lease>(10, {
@@ -67,22 +68,24 @@ const lease = recordLayout<Lease>(10, {
   attempt: number,
   grantedAtMs: number,
   deadlineMs: number,
-  worker: optional(text, ''),
-  startedAtMs: optional(number, 0),
-  progress: optional(text, 0),
-  expiresAtMs: optional(number, 0),
+  worker: optional(text, { since: 0, none: '' }),
+  startedAtMs: optional(number, { since: 0, none: 0 }),
+  progress: optional(text, { since: 0, none: 0 }),
+  expiresAtMs: optional(number, { since: 0, none: 0 }),
 })
 
-export const requests = listOf(
-  recordLayout<IdempotencyRecord>(3, { hash: number, version: number, attempt: number }),
-)
+export const request = recordLayout<IdempotencyRecord>(3, {
+  hash: number,
+  version: number,
+  attempt: number,
+})
+export const requests = listOf(request)
 
 const cause = recordLayout<CallbackCause>(4, {
   event: callbackEvent,
   includesPayload: flag,
   atMs: number,
-  // Recursive: `task` is declared below.
-  task: { encode: (value) => task.encode(value), decode: (stored) => task.decode(stored) },
+  task: declaredBelow(() => task),
 })
 
 const released = recordLayout<ReleasedAttempt>(2, {
@@ -97,12 +100,17 @@ const extra = recordLayout<TaskExtra>(9, {
   attemptsBefore: number,
   reservation: orNone(reservation),
   cause: orNone(cause),
-  isReplaced: optional(flag, 0),
+  isReplaced: optional(flag, { since: 0, none: 0 }),
   // No lease has the token 0.
-  released: optional(released, [0, 0], (stored: number[]) => stored[0] === 0),
-  agesFromMs: optional(number),
+  released: optional(released, {
+    since: 0,
+    none: [0, 0],
+    isNone: (stored: number[]) => stored[0] === 0,
+  }),
+  agesFromMs: optional(number, { since: 0 }),
 })
 
+/** In the order of `initialTask`, so that V8 gives all records one shape. */
 export const task: Layout<TaskRecord> = recordLayout<TaskRecord>(16, {
   key: text,
   number,
@@ -119,7 +127,7 @@ export const task: Layout<TaskRecord> = recordLayout<TaskRecord>(16, {
   endReason: oneOf(endReasons, 'end reason'),
   requests,
   origin: orNone(origin),
-  extra: optional(extra),
+  extra: optional(extra, { since: 0 }),
 })
 
 export interface RareParts {

@@ -1,17 +1,19 @@
 // Prints a stored task record for people who debug a state: each field of a packed head with its
-// place, then the rest.
+// offset, then the rest.
 
 import { inspect } from 'node:util'
-import { headBytes, headPlaces, packedFormat } from './packed-task.ts'
+import { packedFormat, packedTask } from './packed-task.ts'
 import { decodeTask } from './record-codec.ts'
 
 export function taskText(stored: Uint8Array): string {
   const task = decodeTask(stored)
   if (stored[0] !== packedFormat) return `format 1, ${stored.length} bytes\n${shown(task)}`
+  const { headOffsets, headBytes } = packedTask
   const view = new DataView(stored.buffer, stored.byteOffset, headBytes)
-  const lines = Object.entries(headPlaces).map(([name, at], position, all) => {
+  const lines = Object.entries(headOffsets).map(([path, at], position, all) => {
     const size = (all[position + 1]?.[1] ?? headBytes) - at
     const value = size === 1 ? view.getUint8(at) : view.getFloat64(at, true)
+    const name = path.replace(/^definition\.(retry\.)?/, '')
     return `${String(at).padStart(3)} ${name.padEnd(18)} ${value}`
   })
   const { key, requests, attempts, lease, origin, extra, definition } = task

@@ -1,37 +1,49 @@
 // Commands and records as fast-check draws them, whole types at a time: what a type
 // gains, the compiler asks for here.
-// Owns: the arbitraries.  Does not: judge (the tests do).
 
 import fc from 'fast-check'
-import type {
-  AttemptDetails,
-  AttemptRecord,
-  AttemptResult,
-  CallbackCause,
-  CancelTask,
-  Command,
-  CreateTask,
-  DefinitionExtra,
-  DeleteTask,
-  IdempotencyRecord,
-  Lease,
-  Reservation,
-  ReservationRecord,
-  ResultDetails,
-  RetryPolicy,
-  RetryTask,
-  ScheduleRecord,
-  TaskDefinition,
-  TaskExtra,
-  TaskRecord,
+import {
+  type AttemptRecord,
+  attemptOutcomes,
+  type AttemptResult,
+  callbackEvents,
+  type Command,
+  countedStates,
+  dedupeConflicts,
+  type DefinitionExtra,
+  deliveryGuarantees,
+  endReasons,
+  failureKinds,
+  type IdempotencyRecord,
+  type Lease,
+  namesByCode,
+  type Reservation,
+  type ReservationRecord,
+  type RetryPolicy,
+  type ScheduleRecord,
+  type TaskDefinition,
+  type TaskExtra,
+  type TaskRecord,
 } from '#machine'
 import { defaultRetryPolicy, firstRetryPolicy } from '../codec/definition-codec.ts'
 import { lifeOf, origin, scheduleCommandsOf } from './random-schedules.ts'
-import { bytes, list, natural, record, text, typed } from './random-values.ts'
+import {
+  bytes,
+  complete,
+  list,
+  maybe,
+  natural,
+  orUndefined,
+  positive,
+  someText,
+  text,
+  typed,
+  yes,
+} from './random-values.ts'
 
-const retry: fc.Arbitrary<RetryPolicy> = fc.oneof(
+const retry = fc.oneof(
   fc.constantFrom(defaultRetryPolicy, firstRetryPolicy),
-  record({
+  complete<RetryPolicy>({
     maxAttempts: natural,
     minBackoffMs: natural,
     maxBackoffMs: natural,
@@ -41,130 +53,69 @@ const retry: fc.Arbitrary<RetryPolicy> = fc.oneof(
   }),
 )
 
-/** A record with one field more, in half of the cases. */
-function maybeWith<T extends object, K extends keyof T>(
-  plain: fc.Arbitrary<T>,
-  name: K,
-  of: fc.Arbitrary<NonNullable<T[K]>>,
-): fc.Arbitrary<T> {
-  return fc.oneof(
-    plain,
-    fc.tuple(plain, of).map(([whole, more]): T => ({ ...whole, [name]: more })),
-  )
-}
-
-const plainDefinition: fc.Arbitrary<TaskDefinition> = record({
+const definitionFields = {
   fireAtMs: natural,
   queue: text,
   priority: fc.nat(9),
   retry,
   attemptTimeoutMs: natural,
   startDeadlineMs: natural,
-  guarantee: fc.constantFrom('AT_LEAST_ONCE', 'AT_MOST_ONCE'),
+  guarantee: fc.constantFrom(...deliveryGuarantees),
   retentionMs: natural,
   spec: bytes,
-})
+}
+/** Where a definition or a task lies within another, the nesting ends. */
+const plainDefinition: fc.Arbitrary<TaskDefinition> =
+  complete<Omit<TaskDefinition, 'extra'>>(definitionFields)
 
-const event = fc.constantFrom(
-  'SUCCESS' as const,
-  'ATTEMPT_FAILURE' as const,
-  'DEAD_LETTER' as const,
-  'CANCELLED' as const,
-  'MISSED' as const,
-)
+const event = fc.constantFrom(...callbackEvents)
+const state = fc.constantFrom(...countedStates)
 
-const plainExtra: fc.Arbitrary<DefinitionExtra> = record({
+const definitionExtra = complete<DefinitionExtra>({
   jitterMs: natural,
   callbacks: list(
-    record({
-      events: list(event),
-      definition: plainDefinition,
-      includesPayload: fc.boolean(),
-    }),
+    complete({ events: list(event), definition: plainDefinition, includesPayload: fc.boolean() }),
   ),
   basicSpec: bytes,
+  concurrencyKey: maybe(someText),
+  retentions: maybe(fc.array(complete({ state, ms: natural }), { minLength: 1, maxLength: 3 })),
+  handler: maybe(text),
+  fairness: maybe(complete({ key: text, weight: natural })),
+  orderingKey: maybe(text),
 })
 
-const extra: fc.Arbitrary<DefinitionExtra> = fc.oneof(
-  plainExtra,
-  fc
-    .tuple(plainExtra, fc.string({ minLength: 1, maxLength: 9 }))
-    .map(([plain, concurrencyKey]) => ({ ...plain, concurrencyKey })),
-  fc
-    .tuple(plainExtra, fc.constantFrom('COMPLETED', 'FAILED', 'CANCELLED'), natural)
-    .map(([plain, state, ms]) => ({ ...plain, retentions: [{ state, ms }] })),
-  fc.tuple(plainExtra, text).map(([plain, handler]) => ({ ...plain, handler })),
-  fc
-    .tuple(plainExtra, text, natural)
-    .map(([plain, key, weight]) => ({ ...plain, fairness: { key, weight } })),
-  fc.tuple(plainExtra, text).map(([plain, orderingKey]) => ({ ...plain, orderingKey })),
-)
+export const definition: fc.Arbitrary<TaskDefinition> = complete({
+  ...definitionFields,
+  extra: maybe(definitionExtra),
+})
 
-export const definition: fc.Arbitrary<TaskDefinition> = maybeWith(plainDefinition, 'extra', extra)
-
-const plainConflict = {
+const reservation = complete<Reservation>({
   key: text,
   windowMs: natural,
-  onConflict: fc.constantFrom('REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'),
-}
+  onConflict: fc.constantFrom(...dedupeConflicts),
+  maxWaitMs: maybe(natural),
+})
 
-const reservation: fc.Arbitrary<Reservation> = fc.oneof(
-  record(plainConflict),
-  record({ ...plainConflict, maxWaitMs: natural }),
-)
-
-const plainReservation = { key: text, number: natural, task: text, untilMs: natural }
-
-export const reservationRecord: fc.Arbitrary<ReservationRecord> = fc.oneof(
-  record(plainReservation),
-  record({ ...plainReservation, attempt: natural }),
-  record({ ...plainReservation, attempt: natural, cancelled: natural }),
-)
+export const reservationRecord: fc.Arbitrary<ReservationRecord> = complete<ReservationRecord>({
+  key: text,
+  number: natural,
+  task: text,
+  untilMs: natural,
+  attempt: maybe(natural),
+  cancelled: maybe(natural),
+}).filter(({ attempt, cancelled }) => attempt !== undefined || cancelled === undefined)
 
 const detailFields = {
-  kind: fc.constantFrom(
-    'NONE' as const,
-    'HTTP_STATUS' as const,
-    'TIMEOUT' as const,
-    'CONNECT' as const,
-    'DNS' as const,
-    'TLS' as const,
-    'BLOCKED' as const,
-    'BROKER' as const,
-    'WORKER' as const,
-    'LEASE_LOST' as const,
-    'CONFIGURATION' as const,
-    'TARGET_DISABLED' as const,
-  ),
+  kind: fc.constantFrom(...failureKinds),
   errorType: text,
   contentType: text,
   truncated: fc.boolean(),
 }
-const resultDetails: fc.Arbitrary<ResultDetails> = record(detailFields)
-const attemptDetails: fc.Arbitrary<AttemptDetails> = record({
-  ...detailFields,
-  grantedAtMs: natural,
-  retryAfterMs: natural,
-  nextAttemptAtMs: natural,
-})
 
-type Commands = { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: T }>> }
-
-const plainResult: fc.Arbitrary<AttemptResult> = record({
+const result = complete<AttemptResult>({
   task: natural,
   token: natural,
-  outcome: fc.constantFrom(
-    'SUCCEEDED' as const,
-    'FAILED_RETRYABLE' as const,
-    'FAILED_PERMANENT' as const,
-    'TIMED_OUT' as const,
-    'NOT_SENT' as const,
-    'BROKEN_OFF' as const,
-    'THROTTLED' as const,
-    'TARGET_DISABLED' as const,
-    'SNOOZED' as const,
-    'ACCEPTED' as const,
-  ),
+  outcome: fc.constantFrom(...namesByCode(attemptOutcomes, 'command')),
   status: natural,
   error: text,
   response: bytes,
@@ -172,130 +123,72 @@ const plainResult: fc.Arbitrary<AttemptResult> = record({
   endedAtMs: natural,
   retryAfterMs: natural,
   jitter: natural,
+  details: maybe(complete(detailFields)),
+  backoffMs: maybe(natural),
+  resetsAttempts: maybe(yes),
+  agesAnew: maybe(yes),
+  isInterrupted: maybe(yes),
 })
-const result: fc.Arbitrary<AttemptResult> = fc.oneof(
-  maybeWith(plainResult, 'details', resultDetails),
-  fc
-    .tuple(maybeWith(plainResult, 'details', resultDetails), natural)
-    .map(([drawn, backoffMs]): AttemptResult => ({ ...drawn, backoffMs })),
-  fc
-    .tuple(plainResult, natural, fc.constantFrom({}, { agesAnew: true }))
-    .map(([drawn, backoffMs, more]): AttemptResult => {
-      return { ...drawn, backoffMs, resetsAttempts: true, ...more }
-    }),
-  fc
-    .tuple(plainResult, natural)
-    .map(([drawn, backoffMs]): AttemptResult => ({ ...drawn, backoffMs, agesAnew: true })),
-  plainResult.map((drawn): AttemptResult => ({ ...drawn, backoffMs: 0, isInterrupted: true })),
-)
 
-const plainGrant = {
-  type: typed('GrantLeases'),
-  sessionId: natural,
-  start: fc.boolean(),
-  keys: list(text),
-}
-const grant: Commands['GrantLeases'] = fc.oneof(
-  record(plainGrant),
-  record({ ...plainGrant, worker: fc.string({ minLength: 1, maxLength: 9 }) }),
-)
-const plainTouch = { task: natural, token: natural, started: fc.boolean() }
-const touched = fc.oneof(record(plainTouch), record({ ...plainTouch, progress: text }))
+const write = { key: text, expectedVersion: natural, requestHash: natural }
 
-const commands: Commands = {
-  AdvanceClock: record({
+const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: T }>> } = {
+  AdvanceClock: complete({
     type: typed('AdvanceClock'),
     clockMs: natural,
     sparesSessions: fc.boolean(),
   }),
-  CreateTask: fc.oneof(
-    maybeWith<CreateTask, 'reservation'>(
-      record({ type: typed('CreateTask'), key: text, definition, requestHash: natural }),
-      'reservation',
-      reservation,
-    ),
-    record({
-      type: typed('CreateTask'),
-      key: text,
-      definition,
-      requestHash: natural,
-      reservation,
-      memoryMs: fc.integer({ min: 1, max: 2 ** 40 }),
-    }),
-  ),
-  UpdateTask: record({
-    type: typed('UpdateTask'),
+  CreateTask: complete({
+    type: typed('CreateTask'),
     key: text,
-    expectedVersion: natural,
     definition,
     requestHash: natural,
+    reservation: maybe(reservation),
+    memoryMs: maybe(positive),
   }),
-  CancelTask: fc
-    .tuple(
-      record<CancelTask>({
-        type: typed('CancelTask'),
-        key: text,
-        expectedVersion: natural,
-        requestHash: natural,
-      }),
-      fc.option(text, { nil: undefined }),
-    )
-    .map(([plain, reason]) => (reason === undefined ? plain : { ...plain, reason })),
-  RunTask: record({
-    type: typed('RunTask'),
-    key: text,
-    expectedVersion: natural,
-    atMs: natural,
-    requestHash: natural,
-  }),
-  RescheduleTask: record({
-    type: typed('RescheduleTask'),
-    key: text,
-    expectedVersion: natural,
+  UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition }),
+  CancelTask: complete({ type: typed('CancelTask'), ...write, reason: maybe(text) }),
+  RunTask: complete({ type: typed('RunTask'), ...write, atMs: natural }),
+  RescheduleTask: complete({ type: typed('RescheduleTask'), ...write, fireAtMs: natural }),
+  RetryTask: complete({
+    type: typed('RetryTask'),
+    ...write,
     fireAtMs: natural,
-    requestHash: natural,
+    definition: maybe(definition),
   }),
-  RetryTask: maybeWith<RetryTask, 'definition'>(
-    record({
-      type: typed('RetryTask'),
-      key: text,
-      expectedVersion: natural,
-      fireAtMs: natural,
-      requestHash: natural,
-    }),
-    'definition',
-    definition,
-  ),
-  DeleteTask: maybeWith<DeleteTask, 'creationMemoryMs'>(
-    record({
-      type: typed('DeleteTask'),
-      key: text,
-      expectedVersion: natural,
-      force: fc.boolean(),
-      requestHash: natural,
-      memoryMs: natural,
-    }),
-    'creationMemoryMs',
-    fc.integer({ min: 1, max: 2 ** 40 }),
-  ),
-  OpenSession: record({
+  DeleteTask: complete({
+    type: typed('DeleteTask'),
+    ...write,
+    force: fc.boolean(),
+    memoryMs: natural,
+    creationMemoryMs: maybe(positive),
+  }),
+  OpenSession: complete({
     type: typed('OpenSession'),
     sessionId: natural,
     nodeId: natural,
     ttlMs: natural,
   }),
-  RenewSession: record({ type: typed('RenewSession'), sessionId: natural }),
-  CloseSession: record({ type: typed('CloseSession'), sessionId: natural }),
-  GrantLeases: grant,
-  TouchLeases: record({
+  RenewSession: complete({ type: typed('RenewSession'), sessionId: natural }),
+  CloseSession: complete({ type: typed('CloseSession'), sessionId: natural }),
+  GrantLeases: complete({
+    type: typed('GrantLeases'),
+    sessionId: natural,
+    start: fc.boolean(),
+    keys: list(text),
+    worker: maybe(someText),
+  }),
+  TouchLeases: complete({
     type: typed('TouchLeases'),
     sessionId: natural,
-    items: list(touched),
+    items: list(
+      complete({ task: natural, token: natural, started: fc.boolean(), progress: maybe(text) }),
+    ),
   }),
-  ExpireTasks: record({ type: typed('ExpireTasks'), keys: list(text) }),
-  RaiseLevel: record({ type: typed('RaiseLevel'), level: natural }),
-  EndWaits: record({ type: typed('EndWaits'), keys: list(text), notes: list(text) }),
-  CompleteAttempts: record({
+  ExpireTasks: complete({ type: typed('ExpireTasks'), keys: list(text) }),
+  RaiseLevel: complete({ type: typed('RaiseLevel'), level: natural }),
+  EndWaits: complete({ type: typed('EndWaits'), keys: list(text), notes: list(text) }),
+  CompleteAttempts: complete({
     type: typed('CompleteAttempts'),
     sessionId: natural,
     results: list(result),
@@ -305,128 +198,86 @@ const commands: Commands = {
 
 export const command: fc.Arbitrary<Command> = fc.oneof(...Object.values(commands))
 
-const plainAttempt: fc.Arbitrary<AttemptRecord> = record({
+const attempt = complete<AttemptRecord>({
   attempt: natural,
   token: natural,
   sessionId: natural,
   nodeId: natural,
   startedAtMs: natural,
   endedAtMs: natural,
-  outcome: fc.constantFrom(
-    'SUCCEEDED',
-    'FAILED_RETRYABLE',
-    'FAILED_PERMANENT',
-    'TIMED_OUT',
-    'LEASE_EXPIRED',
-    'CANCELLED',
-    'NOT_SENT',
-    'BROKEN_OFF',
-    'THROTTLED',
-    'TARGET_DISABLED',
-    'SNOOZED',
-  ),
+  outcome: fc.constantFrom(...namesByCode(attemptOutcomes, 'record')),
   status: natural,
   error: text,
   response: bytes,
+  details: maybe(
+    complete({
+      ...detailFields,
+      grantedAtMs: natural,
+      retryAfterMs: natural,
+      nextAttemptAtMs: natural,
+    }),
+  ),
+  worker: maybe(text),
 })
-const nodeAttempt = maybeWith(plainAttempt, 'details', attemptDetails)
-const attempt = fc.oneof(
-  nodeAttempt,
-  nodeAttempt.map((told): AttemptRecord => ({ ...told, worker: 'mails-1' })),
-)
 
-const nodeLease: fc.Arbitrary<Lease> = record({
+const lease = complete<Lease>({
   sessionId: natural,
   nodeId: natural,
   token: natural,
   attempt: natural,
   grantedAtMs: natural,
   deadlineMs: natural,
+  worker: maybe(someText),
+  startedAtMs: maybe(positive),
+  progress: maybe(text),
+  expiresAtMs: maybe(positive),
 })
-const lease: fc.Arbitrary<Lease> = fc.oneof(
-  nodeLease,
-  fc
-    .tuple(nodeLease, natural, text)
-    .map(([plain, at, progress]) => ({ ...plain, worker: 'w', startedAtMs: at + 1, progress })),
+
+const requests = list(
+  complete<IdempotencyRecord>({ hash: natural, version: natural, attempt: natural }),
 )
 
-const mark: fc.Arbitrary<IdempotencyRecord> = record({
-  hash: natural,
-  version: natural,
-  attempt: natural,
-})
-
-const plainTask: fc.Arbitrary<TaskRecord> = record({
+const taskFields = {
   key: text,
   number: natural,
-  state: fc.constantFrom(
-    'PENDING',
-    'CLAIMED',
-    'RUNNING',
-    'RETRYING',
-    'COMPLETED',
-    'FAILED',
-    'CANCELLED',
-    'EXPIRED',
-    'SKIPPED',
-  ),
+  state,
   version: natural,
   definition,
   createdAtMs: natural,
   updatedAtMs: natural,
   nextAttemptAtMs: natural,
   attemptCount: natural,
-  lease: fc.option(lease, { nil: undefined }),
+  lease: orUndefined(lease),
   attempts: list(attempt),
   endedAtMs: natural,
-  endReason: fc.constantFrom(
-    'NONE',
-    'SUCCEEDED',
-    'MAX_ATTEMPTS',
-    'MAX_AGE',
-    'PERMANENT_ERROR',
-    'OUTCOME_UNKNOWN',
-    'CANCELLED_BY_CLIENT',
-    'START_DEADLINE',
-    'TARGET_DISABLED',
-    'REPLACED',
-    'SCHEDULE_DELETED',
-    'SKIPPED',
-  ),
-  requests: list(mark),
-  origin: fc.option(origin, { nil: undefined }),
-})
+  endReason: fc.constantFrom(...endReasons),
+  requests,
+  origin: orUndefined(origin),
+}
+const plainTask: fc.Arbitrary<TaskRecord> = complete<Omit<TaskRecord, 'extra'>>(taskFields)
 
-const cause: fc.Arbitrary<CallbackCause> = record({
-  event,
-  includesPayload: fc.boolean(),
-  atMs: natural,
-  task: plainTask,
-})
-
-const taskExtra: fc.Arbitrary<TaskExtra> = record({
+const taskExtra = complete<TaskExtra>({
   endNote: text,
   snoozeCount: natural,
   redriveCount: natural,
   attemptsBefore: natural,
-  reservation: fc.option(reservation, { nil: undefined }),
-  cause: fc.option(cause, { nil: undefined }),
+  reservation: orUndefined(reservation),
+  cause: orUndefined(
+    complete({ event, includesPayload: fc.boolean(), atMs: natural, task: plainTask }),
+  ),
+  isReplaced: maybe(yes),
+  released: maybe(
+    complete({
+      token: positive,
+      outcome: fc.constantFrom(...namesByCode(attemptOutcomes, 'released')),
+    }),
+  ),
+  agesFromMs: maybe(natural),
 })
 
-const released = record<NonNullable<TaskExtra['released']>>({
-  token: natural.filter((token) => token > 0),
-  outcome: fc.constantFrom('NOT_SENT', 'SNOOZED'),
-})
-const releasedExtra = maybeWith(taskExtra, 'released', released)
-const putOffExtra = maybeWith(releasedExtra, 'agesFromMs', natural)
-const replacedExtra = fc.oneof(
-  putOffExtra,
-  putOffExtra.map((plain): TaskExtra => ({ ...plain, isReplaced: true })),
-)
+export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })
 
-export const task: fc.Arbitrary<TaskRecord> = maybeWith(plainTask, 'extra', replacedExtra)
-
-const plainSchedule: fc.Arbitrary<ScheduleRecord> = record({
+export const schedule: fc.Arbitrary<ScheduleRecord> = complete({
   key: text,
   number: natural,
   version: natural,
@@ -438,11 +289,6 @@ const plainSchedule: fc.Arbitrary<ScheduleRecord> = record({
   firedCount: natural,
   createdAtMs: natural,
   updatedAtMs: natural,
-  requests: list(mark),
+  requests,
+  life: maybe(lifeOf(definition)),
 })
-
-export const schedule: fc.Arbitrary<ScheduleRecord> = maybeWith(
-  plainSchedule,
-  'life',
-  lifeOf(definition),
-)

@@ -6,62 +6,57 @@ import {
   type Backlog,
   type BufferedRun,
   type Command,
-  type DefineSchedule,
-  type RunOrigin,
+  overlapPolicies,
+  runSources,
   type ScheduleLife,
   type SchedulePolicy,
   type ScheduleStep,
   skipReasons,
   type StepItem,
   type TaskDefinition,
-  type TriggerSchedule,
+  type TaskOrigin,
 } from '#machine'
-import { bytes, list, natural, record, text, typed } from './random-values.ts'
+import {
+  bytes,
+  complete,
+  list,
+  maybe,
+  natural,
+  orUndefined,
+  positive,
+  text,
+  typed,
+  yes,
+} from './random-values.ts'
 
 const flag = fc.boolean()
-const source = fc.constantFrom(
-  'SCHEDULE' as const,
-  'MANUAL' as const,
-  'BACKFILL' as const,
-  'CATCHUP' as const,
-)
+const source = fc.constantFrom(...runSources)
 const skipReason = fc.constantFrom('NONE' as const, ...skipReasons)
-const overlap = fc.constantFrom(
-  'SKIP' as const,
-  'BUFFER_ONE' as const,
-  'BUFFER_ALL' as const,
-  'CANCEL_OTHER' as const,
-  'TERMINATE_OTHER' as const,
-  'ALLOW_ALL' as const,
-)
-const optional = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
-  fc.option(of, { nil: undefined })
+const overlap = fc.constantFrom(...overlapPolicies)
 
-const backlog: fc.Arbitrary<Backlog> = record({
+const backlog: fc.Arbitrary<Backlog> = complete({
   runFromMs: natural,
   untilMs: natural,
   missedUntilMs: natural,
 })
 
-const runOrigin: fc.Arbitrary<RunOrigin> = fc
-  .tuple(
-    record({
+export const origin: fc.Arbitrary<TaskOrigin> = complete({
+  scheduleKey: text,
+  nominalMs: natural,
+  run: maybe(
+    complete({
       scheduleNumber: natural,
       source,
       missedCount: natural,
       firstMissedMs: natural,
       skipReason,
+      times: maybe(bytes),
     }),
-    optional(bytes),
-  )
-  .map(([plain, times]) => (times === undefined ? plain : { ...plain, times }))
-
-export const origin = fc
-  .tuple(record({ scheduleKey: text, nominalMs: natural }), optional(runOrigin))
-  .map(([plain, run]) => (run === undefined ? plain : { ...plain, run }))
+  ),
+})
 
 function policyOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<SchedulePolicy> {
-  return record<SchedulePolicy>({
+  return complete<SchedulePolicy>({
     overlap,
     concurrentRunsMax: natural,
     bufferMax: natural,
@@ -72,10 +67,10 @@ function policyOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<Schedu
     runsMax: natural,
     pauseAfterFailures: natural,
     resumeAfterMs: natural,
-    deleteAfterMs: optional(natural),
+    deleteAfterMs: orUndefined(natural),
     followsRuns: flag,
     callbacks: list(
-      record({
+      complete({
         events: list(fc.constantFrom('CONSECUTIVE_FAILURES' as const, 'RECOVERY' as const)),
         definition,
         includesPayload: flag,
@@ -86,29 +81,21 @@ function policyOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<Schedu
 }
 
 export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<ScheduleLife> {
-  const buffered: fc.Arbitrary<BufferedRun> = fc
-    .tuple(
-      record({
-        nominalMs: natural,
-        fireAtMs: natural,
-        source,
-        missedCount: natural,
-        firstMissedMs: natural,
-      }),
-      optional(definition),
-      flag,
-    )
-    .map(([plain, own, isOwed]) => ({
-      ...plain,
-      ...(own && { definition: own }),
-      ...(isOwed && { isOwed }),
-    }))
-  return record<ScheduleLife>({
+  const buffered = complete<BufferedRun>({
+    nominalMs: natural,
+    fireAtMs: natural,
+    source,
+    missedCount: natural,
+    firstMissedMs: natural,
+    definition: maybe(definition),
+    isOwed: maybe(yes),
+  })
+  return complete<ScheduleLife>({
     policy: policyOf(definition),
     skippedSpec: bytes,
-    pause: optional(record({ reason: text, by: text, atMs: natural, untilMs: natural })),
-    pauses: list(record({ fromMs: natural, untilMs: natural })),
-    backlog: optional(backlog),
+    pause: orUndefined(complete({ reason: text, by: text, atMs: natural, untilMs: natural })),
+    pauses: list(complete({ fromMs: natural, untilMs: natural })),
+    backlog: orUndefined(backlog),
     settledMs: natural,
     awaitsEnd: flag,
     lookAtMs: natural,
@@ -120,7 +107,7 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
     buffer: list(buffered),
     missedCount: natural,
     firstMissedMs: natural,
-    counts: record({
+    counts: complete({
       runs: natural,
       ownRuns: natural,
       completed: natural,
@@ -133,21 +120,19 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
     failuresForgiven: natural,
     toldFailures: flag,
     lastTaskMs: natural,
-    triggers: list(record({ hash: natural, nominalMs: natural })),
+    triggers: list(complete({ hash: natural, nominalMs: natural })),
   })
 }
 
-const runItem = record<Omit<StepItem & { type: 'run' }, 'isOwed'>>({
-  type: typed('run'),
-  nominalMs: natural,
-  fireAtMs: natural,
-  source,
-})
-
 const item: fc.Arbitrary<StepItem> = fc.oneof(
-  runItem,
-  runItem.map((run) => ({ ...run, isOwed: true })),
-  record<StepItem & { type: 'skip' }>({
+  complete<Extract<StepItem, { type: 'run' }>>({
+    type: typed('run'),
+    nominalMs: natural,
+    fireAtMs: natural,
+    source,
+    isOwed: maybe(yes),
+  }),
+  complete<Extract<StepItem, { type: 'skip' }>>({
     type: typed('skip'),
     firstMs: natural,
     lastMs: natural,
@@ -157,7 +142,7 @@ const item: fc.Arbitrary<StepItem> = fc.oneof(
   }),
 )
 
-const step: fc.Arbitrary<ScheduleStep> = record({
+const step: fc.Arbitrary<ScheduleStep> = complete({
   expectedVersion: natural,
   expectedNextMs: natural,
   expectedEndMs: natural,
@@ -166,12 +151,11 @@ const step: fc.Arbitrary<ScheduleStep> = record({
   nextNominalMs: natural,
   awaitsEnd: flag,
   lookAtMs: natural,
-  backlog: optional(backlog),
+  backlog: orUndefined(backlog),
 })
 
 type Of<T extends Command['type']> = Extract<Command, { type: T }>
 
-/** Those of today; older ones are in random-records.ts. */
 export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
   readonly [T in
     | 'StepSchedule'
@@ -182,65 +166,51 @@ export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
     | 'RemoveSchedule']: fc.Arbitrary<Of<T>>
 } {
   const changed = { key: text, expectedVersion: natural, requestHash: natural }
-  const defined = record<Omit<DefineSchedule, 'pause' | 'step'>>({
-    type: typed('DefineSchedule'),
-    ...changed,
-    spec: bytes,
-    template: definition,
-    skippedSpec: bytes,
-    policy: policyOf(definition),
-    settledMs: natural,
-    nextNominalMs: natural,
-    awaitsEnd: flag,
-    updatesRuns: flag,
-  })
-  const triggered = record<Omit<TriggerSchedule, 'overlap' | 'definition'>>({
-    type: typed('TriggerSchedule'),
-    ...changed,
-    source: fc.constantFrom('MANUAL', 'BACKFILL'),
-    runs: list(record({ nominalMs: natural, fireAtMs: natural })),
-    isExact: flag,
-  })
   return {
-    StepSchedule: record({ type: typed('StepSchedule'), key: text, step }),
-    DefineSchedule: fc
-      .tuple(defined, optional(record({ reason: text, by: text })), optional(step))
-      .map(([plain, pause, first]): DefineSchedule => {
-        const paused = pause === undefined ? plain : { ...plain, pause }
-        return first === undefined ? paused : { ...paused, step: first }
-      }),
-    PauseSchedule: record({
+    StepSchedule: complete({ type: typed('StepSchedule'), key: text, step }),
+    DefineSchedule: complete({
+      type: typed('DefineSchedule'),
+      ...changed,
+      spec: bytes,
+      template: definition,
+      skippedSpec: bytes,
+      policy: policyOf(definition),
+      settledMs: natural,
+      nextNominalMs: natural,
+      awaitsEnd: flag,
+      pause: maybe(complete({ reason: text, by: text })),
+      step: maybe(step),
+      updatesRuns: flag,
+    }),
+    PauseSchedule: complete({
       type: typed('PauseSchedule'),
       ...changed,
       reason: text,
       by: text,
       untilMs: natural,
     }),
-    ResumeSchedule: record({
+    ResumeSchedule: complete({
       type: typed('ResumeSchedule'),
       ...changed,
       atMs: natural,
       catchUp: flag,
       isManual: flag,
     }),
-    TriggerSchedule: fc
-      .tuple(triggered, optional(overlap), optional(definition))
-      .map(([plain, policy, own]): TriggerSchedule => {
-        const ruled = policy === undefined ? plain : { ...plain, overlap: policy }
-        return own === undefined ? ruled : { ...ruled, definition: own }
-      }),
-    RemoveSchedule: fc
-      .tuple(
-        record({
-          type: typed('RemoveSchedule'),
-          ...changed,
-          cancelsRuns: flag,
-          memoryMs: natural,
-        }),
-        optional(fc.integer({ min: 1, max: 2 ** 40 })),
-      )
-      .map(([plain, creationMemoryMs]) =>
-        creationMemoryMs === undefined ? plain : { ...plain, creationMemoryMs },
-      ),
+    TriggerSchedule: complete({
+      type: typed('TriggerSchedule'),
+      ...changed,
+      source: fc.constantFrom('MANUAL', 'BACKFILL'),
+      runs: list(complete({ nominalMs: natural, fireAtMs: natural })),
+      isExact: flag,
+      overlap: maybe(overlap),
+      definition: maybe(definition),
+    }),
+    RemoveSchedule: complete({
+      type: typed('RemoveSchedule'),
+      ...changed,
+      cancelsRuns: flag,
+      memoryMs: natural,
+      creationMemoryMs: maybe(positive),
+    }),
   }
 }
