@@ -12,6 +12,12 @@ export { fromQuery, putAt, valueAt } from './query-json.ts'
 export * from './read/index.ts'
 export { checkJsonBounds, checkWireBounds } from './request-bounds.ts'
 export * from './sched-v1.ts'
-export { apiCodec, internalCodec, type MessageName, schemaRoot as internalRoot } from './schema.ts'
+export {
+  apiCodec,
+  internalCodec,
+  type MessageName,
+  schemaRoot as internalRoot,
+  wholeMessage,
+} from './schema.ts'
 export { idOnShard, shardOf } from './shard-of.ts'
 export * from './status-details.ts'

@@ -59,6 +59,14 @@ export function apiCodec<Name extends MessageName>(
   return codec as Codec<MessageInputs[Name], MessageOutputs[Name]>
 }
 
+/** A message of sched.v1 with the given fields, and all others at their defaults. */
+export function wholeMessage<Name extends MessageName>(
+  name: Name,
+  fields: Partial<MessageOutputs[Name]> = {},
+): MessageOutputs[Name] {
+  return { ...apiCodec(name).decode(new Uint8Array(0)), ...fields }
+}
+
 /** A fast codec for a message of sched.internal.v1; longs and enums are numbers (PROTO-3). */
 export function internalCodec<T extends object = Record<string, unknown>>(
   name: string,

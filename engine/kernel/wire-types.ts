@@ -1,8 +1,21 @@
-// The messages that define a task as its parser accepts them, derived from the generated types.
+// Messages of the API as the server writes them, and those that define a task as its parser accepts
+// them. Both are derived from the generated types.
 
 import type { StateRetention } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WireTimestamp } from './wire-time.ts'
+
+/**
+ * A message that the server writes. It has every field, even one at its default: TypeScript lets
+ * an unknown key pass in many places, and a misspelt field is then noticed as a missing one.
+ */
+export type Output<Name extends keyof MessageOutputs> = Written<MessageOutputs[Name]>
+
+type Written<T> = T extends Uint8Array
+  ? Uint8Array
+  : T extends object
+    ? { readonly [Field in keyof T]: Written<T[Field]> }
+    : T
 
 /** Every field is optional, and an enum may hold any name, so the parser must check both. */
 type Unchecked<T> = T extends string

@@ -1,6 +1,7 @@
 // Converts task and attempt records to the messages of the public API, and to callback payloads.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import {
   type AttemptRecord,
   type CallbackCause,
@@ -17,14 +18,14 @@ import {
   timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
-import { type MessageOutputs, toJson } from '#proto'
+import { toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
 import { lastFailureKind, triggerSourceOf } from './task-view.ts'
 
-type Task = MessageOutputs['Task']
-type InFlightAttempt = MessageOutputs['InFlightAttempt']
+type Task = Output<'Task'>
+type InFlightAttempt = Output<'InFlightAttempt'>
 
-const deadLetterReasons: Readonly<Partial<Record<EndReason, string>>> = {
+const deadLetterReasons: Readonly<Partial<Record<EndReason, Task['deadLetterReason']>>> = {
   MAX_ATTEMPTS: 'DEAD_LETTER_REASON_MAX_ATTEMPTS',
   MAX_AGE: 'DEAD_LETTER_REASON_MAX_AGE',
   PERMANENT_ERROR: 'DEAD_LETTER_REASON_PERMANENT_ERROR',
@@ -49,7 +50,7 @@ export interface TaskView {
   readonly isForReceiver?: boolean
 }
 
-export function taskToWire(task: TaskRecord, view: TaskView): object {
+export function taskToWire(task: TaskRecord, view: TaskView): Task {
   const { namespace, id } = splitKey(task.key)
   const { definition, origin, lease, extra } = task
   const spec = specToWire(definition.spec)
@@ -91,7 +92,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
     nominalTime: origin === undefined ? null : toTimestamp(origin.nominalMs),
     triggerSource: `TRIGGER_SOURCE_${triggerSourceOf(task)}`,
-    skipReason: `SKIP_REASON_${skipReasonOf(task)}`,
+    skipReason: skipReasonOf(task),
     missedCount: origin?.run?.missedCount ?? 0,
     firstMissedTime: toTimestamp(origin?.run?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
@@ -110,20 +111,25 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
 }
 
 /** For a task that ended in a wait list, the error names what it waited for. */
-function lastErrorOf({ attempts, extra, state, endedAtMs }: TaskRecord): object | null {
+function lastErrorOf({
+  attempts,
+  extra,
+  state,
+  endedAtMs,
+}: TaskRecord): Output<'AttemptError'> | null {
   const last = attempts.at(-1)
   const message = extra?.endNote ?? ''
   if (message !== '' && (state === 'FAILED' || state === 'EXPIRED')) {
-    const nothing = { httpStatus: 0, errorType: '', attemptNumber: 0 }
+    const nothing = { httpStatus: 0, errorType: '', attemptNumber: 0, stack: '' }
     return { ...nothing, kind: 'FAILURE_KIND_CONNECT', message, time: toTimestamp(endedAtMs) }
   }
   const isError = last !== undefined && last.outcome !== 'SUCCEEDED' && last.outcome !== 'CANCELLED'
   return isError ? attemptError(last) : null
 }
 
-function skipReasonOf({ origin }: TaskRecord): string {
+function skipReasonOf({ origin }: TaskRecord): Task['skipReason'] {
   const reason = origin?.run?.skipReason ?? 'NONE'
-  return reason === 'NONE' ? 'UNSPECIFIED' : reason
+  return `SKIP_REASON_${reason === 'NONE' ? 'UNSPECIFIED' : reason}`
 }
 
 const noBytes = new Uint8Array(0)
@@ -184,7 +190,7 @@ export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequeste
   }
 }
 
-function attemptError(attempt: AttemptRecord): object {
+function attemptError(attempt: AttemptRecord): Output<'AttemptError'> {
   const kind = lastFailureKind({ attempts: [attempt] })
   return {
     kind: `FAILURE_KIND_${kind ?? 'UNSPECIFIED'}`,
@@ -193,6 +199,7 @@ function attemptError(attempt: AttemptRecord): object {
     errorType: attempt.details?.errorType ?? '',
     attemptNumber: attempt.attempt,
     time: toTimestamp(attempt.endedAtMs),
+    stack: '',
   }
 }
 
@@ -202,11 +209,12 @@ function stackOf({ details, response }: AttemptRecord): string {
 }
 
 /** The response to an attempt, successful or not. */
-export function resultToWire(attempt: AttemptRecord, full: boolean): object {
+export function resultToWire(attempt: AttemptRecord, full: boolean): Output<'TaskResult'> {
   return {
     data: full ? attempt.response : noBytes,
     contentType: attempt.details?.contentType ?? '',
     httpStatus: attempt.status,
+    receipt: '',
     truncated: attempt.details?.truncated ?? false,
     attemptNumber: attempt.attempt,
     time: toTimestamp(attempt.endedAtMs),
@@ -218,10 +226,7 @@ export function isUndelivered(kind: FailureKind = 'NONE'): boolean {
   return ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION'].includes(kind)
 }
 
-export function outcomeToWire({
-  outcome,
-  details,
-}: AttemptRecord): MessageOutputs['Attempt']['outcome'] {
+export function outcomeToWire({ outcome, details }: AttemptRecord): Output<'Attempt'>['outcome'] {
   const failed = outcome === 'FAILED_RETRYABLE' || outcome === 'FAILED_PERMANENT'
   if (failed && isUndelivered(details?.kind)) return 'ATTEMPT_OUTCOME_UNDELIVERABLE'
   if (outcome === 'NOT_SENT') return 'ATTEMPT_OUTCOME_RELEASED'
@@ -230,7 +235,11 @@ export function outcomeToWire({
   return `ATTEMPT_OUTCOME_${outcome}`
 }
 
-export function attemptToWire(task: TaskRecord, attempt: AttemptRecord, full: boolean): object {
+export function attemptToWire(
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  full: boolean,
+): Output<'Attempt'> {
   const { namespace, id } = splitKey(task.key)
   const succeeded = attempt.outcome === 'SUCCEEDED'
   const { details } = attempt

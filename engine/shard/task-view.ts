@@ -1,6 +1,6 @@
 // Task view: values that users see but that a task's record does not store.
 
-import type { AttemptRecord, FailureKind, Machine, TaskRecord } from '#machine'
+import type { AttemptRecord, FailureKind, Machine, RunSource, TaskRecord } from '#machine'
 /** The task with the expiry of its lease, which depends on the session. */
 export function taskView(machine: Machine, key: string): TaskRecord | undefined {
   const task = machine.readTask(key)
@@ -11,7 +11,7 @@ export function taskView(machine: Machine, key: string): TaskRecord | undefined 
   return { ...task, lease: { ...lease, expiresAtMs } }
 }
 
-export function triggerSourceOf(task: TaskRecord): string {
+export function triggerSourceOf(task: TaskRecord): RunSource | 'API' | 'CALLBACK' | 'REDRIVE' {
   if ((task.extra?.redriveCount ?? 0) > 0) return 'REDRIVE'
   if (task.extra?.cause !== undefined) return 'CALLBACK'
   if (task.origin === undefined) return 'API'
@@ -24,7 +24,9 @@ export function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord |
 }
 
 /** How the last attempt failed, as recorded or else inferred; undefined: it did not fail. */
-export function lastFailureKind(task: Pick<TaskRecord, 'attempts'>): FailureKind | undefined {
+export function lastFailureKind(
+  task: Pick<TaskRecord, 'attempts'>,
+): Exclude<FailureKind, 'NONE'> | undefined {
   const last = lastFailure(task)
   if (last === undefined) return undefined
   const { details, outcome, status } = last

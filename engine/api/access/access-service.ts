@@ -41,7 +41,9 @@ export function accessHandlers(context: ResourceContext, callers: Callers | unde
   const served = callers && serve('AccessService', { ...context, callers }, methods)
   return {
     ...(served ?? Object.fromEntries(refusals)),
-    'AccessService/GetCaller': async (_, { caller = anonymous }) => caller,
+    ...serve('AccessService', context, {
+      GetCaller: async (_context, _request, { caller = anonymous }) => caller,
+    }),
   }
 }
 

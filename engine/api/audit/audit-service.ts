@@ -4,6 +4,7 @@ import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { checkPaging, messagesThatFit } from '../request/paging.ts'
@@ -21,7 +22,7 @@ export class AuditService {
     this.metadata = metadata
   }
 
-  async list(request: Request, call: CallContext): Promise<object> {
+  async list(request: Request, call: CallContext): Promise<Output<'ListAuditEventsResponse'>> {
     const v = new Violations()
     const { pageSize: limit, pageToken } = checkPaging(v, request)
     const before = readToken(v, pageToken)

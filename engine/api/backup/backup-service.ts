@@ -15,6 +15,8 @@ import { bucketOf, locationProblem } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
+import { wholeMessage } from '#proto'
 import { may } from '../access/guard.ts'
 import type { ClusterContext } from '../cluster/api-node.ts'
 import { operationOfRequest } from '../operations/operation-service.ts'
@@ -64,7 +66,10 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const what = `makes backup ${backupId} at ${location}`
     const answer = await startAdminOperation(context, { kind, details, what }, { requestId }, call)
     const createTime = toTimestamp(createdMs)
-    return { ...answer, backup: { backupId, location, createTime, encrypted } }
+    return {
+      ...answer,
+      backup: wholeMessage('Backup', { backupId, location, createTime, encrypted }),
+    }
   },
 
   async ListBackups(context, request, call) {
@@ -77,7 +82,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     // Newest first: the page token is a position in that order.
     const ages = ids.map((id, age) => ({ id, age: String(age).padStart(10, '0') }))
     const { items, nextPageToken } = pageOf(ages, paging, ({ age }) => age)
-    const backups: object[] = []
+    const backups: Output<'Backup'>[] = []
     for (let at = 0; at < items.length; at += concurrentReadsMax) {
       const some = items.slice(at, at + concurrentReadsMax)
       const described = await reading(context, location, (store) =>

@@ -16,7 +16,7 @@ import {
   deleteResource,
   type EditableType,
   getResource,
-  listResources,
+  listMethod,
   readResource,
   resourceName,
   updateResource,
@@ -72,7 +72,7 @@ const calendars: EditableType<Calendar, CalendarContext> = {
 }
 
 export const calendarMethods: Methods<'CalendarService', CalendarContext> = {
-  ListCalendars: (...args) => listResources(calendars, ...args),
+  ListCalendars: listMethod(calendars, 'calendars'),
   DeleteCalendar: (...args) => deleteResource(calendars, ...args),
 
   async CreateCalendar(context, request, call) {

@@ -4,6 +4,7 @@
 
 import type { ActivityAnswer } from '#engine/cluster/node-calls'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import {
   activityCounts,
   activityLimits,
@@ -12,10 +13,14 @@ import {
   stepOf,
 } from '#engine/shard/activity'
 import { quantileMs } from '#engine/shard/dispatch-delay'
+import type { Duration__Output } from '#proto'
 import type { ApiNode } from './api-node.ts'
 import { collectReports } from './cluster-view.ts'
 
-export async function activityOf(node: ApiNode, sinceMs: number): Promise<object> {
+export async function activityOf(
+  node: ApiNode,
+  sinceMs: number,
+): Promise<Output<'GetActivityResponse'>> {
   const { now, replicas } = await chooseReplicas(node, sinceMs, 'countsSinceMs')
   // No replica has counts from before this step, as in a young cluster.
   const from = Math.min(now, ...replicas.map(({ firstStep }) => firstStep))
@@ -31,7 +36,7 @@ export async function namespaceActivityOf(
   node: ApiNode,
   namespace: string,
   sinceMs: number,
-): Promise<object> {
+): Promise<Output<'GetNamespaceActivityResponse'>> {
   const { now, replicas } = await chooseReplicas(node, sinceMs, 'namespaceCountsSinceMs')
   // Shards drop old steps at different times, and a sum over some would look like a lull.
   const latest = Math.max(...replicas.map(({ firstStep }) => firstStep))
@@ -87,7 +92,7 @@ function byNode(replicas: readonly Replica[]): { id: number; groups: number[] }[
 function summed(
   answers: readonly (ActivityAnswer | undefined)[],
   { from, now }: { readonly from: number; readonly now: number },
-): object {
+): Output<'GetActivityResponse'> {
   const sums = new Map<number, Uint32Array>()
   for (const [step, counts] of answers.flatMap((answer) => answer?.steps ?? [])) {
     const sum = sums.get(step) ?? emptyCounts()
@@ -99,11 +104,11 @@ function summed(
   return { steps, step: toDuration(activityLimits.stepMs) }
 }
 
-function stepToWire(step: number, counts: Uint32Array): object {
+function stepToWire(step: number, counts: Uint32Array): Output<'ActivityStep'> {
   const countOf = (what: (typeof activityCounts)[number]): string =>
     String(counts[activityCounts.indexOf(what)] ?? 0)
   const delays = [...counts.subarray(activityCounts.length)]
-  const latency = (share: number): object | null => {
+  const latency = (share: number): Duration__Output | null => {
     const ms = quantileMs(delays, share)
     return ms === undefined ? null : toDuration(ms)
   }

@@ -22,6 +22,7 @@ import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } fr
 import { groupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareDigests } from './compare-digests.ts'
 import { placementWarnings } from './machine-rule.ts'
+import type { UnversionedMap } from './shard-maps.ts'
 
 /** Ids are padded to this length, so that page tokens sort numerically. */
 const idDigits = 10
@@ -46,7 +47,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       replicationFactor: state.replicationFactor,
       nodes,
       shards: omitShards ? [] : groups.slice(1),
-      directory: groups[metadataGroupId],
+      directory: groups[metadataGroupId] ?? null,
     }
   },
 
@@ -72,7 +73,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     const shards = groups
       .map((shard) => ({ ...shard, replicas: shard.replicas.filter((r) => r.nodeId === nodeId) }))
       .filter(({ replicas }) => replicas.length > 0)
-    return { node: nodes.find((one) => one.nodeId === nodeId), shards }
+    return { node: nodes.find((one) => one.nodeId === nodeId) ?? null, shards }
   },
 
   async ListShards({ node }, request) {
@@ -180,7 +181,7 @@ function isUnhealthy({ available, wellPlaced, replicas }: ShardView): boolean {
 }
 
 /** Where the leaders are, as far as this node knows. */
-export function shardMap(node: ApiNode): object {
+export function shardMap(node: ApiNode): UnversionedMap {
   const state = node.topology
   const routes = state.placement.map((nodes, position) => {
     const status = node.shards.shards.get((position + 1) as GroupId)?.local.handle.status()

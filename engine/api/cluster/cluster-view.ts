@@ -23,6 +23,8 @@ import {
 import { version } from '#engine/kernel/version'
 import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
+import type { Duration__Output } from '#proto'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
 import { placementWarnings } from './machine-rule.ts'
@@ -30,7 +32,9 @@ import { placementWarnings } from './machine-rule.ts'
 /** A clock that is off by more than this is worth a warning: leases and due times still hold. */
 const clockWarningMs = 200
 
-type NodeView = { readonly nodeId: number; readonly [field: string]: unknown }
+type NodeView = Output<'Node'>
+export type ShardView = Output<'Shard'>
+export type ReplicaView = Output<'Replica'>
 
 export interface ClusterView {
   readonly nodes: readonly NodeView[]
@@ -40,22 +44,6 @@ export interface ClusterView {
   readonly warnings: readonly string[]
   /** The subset of `warnings` about access control. */
   readonly accessWarnings: readonly string[]
-}
-
-export interface ShardView {
-  readonly shardId: number
-  readonly leaderNodeId: number
-  readonly available: boolean
-  readonly wellPlaced: boolean
-  readonly replicas: readonly ReplicaView[]
-  readonly [field: string]: unknown
-}
-
-export interface ReplicaView {
-  readonly nodeId: number
-  readonly role: string
-  readonly alive: boolean
-  readonly [field: string]: unknown
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -74,8 +62,8 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   return { nodes, groups, health: healthOf(node, groups), warnings, accessWarnings: ofAccess }
 }
 
-export async function viewNode(node: ApiNode, id: number): Promise<NodeView | undefined> {
-  return (await viewCluster(node)).nodes.find(({ nodeId }) => nodeId === id)
+export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {
+  return (await viewCluster(node)).nodes.find(({ nodeId }) => nodeId === id) ?? null
 }
 
 export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
@@ -143,7 +131,7 @@ function nodeView(
   }
 }
 
-function nodeState(state: Topology, node: number, leads: boolean): string {
+function nodeState(state: Topology, node: number, leads: boolean): NodeView['state'] {
   if (invitationOf(state, node) !== undefined) return 'NODE_STATE_JOINING'
   const drain = drainOf(state, node)
   if (drain === undefined) return 'NODE_STATE_ACTIVE'
@@ -165,6 +153,7 @@ function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardVi
   const replicas = replicaViews(node, reports, group, best)
   const voting = replicas.filter(isVoter)
   const living = voting.filter(({ alive }) => alive)
+  const tasks = best?.tasks
   return {
     shardId: group,
     leaderNodeId: leader,
@@ -179,19 +168,12 @@ function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardVi
       ofGroup.map((each) => ({ id: each.id, report: each })),
     ),
     replicas,
-    ...tasksOf(node, best),
-  }
-}
-
-function tasksOf(node: ApiNode, best: GroupReport | undefined): object {
-  const tasks = best?.tasks
-  if (tasks === undefined) return {}
-  return {
-    clockTime: toTimestamp(tasks.clockMs),
-    liveTaskCount: String(tasks.live),
-    readyCount: String(tasks.ready),
-    leaseCount: String(tasks.leases),
-    clockLag: toDuration(clockLagMs(tasks, node.clock.wallMs())),
+    clockTime: toTimestamp(tasks?.clockMs ?? 0),
+    liveTaskCount: String(tasks?.live ?? 0),
+    scheduleCount: '0',
+    readyCount: String(tasks?.ready ?? 0),
+    leaseCount: String(tasks?.leases ?? 0),
+    clockLag: tasks === undefined ? null : toDuration(clockLagMs(tasks, node.clock.wallMs())),
   }
 }
 
@@ -235,7 +217,7 @@ function replicaViews(
 }
 
 /** A desired member that does not vote yet is shown as a learner. */
-function roleOf(leads: boolean, member: MemberReport | undefined): string {
+function roleOf(leads: boolean, member: MemberReport | undefined): ReplicaView['role'] {
   if (leads) return 'REPLICA_ROLE_LEADER'
   return member?.votes === true ? 'REPLICA_ROLE_FOLLOWER' : 'REPLICA_ROLE_LEARNER'
 }
@@ -324,12 +306,12 @@ function replacementNotice({ config, topology: state }: ApiNode, node: number): 
 }
 
 /** Microsecond precision: fast disks and networks take less than a millisecond. */
-function fineDuration(ms: number | undefined): object | null {
+function fineDuration(ms: number | undefined): Duration__Output | null {
   return ms === undefined ? null : toDuration(Math.ceil(ms * 1_000) / 1_000)
 }
 
 /** A protobuf duration below zero has both parts below zero. */
-function signedDuration(ms: number): object {
+function signedDuration(ms: number): Duration__Output {
   const whole = Math.round(ms)
   const seconds = Math.trunc(whole / 1_000)
   return { seconds: String(seconds), nanos: (whole - seconds * 1_000) * 1_000_000 }

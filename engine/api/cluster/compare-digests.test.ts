@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import type { GroupId } from '#base/brand'
 import type { DigestAnswer } from '#engine/cluster/node-calls'
 import { DigestRing, digestsRetained, type IndexedDigest } from '#engine/shard/digest-ring'
+import { wholeMessage } from '#proto'
 import type { ReplicaView } from './cluster-view.ts'
 import { commonIndex, compareDigests } from './compare-digests.ts'
 
@@ -18,7 +19,9 @@ function told(from: number, until: number, salt = 0): DigestAnswer {
   return { applied: until, digests }
 }
 
-const replicas = [1, 2, 3].map((nodeId): ReplicaView => ({ nodeId, role: '', alive: true }))
+const replicas = [1, 2, 3].map(
+  (nodeId): ReplicaView => wholeMessage('Replica', { nodeId, alive: true }),
+)
 
 function compare(answers: ReadonlyMap<number, DigestAnswer>): Promise<object> {
   const tryCall = async (node: number) => answers.get(node)

@@ -2,6 +2,7 @@
 // replica that differs is damaged; docs/operate/recovery.md describes the repair.
 
 import type { DigestAnswer } from '#engine/cluster/node-calls'
+import type { Output } from '#engine/kernel/wire-types'
 import { type ApiNode, unfit } from './api-node.ts'
 import { digestText, type ReplicaView } from './cluster-view.ts'
 
@@ -9,7 +10,7 @@ export async function compareDigests(
   node: Pick<ApiNode, 'cluster'>,
   group: number,
   replicas: readonly ReplicaView[],
-): Promise<object> {
+): Promise<Output<'CompareShardDigestsResponse'>> {
   const answers = await Promise.all(
     replicas.map(({ nodeId }) => node.cluster.tryCall(nodeId, 'digests', { group, from: 1 })),
   )

@@ -8,14 +8,15 @@ import {
   nextPreference,
 } from '#engine/cluster/metadata/rebalance'
 import type { Topology } from '#engine/cluster/metadata/topology'
+import type { Output } from '#engine/kernel/wire-types'
 
 /** Replicas first, then leaderships. */
 export function plannedMoves(
   start: Topology,
   options: { readonly moves: 'all' | 'count' | 'leaders'; readonly isFit: IsFit },
-): object[] {
+): Output<'PlannedMove'>[] {
   const { moves: which, isFit } = options
-  const found: object[] = []
+  const found: Output<'PlannedMove'>[] = []
   let state = start
   const placed = (group: number, nodes: readonly number[]): Topology => ({
     ...state,

@@ -8,6 +8,7 @@ import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { type ApiNode, type ClusterContext, unfit } from './api-node.ts'
@@ -89,7 +90,7 @@ async function order(
   for (const id of orders.keys()) await node.cluster.call(id, 'restart', {})
 }
 
-function toWire(planned: PlannedRecovery, lost: readonly number[]): object {
+function toWire(planned: PlannedRecovery, lost: readonly number[]): Output<'RecoveredShard'> {
   const { group, node, isEmpty, last, clockMs, others } = planned
   return {
     shardId: group,

@@ -6,6 +6,7 @@ import { moved } from '#engine/cluster/metadata/rebalance'
 import { isLeaving, machineCount } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { operationOfRequest } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
@@ -106,7 +107,7 @@ async function placeReplica(
   { shardId: group, toNodeId: to, requestId }: Omit<RequestOf<'MoveReplica'>, 'fromNodeId'>,
   from: number | undefined,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'MoveReplicaResponse'>> {
   const { node } = context
   checkShardRequest(node, group, requestId)
   const known = operationOfRequest(context, requestId, call)

@@ -6,6 +6,8 @@ import test, { type TestContext } from 'node:test'
 import { StandingClock, until } from '#engine/testing/solo-group'
 import { ShardMaps } from './shard-maps.ts'
 
+const noShards = { shardCount: 0, routes: [], nodes: [], clusterId: '' }
+
 interface Told {
   readonly leader: number
   readonly mapVersion: string
@@ -36,9 +38,9 @@ function start(t: TestContext) {
   const clock = new StandingClock()
   const map = { leader: 1 }
   let looks = 0
-  const read = (): object => {
+  const read = () => {
     looks += 1
-    return { ...map }
+    return { ...noShards, ...map }
   }
   const maps = new ShardMaps({ self: 1, clock, read })
   t.after(() => maps.stop())
@@ -76,7 +78,7 @@ test('a known version gets only newer maps; a foreign version always gets one', 
   assert.deepEqual(maps.get({ knownMapVersion: mapVersion }), { shardMap: null })
   const reader = new Reader(mapVersion)
   // Of a node that has not heard of the leader yet, by the same clock.
-  const behind = new ShardMaps({ self: 2, clock, read: () => ({ leader: 0 }) })
+  const behind = new ShardMaps({ self: 2, clock, read: () => ({ ...noShards, leader: 0 }) })
   const stale = behind.get({ knownMapVersion: '0' }) as typeof known
   const stranger = new Reader(stale.shardMap.mapVersion)
   const ended = [open(reader), open(stranger)]

@@ -5,6 +5,7 @@
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { type Clock, pause } from '#base/clock'
+import type { Output } from '#engine/kernel/wire-types'
 import type { MessageOutputs } from '#proto'
 import { tooManyStreams } from '../service/errors.ts'
 
@@ -17,7 +18,7 @@ const nodeSlots = 1 << 11
 
 type WatchRequest = MessageOutputs['WatchShardMapRequest']
 export type MapCall = Pick<
-  ServerWritableStream<WatchRequest, object>,
+  ServerWritableStream<WatchRequest, Output<'WatchShardMapResponse'>>,
   'write' | 'on' | 'once' | 'cancelled'
 > & { readonly request: WatchRequest }
 
@@ -26,16 +27,17 @@ interface MapStream {
   readonly end: () => void
 }
 
+export type UnversionedMap = Omit<Output<'ShardMap'>, 'mapVersion'>
+
 export interface ShardMapsOptions {
   readonly self: number
   readonly clock: Clock
-  /** The map without its version. */
-  readonly read: () => object
+  readonly read: () => UnversionedMap
 }
 
 export class ShardMaps {
   private readonly options: ShardMapsOptions
-  private map: object = {}
+  private map: UnversionedMap = { shardCount: 0, routes: [], nodes: [], clusterId: '' }
   private known = ''
   private changedAt = 0
   /** The newest time given out in a version. */
@@ -49,7 +51,7 @@ export class ShardMaps {
   }
 
   /** The map is unset if nothing has changed since the known version. */
-  get({ knownMapVersion }: MessageOutputs['GetShardMapRequest']): object {
+  get({ knownMapVersion }: MessageOutputs['GetShardMapRequest']): Output<'GetShardMapResponse'> {
     this.refresh()
     return { shardMap: this.newerThan(Number(knownMapVersion))?.shardMap ?? null }
   }

@@ -5,7 +5,8 @@
 import { type KeyMessage, recordKey } from '#engine/catalog/key-record'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
-import type { MessageOutputs } from '#proto'
+import type { Output } from '#engine/kernel/wire-types'
+import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { refresh } from '../request/resource-calls.ts'
@@ -34,7 +35,7 @@ export async function exportResources(
   context: Context,
   request: Request,
   call: CallContext,
-): Promise<{ resources: object[]; nextPageToken: string }> {
+): Promise<Output<'ExportResourcesResponse'>> {
   const { kinds, selector, afterKey, ...paging } = checkRequest(request)
   const [kind, following] = kinds
   // During an upgrade there are no rules, and the next page may be asked of a node that knows none.
@@ -59,11 +60,20 @@ export async function exportResources(
     }
     if (slice !== undefined) resources[0] = slice.resource
     if (slice?.cursor !== undefined) {
-      return { resources, nextPageToken: `${kind.field}.${slice.cursor}:${paging.pageToken}` }
+      return {
+        resources: resources.map(toWire),
+        nextPageToken: `${kind.field}.${slice.cursor}:${paging.pageToken}`,
+      }
     }
     const after = page.next !== '' ? `${kind.field}:${page.next}` : nextKind && `${nextKind.field}:`
-    return { resources, nextPageToken: after ?? '' }
+    return { resources: resources.map(toWire), nextPageToken: after ?? '' }
   }
+}
+
+/** Definitions are put together by the schema's names, so the codec gives them their type. */
+function toWire(resource: Message): Output<'Resource'> {
+  const codec = apiCodec('Resource')
+  return codec.decode(codec.encode(resource))
 }
 
 /** `kinds` begins with the kind of this page. */

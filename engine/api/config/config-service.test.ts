@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { MessageOutputs } from '#proto'
+import { type MessageOutputs, toJson } from '#proto'
 import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { configLimits } from './config-service.ts'
@@ -49,7 +49,7 @@ test('what is exported is what has to be applied elsewhere', async (t) => {
   await apply(fixture, all)
   const text = await exported(fixture, { pageSize: 1 })
   assert.deepEqual(
-    text.map((resource) => Object.keys(resource)[0]),
+    text.map((resource) => Object.keys(toJson('Resource', resource) ?? {})[0]),
     ['queue', 'schedule', 'calendar'],
   )
   assert.deepEqual(told(await apply(fixture, text)), ['mail NONE', 'nightly NONE', 'holidays NONE'])

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import type { MessageOutputs } from '#proto'
+import { type MessageOutputs, toJson } from '#proto'
 import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
@@ -64,7 +64,8 @@ test('what was held back is so again, also after it was deleted', async (t) => {
   await fixture.schedules('PauseSchedule', { scheduleId: 'until', reason: 'later', until })
   await fixture.pass(2_000)
   const text = await exported(fixture)
-  const held = text.filter((each) => 'state' in (Object.values(each)[0] as object))
+  const json = text.map((each) => toJson('Resource', each) ?? {})
+  const held = json.filter((each) => 'state' in (Object.values(each)[0] as object))
   assert.equal(held.length, 6, 'all but the one that is free')
   assert.deepEqual(
     new Set((await apply(fixture, text)).map(({ action }) => action)),

@@ -22,7 +22,7 @@ import {
   deleteResource,
   type EditableType,
   getResource,
-  listResources,
+  listMethod,
   noRecordFields,
   type ResourceName,
   updateResource,
@@ -66,7 +66,7 @@ export const connectionMethods: Methods<'ConnectionService', ConnectionContext> 
     connection: (await createResource(connections, ...args)).resource,
   }),
   GetConnection: async (...args) => ({ connection: await getResource(connections, ...args) }),
-  ListConnections: (...args) => listResources(connections, ...args),
+  ListConnections: listMethod(connections, 'connections'),
   UpdateConnection: async (...args) => ({ connection: await updateResource(connections, ...args) }),
   DeleteConnection: (...args) => deleteResource(connections, ...args),
 

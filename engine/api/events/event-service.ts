@@ -1,6 +1,7 @@
 // EventService: events as a resumable stream (event-watch.ts) and as pages (event-list.ts).
 
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { eventTypes } from '#engine/shard/event-log'
 import type { MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
@@ -41,7 +42,10 @@ export class EventService {
     }
   }
 
-  async list(request: MessageOutputs['ListEventsRequest'], call: CallContext): Promise<object> {
+  async list(
+    request: MessageOutputs['ListEventsRequest'],
+    call: CallContext,
+  ): Promise<Output<'ListEventsResponse'>> {
     const v = new Violations()
     const namespace = checkNamespaceOrAll(v, request.namespace)
     const { pageSize } = checkPaging(v, request)

@@ -5,6 +5,7 @@
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import type { Timer } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { Output } from '#engine/kernel/wire-types'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition } from '#engine/shard/event-log'
 import type { MessageOutputs } from '#proto'
@@ -25,7 +26,7 @@ const heartbeatMs = 10_000
 const afterFailureMs = 200
 
 type WatchRequest = MessageOutputs['WatchEventsRequest']
-type WatchResponse = { readonly events: readonly object[]; readonly resumeToken: string }
+type WatchResponse = Output<'WatchEventsResponse'>
 export type WatchCall = Pick<
   ServerWritableStream<WatchRequest, WatchResponse>,
   'write' | 'end' | 'once' | 'cancelled'
@@ -132,7 +133,7 @@ export class EventWatch {
    * ones, never one that is still queued.
    */
   private send(
-    events: readonly object[],
+    events: readonly Output<'Event'>[],
     upTo?: { readonly shard: number; readonly next: EventPosition },
   ): Promise<void> {
     this.writing = this.writing.then(async () => {

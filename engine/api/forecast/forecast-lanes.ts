@@ -2,6 +2,7 @@
 
 import type { Clock } from '#base/clock'
 import { compareText } from '#base/order'
+import type { Output } from '#engine/kernel/wire-types'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import type { Capacities } from './capacity.ts'
 import type { ForecastRequest } from './forecast-input.ts'
@@ -12,9 +13,9 @@ export async function lanesOf(
   whole: { readonly parts: readonly ShardForecast[]; readonly prediction: Prediction },
   request: ForecastRequest,
   context: { readonly capacities: Capacities; readonly clock: Clock },
-): Promise<{ readonly lanes: readonly object[]; readonly queueCount: number }> {
+): Promise<{ readonly lanes: readonly Output<'ForecastLane'>[]; readonly queueCount: number }> {
   const queues = rankedQueues(whole.parts, whole.prediction)
-  const lanes: object[] = []
+  const lanes: Output<'ForecastLane'>[] = []
   for (const name of queues.slice(0, request.lanesMax)) {
     const own = whole.parts.map((part) => ({
       ...part,
@@ -23,7 +24,7 @@ export async function lanesOf(
     }))
     const steps = stepsToWire(await Prediction.of(own, request, context), request.stepMs)
     const { taskCounts, runCounts, waitingCounts, delaySeconds } = steps
-    const [limit] = limitsToWire([context.capacities.ofQueue(name)])
+    const [limit = null] = limitsToWire([context.capacities.ofQueue(name)])
     lanes.push({ limit, taskCounts, runCounts, waitingCounts, delaySeconds })
   }
   return { lanes, queueCount: queues.length }

@@ -1,6 +1,7 @@
 // A prediction as API messages.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import type { RunSource } from '#engine/scheduler/forecast/run-plan'
 import { slotMs } from '#engine/scheduler/forecast/slot-counts'
 import { splitKey } from '#machine'
@@ -41,7 +42,7 @@ export function stepsToWire(prediction: Prediction, stepMs: number): Record<Colu
   return { taskCounts, runCounts, startCounts, waitingCounts, delaySeconds }
 }
 
-export function periodsToWire(periods: readonly LatePeriod[]): object[] {
+export function periodsToWire(periods: readonly LatePeriod[]): Output<'LatePeriod'>[] {
   return periods.slice(0, forecastLimits.listedMax).map((period) => {
     const { capacity, isPaused, fromMs, untilMs, delayMs, taskCount, peakMs } = period
     const ends = delayMs < Infinity
@@ -58,7 +59,7 @@ export function periodsToWire(periods: readonly LatePeriod[]): object[] {
   })
 }
 
-export function limitsToWire(limits: readonly Capacity[]): object[] {
+export function limitsToWire(limits: readonly Capacity[]): Output<'ForecastLimit'>[] {
   return limits.slice(0, forecastLimits.listedMax).map((capacity) => ({
     ...namesOf(capacity.scope),
     rate: rateToWire(capacity),
@@ -67,7 +68,7 @@ export function limitsToWire(limits: readonly Capacity[]): object[] {
   }))
 }
 
-export function sourcesToWire(sources: readonly RunSource[]): object[] {
+export function sourcesToWire(sources: readonly RunSource[]): Output<'ForecastSource'>[] {
   return sources
     .toSorted((a, b) => b.count - a.count || a.firstMs - b.firstMs)
     .slice(0, forecastLimits.listedMax)

@@ -2,6 +2,7 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { mergedSources, type RunSource } from '#engine/scheduler/forecast/run-plan'
 import { changedIdsMax } from '#engine/scheduler/forecast/schedule-groups'
 import type { ForecastQuery, ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
@@ -95,7 +96,7 @@ async function peakOf(
   context: ShardContext,
   { request, parts, prediction }: Predicted & { readonly request: ForecastRequest },
   call: CallContext,
-): Promise<object | null> {
+): Promise<Output<'ForecastPeak'> | null> {
   const peak = peakSpan(request, prediction)
   if (peak === undefined) return null
   const { isWorstDelay, ...focus } = peak

@@ -3,6 +3,7 @@
 import { compareText } from '#base/order'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import type { HistoryPart } from '#engine/scheduler/history/history-sums'
 import {
   addCounts,
@@ -14,6 +15,7 @@ import {
   type Rows,
 } from '#engine/scheduler/history/step-counts'
 import { joinKey } from '#machine'
+import type { Duration__Output } from '#proto'
 import type { ClusterContext } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
 import { notFound, refresh } from '../request/resource-calls.ts'
@@ -58,7 +60,7 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
 }
 
 /** Those with the most trouble first, then the busiest. The rest come last, as one. */
-function totalsToWire(totals: HistoryPart['queues']): object[] {
+function totalsToWire(totals: HistoryPart['queues']): Output<'HistoryTotal'>[] {
   const { failedAttempts, expired, skipped, succeeded, created } = columns
   const more = (a: Counts, b: Counts, ...those: number[]): number =>
     those.reduce((sum, column) => sum + (b[column] ?? 0) - (a[column] ?? 0), 0)
@@ -74,9 +76,9 @@ function totalsToWire(totals: HistoryPart['queues']): object[] {
   return [...rows].map(([name, counts]) => ({ name, counts: countsToWire(counts) }))
 }
 
-function countsToWire(counts: Counts): object {
+function countsToWire(counts: Counts): Output<'HistoryCounts'> {
   const of = (column: keyof typeof columns): number => counts[columns[column]] ?? 0
-  const mean = (sumMs: number, count: number): object | null =>
+  const mean = (sumMs: number, count: number): Duration__Output | null =>
     count === 0 ? null : toDuration(Math.round(sumMs / count))
   return {
     createdCount: String(of('created')),

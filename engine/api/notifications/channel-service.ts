@@ -23,7 +23,7 @@ import {
   type EditableType,
   findRecord,
   getResource,
-  listResources,
+  listMethod,
   noRecordFields,
   type ResourceName,
   updateResource,
@@ -65,7 +65,7 @@ export const channelMethods: Methods<'NotificationService', ChannelContext> = {
     channel: (await createResource(channels, ...args)).resource,
   }),
   GetNotificationChannel: async (...args) => ({ channel: await getResource(channels, ...args) }),
-  ListNotificationChannels: (...args) => listResources(channels, ...args),
+  ListNotificationChannels: listMethod(channels, 'channels'),
   UpdateNotificationChannel: async (...args) => ({
     channel: await updateResource(channels, ...args),
   }),

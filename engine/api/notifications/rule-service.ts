@@ -20,7 +20,7 @@ import {
   type EditableType,
   findRecord,
   getResource,
-  listResources,
+  listMethod,
   noRecordFields,
   type ResourceName,
   updateResource,
@@ -74,7 +74,7 @@ export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
     rule: (await createResource(typeFor(call), context, request, call)).resource,
   }),
   GetNotificationRule: async (...args) => ({ rule: await getResource(rules, ...args) }),
-  ListNotificationRules: (...args) => listResources(rules, ...args),
+  ListNotificationRules: listMethod(rules, 'rules'),
   UpdateNotificationRule: async (context, request, call) => ({
     rule: await updateResource(typeFor(call), context, request, call),
   }),

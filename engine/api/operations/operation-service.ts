@@ -18,6 +18,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import type { CallContext, ResourceContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -146,7 +147,7 @@ export async function startOperation(
   started: Started,
   options: BulkOptions,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'GetOperationResponse'>> {
   const v = new Violations()
   const requestId = checkRequestId(v, options?.requestId)
   v.check()
@@ -187,7 +188,11 @@ export async function startOperation(
   return await untilEnded(context, operationId, context.clock.monotonicMs() + call.timeoutMs / 2)
 }
 
-async function untilEnded(context: ResourceContext, id: string, untilMs: number): Promise<object> {
+async function untilEnded(
+  context: ResourceContext,
+  id: string,
+  untilMs: number,
+): Promise<Output<'GetOperationResponse'>> {
   const { clock } = context
   for (;;) {
     const operation = readOperation(context, id)

@@ -8,6 +8,7 @@ import { oneLine } from '#engine/delivery/notifications/notification'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { sampleLimits } from '#engine/scheduler/stats/failure-samples'
 import { namespaceOf } from '#machine'
 import { apiLimits } from '#proto'
@@ -150,7 +151,11 @@ function findProblem(list: ProblemList, key: string): Problem {
   })
 }
 
-function toWire(problem: Problem, given: Acknowledgement | undefined, call: CallContext): object {
+function toWire(
+  problem: Problem,
+  given: Acknowledgement | undefined,
+  call: CallContext,
+): Output<'Problem'> {
   const { namespace, sample } = problem
   const words = problem.words()
   const { error = '', response = '' } = sample ?? {}
@@ -188,7 +193,7 @@ function summariesOf(
   { scene }: ProblemList,
   visible: readonly Listed[],
   call: CallContext,
-): object[] {
+): Output<'ProblemSummary'>[] {
   const byNamespace = Map.groupBy(visible, ({ problem }) => problem.namespace)
   const alertCounts = new Map<string, number>()
   for (const record of scene.table.list('ruleState')) {

@@ -8,6 +8,7 @@ import { test } from 'node:test'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { missedLimits } from '#engine/scheduler/stats/missed-tally'
 import { workerWaitList } from '#machine'
+import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
 import { degraded, unchecked } from './cluster-problems.ts'
@@ -257,13 +258,15 @@ test('PROBLEM-2: an answer that is not whole, or of an older version, is not fin
 })
 
 test('a dead node is one problem, whatever number of shards it leaves short', () => {
-  const groups = [0, 1, 2].map((shardId) => ({
-    shardId,
-    leaderNodeId: 1,
-    available: shardId < 2,
-    wellPlaced: true,
-    replicas: [],
-  }))
+  const groups = [0, 1, 2].map((shardId) =>
+    wholeMessage('Shard', {
+      shardId,
+      leaderNodeId: 1,
+      available: shardId < 2,
+      wellPlaced: true,
+      replicas: [],
+    }),
+  )
   const warnings = [
     'node 3 (c) does not answer',
     'node 1: its clock is off by 250 ms',
@@ -271,7 +274,7 @@ test('a dead node is one problem, whatever number of shards it leaves short', ()
     'shard 1 lacks 1 of its voting replicas',
     'shard 2 has no leader with a majority',
   ]
-  const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, alive: nodeId < 3 }))
+  const nodes = [1, 2, 3].map((nodeId) => wholeMessage('Node', { nodeId, alive: nodeId < 3 }))
   const found = degraded({ nodes, groups, warnings })
   assert.deepEqual(
     found.map(({ severity, words }) => `${severity} ${words().title}`),

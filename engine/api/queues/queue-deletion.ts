@@ -8,6 +8,7 @@ import { drainingOf } from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import type { QualifiedName } from '#machine'
 import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'
 import type {
@@ -32,7 +33,7 @@ export async function deleteQueue(
   context: ServiceContext,
   request: RequestOf<'DeleteQueue'>,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'DeleteQueueResponse'>> {
   const v = new Violations()
   const requestId = checkRequestId(v, request.requestId)
   const name = checkName(v, 'queue', request)
@@ -75,7 +76,7 @@ async function startDeletion(
   name: ResourceName,
   requestId: string,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'DeleteQueueResponse'>> {
   const active = activeDeletion(context, name)
   if (active !== undefined) return { operation: active }
   const { namespace, id, key } = name
@@ -89,7 +90,10 @@ async function startDeletion(
   return await startAdminOperation(context, operation, { requestId }, call)
 }
 
-export function activeDeletion(context: ResourceContext, name: QualifiedName): object | undefined {
+export function activeDeletion(
+  context: ResourceContext,
+  name: QualifiedName,
+): Output<'Operation'> | undefined {
   return activeOperation(context, kind, ({ namespace, details }) => {
     return namespace === name.namespace && details['queue'] === name.id
   })

@@ -88,7 +88,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
   async GetQueue(context, request, call) {
     const queue = await getResource(queues, context, request, call)
     if (request.view === 'VIEW_BASIC' || isStale(request)) return { queue }
-    return { queue: (await withStats(context, [queue], call))[0] }
+    return { queue: (await withStats(context, [queue], call))[0] ?? queue }
   },
 
   async GetQueueStats(context, { namespace, queueId }, call) {

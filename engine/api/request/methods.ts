@@ -1,10 +1,14 @@
-// Typed method tables: a service implements each RPC under its name, which types the request.
+// Typed method tables: a service implements each RPC under its name, which types the request and
+// the response.
 
+import type { Output } from '#engine/kernel/wire-types'
 import type { MessageOutputs, ServiceDefinitions, ServiceName } from '#proto'
 import type { CallContext, ServiceContext } from './context.ts'
 
 /** The decoded request of a method, for example `RequestOf<'CreateTask'>`. */
 export type RequestOf<M> = MessageOutputs[`${M & string}Request` & keyof MessageOutputs]
+
+export type ResponseOf<M> = Output<`${M & string}Response` & keyof MessageOutputs>
 
 /** Some of the unary methods of a service. */
 export type Methods<S extends ServiceName, Context = ServiceContext> = {
@@ -12,7 +16,7 @@ export type Methods<S extends ServiceName, Context = ServiceContext> = {
     context: Context,
     request: RequestOf<M>,
     call: CallContext,
-  ) => Promise<object>
+  ) => Promise<ResponseOf<M>>
 }
 
 /** A method bound to its context. */

@@ -2,6 +2,7 @@
 // command of each kind.
 
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
 import { idOf, lifeOf, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
@@ -56,7 +57,7 @@ async function start(
   request: Pick<RequestOf<'BulkPauseSchedules'>, 'namespace' | 'filter' | 'options'>,
   started: Omit<Started, 'namespace'>,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'GetOperationResponse'>> {
   const v = new Violations()
   const namespace = checkBulk(v, request)
   const { filter, options } = request

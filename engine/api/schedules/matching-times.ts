@@ -3,7 +3,8 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import { jitterMs, tzdataVersion, zoneOf } from '#engine/schedule/index'
+import type { Output } from '#engine/kernel/wire-types'
+import { jitterMs, type SkippedTime, tzdataVersion, zoneOf } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { joinKey } from '#machine'
 import { apiLimits } from '#proto'
@@ -60,14 +61,14 @@ export function matchingTimes(
   source: ScheduleTimes,
   range: Range,
   requested?: Jitter,
-): { readonly times: object[]; readonly endReached: boolean } {
+): { readonly times: Output<'MatchingTime'>[]; readonly endReached: boolean } {
   const { evaluator, stored } = source
   const { fromMs, untilMs, count, runsMax = Infinity } = range
   const own: Jitter = stored.jitter.maxMs > 0 ? (ms) => source.jitterMs(ms) : undefined
   const jitter = requested ?? own
   const zone = stored.message.spec?.timeZone || 'UTC'
-  const times: object[] = []
-  const add = (timeMs: number, skipReason: string): void => {
+  const times: Output<'MatchingTime'>[] = []
+  const add = (timeMs: number, skipReason: SkippedTime['reason'] | 'UNSPECIFIED'): void => {
     const runs = skipReason === 'UNSPECIFIED' && jitter !== undefined
     times.push({
       nominalTime: toTimestamp(timeMs),

@@ -2,6 +2,7 @@
 
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import {
   ScheduleCache,
   type ScheduleTimes,
@@ -144,7 +145,7 @@ export async function scheduleReply(
   read: ReadSchedule,
   full: boolean,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'Schedule'>> {
   const { schedule } = read
   const { lastTaskMs } = lifeOf(schedule)
   const lastTask = lastTaskMs === 0 ? undefined : await readRun(context, read, lastTaskMs, call)

@@ -3,6 +3,7 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { zoneOf } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
@@ -101,7 +102,7 @@ async function saved(
   context: ScheduleContext,
   read: ReadSchedule,
   question: { nowMs: number; atMs: number | undefined; aheadMs: number; call: CallContext },
-): Promise<object> {
+): Promise<Output<'ExplainScheduleResponse'>> {
   const { nowMs, atMs, aheadMs, call } = question
   const { schedule } = read
   const { message, localDays = false } = decodeSchedule(schedule.spec)
@@ -140,7 +141,7 @@ async function saved(
   return { summary, explanations, nextTimes }
 }
 
-function next(times: ScheduleTimes, fromMs: number, runsMax = Infinity): object[] {
+function next(times: ScheduleTimes, fromMs: number, runsMax = Infinity): Output<'MatchingTime'>[] {
   return matchingTimes(times, { fromMs, untilMs: Infinity, count: nextCount, runsMax }).times
 }
 

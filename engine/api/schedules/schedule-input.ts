@@ -17,7 +17,7 @@ import {
 } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec, encodeSpec } from '#engine/shard/codec/task-spec'
 import type { ScheduleCallback, SchedulePolicy, ScheduleRecord, TaskDefinition } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { changeableFields } from '../request/field-mask.ts'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
@@ -124,7 +124,7 @@ function withDefaults(given: ScheduleMessage): ScheduleMessage {
   const { overlapPolicy, catchup, spec, initialPauseReason } = given
   const defined = changeableFields('Schedule') as (keyof ScheduleMessage)[]
   return {
-    ...apiCodec('Schedule').decode(noBytes),
+    ...wholeMessage('Schedule'),
     ...Object.fromEntries(defined.map((field) => [field, given[field]])),
     initialPauseReason,
     // SKIP and ONCE: neither slow runs nor an outage lead to a burst of runs.
@@ -230,7 +230,7 @@ export function timesOfSpec(
   spec: MessageOutputs['ScheduleSpec'],
   field: string,
 ): ScheduleTimes {
-  const message = { ...apiCodec('Schedule').decode(noBytes), spec }
+  const message = wholeMessage('Schedule', { spec })
   const anchorMs = timestampMs(spec.startTime) ?? context.clock.wallMs()
   const stored = { message, anchorMs, jitter: { maxMs: 0, isRandom: false }, localDays: true }
   return compile(context, { v: new Violations(), field }, { key, stored })

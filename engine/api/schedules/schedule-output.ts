@@ -1,6 +1,7 @@
 // Maps a schedule's record to the Schedule message of the public API.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { tzdataVersion } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
@@ -16,7 +17,7 @@ import {
   splitKey,
   type TaskRecord,
 } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
 import { summaryOf } from './schedule-summary.ts'
 
 /** Runs named at most. */
@@ -33,7 +34,7 @@ interface ScheduleView {
   readonly lastTask: TaskRecord | undefined
 }
 
-export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): object {
+export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Output<'Schedule'> {
   const { namespace, id } = splitKey(schedule.key)
   const life = lifeOf(schedule)
   const { message, localDays = false } = view.times?.stored ?? decodeSchedule(schedule.spec)
@@ -53,7 +54,7 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): ob
     createTime: toTimestamp(schedule.createdAtMs),
     updateTime: toTimestamp(schedule.updatedAtMs),
     pause: pause === undefined ? null : pauseToWire(pause),
-    nextTimes: nextTimes(schedule, view).map(toTimestamp),
+    nextTimes: nextTimes(schedule, view).flatMap((ms) => toTimestamp(ms) ?? []),
     nextRunTime: toTimestamp(nextRunMs(schedule, view.times)),
     lastNominalTime: toTimestamp(schedule.lastNominalMs),
     lastTaskId: life.lastTaskMs === 0 ? '' : runId(life.lastTaskMs),
@@ -68,7 +69,12 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): ob
   }
 }
 
-function pauseToWire({ reason, by, atMs, untilMs }: NonNullable<ScheduleLife['pause']>): object {
+function pauseToWire({
+  reason,
+  by,
+  atMs,
+  untilMs,
+}: NonNullable<ScheduleLife['pause']>): Output<'PauseInfo'> {
   return { reason, pausedBy: by, pauseTime: toTimestamp(atMs), until: toTimestamp(untilMs) }
 }
 
@@ -91,7 +97,7 @@ export function templateToWire(
   if (taskTemplate !== null) return { ...taskTemplate, payload }
   // A record of format 1 has the template only as a definition.
   return {
-    ...apiCodec('TaskTemplate').decode(new Uint8Array(0)),
+    ...wholeMessage('TaskTemplate'),
     target,
     payload,
     contentType,
@@ -155,11 +161,11 @@ function expiresMs({ endedAtMs, policy }: ScheduleLife): number {
   return endedAtMs === 0 || deleteAfterMs === undefined ? 0 : endedAtMs + deleteAfterMs
 }
 
-function statsOf(life: ScheduleLife): object {
+function statsOf(life: ScheduleLife): Output<'ScheduleStats'> {
   const { counts } = life
   const skipped = skipReasons.flatMap((reason, at) => {
     const count = counts.skipped[at] ?? 0
-    return count === 0 ? [] : [{ reason: `SKIP_REASON_${reason}`, count: String(count) }]
+    return count === 0 ? [] : [{ reason: `SKIP_REASON_${reason}`, count: String(count) } as const]
   })
   return {
     runCount: String(counts.runs),

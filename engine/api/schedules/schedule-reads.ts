@@ -5,6 +5,7 @@ import type { GroupId } from '#base/brand'
 import { compareText } from '#base/order'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
 import {
   comparePositions,
@@ -129,13 +130,20 @@ function search(source: Source, query: Omit<ScheduleSearch, 'namespace'>) {
   })
 }
 
-async function countByIndex(source: Source, filter: RowFilter): Promise<object> {
+async function countByIndex(
+  source: Source,
+  filter: RowFilter,
+): Promise<Output<'CountSchedulesResponse'>> {
   const query = { filter, order: 'schedule_id', descending: false, after: null, limit: 0 } as const
   const parts = await search(source, query)
-  const names = ['count', 'activeCount', 'pausedCount', 'failingCount'] as const
-  return Object.fromEntries(
-    names.map((name) => [name, String(parts.reduce((sum, { counts }) => sum + counts[name], 0))]),
-  )
+  const total = (name: keyof Output<'CountSchedulesResponse'>): string =>
+    String(parts.reduce((sum, { counts }) => sum + counts[name], 0))
+  return {
+    count: total('count'),
+    activeCount: total('activeCount'),
+    pausedCount: total('pausedCount'),
+    failingCount: total('failingCount'),
+  }
 }
 
 async function pageByIndex(
@@ -239,7 +247,11 @@ async function scan(
 }
 
 /** Adds the state of each schedule's newest task, with one call per shard. */
-async function toWire(source: Source, page: readonly Found[], full: boolean): Promise<object[]> {
+async function toWire(
+  source: Source,
+  page: readonly Found[],
+  full: boolean,
+): Promise<Output<'Schedule'>[]> {
   const { context, call } = source
   const lastKey = ({ schedule }: Found): string =>
     occurrenceKey(schedule.key, lifeOf(schedule).lastTaskMs)

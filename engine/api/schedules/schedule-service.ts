@@ -7,6 +7,7 @@ import { drawHex } from '#base/prng'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { tzdataVersion } from '#engine/schedule/index'
 import { planStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
@@ -125,7 +126,7 @@ export const scheduleWriteMethods: ScheduleMethods = {
 }
 
 interface Created {
-  readonly schedule: object
+  readonly schedule: Output<'Schedule'>
   readonly existing: boolean
   readonly warnings: readonly Warning[]
 }
@@ -228,7 +229,7 @@ async function tryUpdate(
   read: ReadSchedule,
   update: Update,
   call: CallContext,
-): Promise<object | 'AGAIN'> {
+): Promise<Output<'UpdateScheduleResponse'> | 'AGAIN'> {
   const { schedule, key } = read
   const { changes, etag, requestHash } = update
   const v = new Violations()
@@ -320,7 +321,7 @@ async function runInFlight(
   context: ShardContext,
   written: WrittenSchedule,
   call: CallContext,
-): Promise<object | null> {
+): Promise<Output<'InFlightAttempt'> | null> {
   const outcome = accepted(written)
   if (outcome.inFlightTask === undefined) return null
   const read = readShard(context, written.shard, { tasks: [outcome.inFlightTask] }, call)
@@ -328,7 +329,11 @@ async function runInFlight(
 }
 
 /** The Schedule message of a definition that has no record. */
-function draft({ clock }: ShardContext, name: Located, checked: CheckedSchedule): object {
+function draft(
+  { clock }: ShardContext,
+  name: Located,
+  checked: CheckedSchedule,
+): Output<'Schedule'> {
   const { message } = checked.stored
   const count = Math.min(apiLimits.nextTimesCount, checked.policy.runsMax || Infinity)
   const next = checked.times.evaluator.preview(clock.wallMs() + 1, count)
@@ -337,7 +342,7 @@ function draft({ clock }: ShardContext, name: Located, checked: CheckedSchedule)
     namespace: name.namespace,
     scheduleId: name.id,
     taskTemplate: templateToWire(checked, message),
-    nextTimes: next.map(toTimestamp),
+    nextTimes: next.flatMap((ms) => toTimestamp(ms) ?? []),
     tzdataVersion,
   }
 }

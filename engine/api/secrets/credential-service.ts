@@ -16,7 +16,7 @@ import {
   type EditableType,
   findRecord,
   getResource,
-  listResources,
+  listMethod,
   noRecordFields,
   updateResource,
   withRecordFields,
@@ -62,7 +62,7 @@ export const credentialMethods: Methods<'SecretService', SecretContext> = {
     credential: (await createResource(credentials, ...args)).resource,
   }),
   GetCredential: async (...args) => ({ credential: await getResource(credentials, ...args) }),
-  ListCredentials: (...args) => listResources(credentials, ...args),
+  ListCredentials: listMethod(credentials, 'credentials'),
   UpdateCredential: async (...args) => ({ credential: await updateResource(credentials, ...args) }),
   DeleteCredential: (...args) => deleteResource(credentials, ...args),
 }

@@ -20,7 +20,8 @@ import { defaultSecret } from '#engine/delivery/webhook/authentication'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import { apiCodec } from '#proto'
+import type { Output } from '#engine/kernel/wire-types'
+import { wholeMessage } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { change, notFound, requestHashOf, type WriteCall } from '../request/resource-calls.ts'
@@ -31,7 +32,7 @@ import {
   deleteResource,
   findRecord,
   getResource,
-  listResources,
+  listMethod,
   readResource,
   type ResourceName,
   type ResourceType,
@@ -53,7 +54,6 @@ const algorithms: Readonly<Record<string, SigningAlgorithm>> = {
 const webhookSecrets: ResourceType<WebhookSecretMessage> = {
   kind: 'secret',
   message: 'WebhookSecret',
-  plural: 'webhookSecrets',
   find: findRecord('secret', shownSecret),
   assertUnused: unlessNamed('secret'),
   toWire({ message }, { clock }) {
@@ -66,7 +66,7 @@ export const webhookSecretMethods: Methods<'SecretService', SecretContext> = {
   GetWebhookSecret: async (...args) => ({
     webhookSecret: await getResource(webhookSecrets, ...args),
   }),
-  ListWebhookSecrets: (...args) => listResources(webhookSecrets, ...args),
+  ListWebhookSecrets: listMethod(webhookSecrets, 'webhookSecrets'),
   DeleteWebhookSecret: (...args) => deleteResource(webhookSecrets, ...args),
   ResealSecrets: reencryptSecrets, // released name
 
@@ -119,7 +119,7 @@ async function addSecret(
   { given, ...name }: ResourceName & { readonly given: string },
   write: WriteCall,
   plan: () => Addition,
-): Promise<object> {
+): Promise<Output<'CreateWebhookSecretResponse'>> {
   const requestHash = requestHashOf(write)
   let added: SigningSecret | undefined
   const { repeated } = await change(context, write, () => {
@@ -159,7 +159,7 @@ function encode(context: SecretContext, name: ResourceName, secrets: SigningSecr
   const { text } = newest as SigningSecret
   const { algorithm } = parseSigningKey(text)
   const shown: WebhookSecretMessage = {
-    ...apiCodec('WebhookSecret').decode(new Uint8Array(0)),
+    ...wholeMessage('WebhookSecret'),
     namespace: name.namespace,
     secretId: name.id,
     algorithm: `SIGNING_ALGORITHM_${algorithm}`,

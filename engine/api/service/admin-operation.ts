@@ -5,6 +5,7 @@ import { type Clock, pause } from '#base/clock'
 import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/metadata-machine'
 import type { Topology } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
+import type { Output } from '#engine/kernel/wire-types'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { type Started, startOperation } from '../operations/operation-service.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
@@ -17,7 +18,7 @@ export function startAdminOperation(
   operation: AdminOperation,
   { requestId, reason = '' }: { readonly requestId: string; readonly reason?: string },
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'GetOperationResponse'>> {
   const options = { dryRun: false, maxAffected: '0', maxPerSecond: 0, reason, requestId }
   return startOperation(context, { namespace: '', ...operation }, options, call)
 }

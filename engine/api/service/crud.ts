@@ -6,7 +6,7 @@ import type { Resource } from '#engine/catalog/resource-view'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { idOf, joinKey, keyPrefix, type QualifiedName } from '#machine'
-import { apiCodec, type MessageName } from '#proto'
+import { type MessageName, wholeMessage } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { type MaskedChange, mergeMasked } from '../request/field-mask.ts'
 import { checkPaging, messagesThatFit, type Paging } from '../request/paging.ts'
@@ -19,8 +19,6 @@ export interface ResourceType<M, Context = ResourceContext> {
   /** Also names the request fields: `queue` holds a definition, `queue_id` an id. */
   readonly kind: ResourceKind
   readonly message: MessageName
-  /** The field of a list response, unless it is the plural of `kind`. */
-  readonly plural?: string
   readonly find: (context: Context, name: ResourceName) => Resource<M> | undefined
   readonly toWire: (resource: Resource<M>, context: Context) => M
   /** Absent: a page token is the id of the last resource. */
@@ -50,6 +48,8 @@ export interface ResourceName extends QualifiedName {
   /** The key in the resource table. */
   readonly key: string
 }
+
+type ListRequest = Paging & { readonly namespace: string }
 
 interface WriteRequest {
   readonly requestId: string
@@ -94,12 +94,24 @@ export async function getResource<M, C extends ResourceContext>(
   return readResource(type, context, name)
 }
 
-export async function listResources<M, C extends ResourceContext>(
+/** The list method of a type, whose response has the resources in `field`. */
+export function listMethod<M, C extends ResourceContext, Field extends string>(
+  type: ResourceType<M, C>,
+  field: Field,
+) {
+  return async (context: C, request: ListRequest, call: CallContext) => {
+    const { items, nextPageToken } = await listResources(type, context, request, call)
+    // TypeScript widens a computed key to any string.
+    return { ...({ [field]: items } as Record<NoInfer<Field>, M[]>), nextPageToken }
+  }
+}
+
+async function listResources<M, C extends ResourceContext>(
   type: ResourceType<M, C>,
   context: C,
-  request: Paging & { readonly namespace: string },
+  request: ListRequest,
   call: CallContext,
-): Promise<object> {
+): Promise<{ readonly items: M[]; readonly nextPageToken: string }> {
   const v = new Violations()
   const namespace = checkNamespace(v, 'namespace', request.namespace)
   const paging = checkPaging(v, request)
@@ -112,7 +124,7 @@ export async function listResources<M, C extends ResourceContext>(
   const items = messagesThatFit(type.message, names, (name) => readResource(type, context, name))
   const cutAfter = items.length < names.length ? page.items[items.length - 1] : undefined
   const nextPageToken = cutAfter === undefined ? page.nextPageToken : tokenOf(cutAfter)
-  return { [type.plural ?? `${type.kind}s`]: items, nextPageToken }
+  return { items, nextPageToken }
 }
 
 export async function updateResource<M extends { etag: string }, C extends ResourceContext>(
@@ -130,7 +142,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     if (shown === undefined && !request.allowMissing) throw notFound(kind, name.key)
     checkEtag(changes.etag, record?.version ?? 0, `${kind} ${name.key}`)
     const stored = (record && type.decrypt?.(context, record)) ?? shown
-    const current = stored ?? (apiCodec(message).decode(new Uint8Array(0)) as M)
+    const current = stored ?? (wholeMessage(message) as M)
     const update = { message, current, changes, mask: request.updateMask?.paths ?? [] }
     const merged = mergeMasked(v, update)
     const next = type.complete?.(merged, update) ?? merged
@@ -150,7 +162,7 @@ export async function deleteResource<M, C extends ResourceContext>(
   context: C,
   request: WriteRequest,
   call: CallContext,
-): Promise<object> {
+): Promise<Record<string, never>> {
   const { kind, message } = type
   const v = new Violations()
   const requestId = checkRequestId(v, request.requestId)

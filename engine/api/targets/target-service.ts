@@ -13,23 +13,23 @@ import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { scopeOfHost } from '#engine/scheduler/limits/limit-view'
 import { joinKey } from '#machine'
-import { apiCodec, apiLimits, type MessageName, namePatterns } from '#proto'
+import { apiCodec, apiLimits, type MessageName, type MessageOutputs, namePatterns } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkRateLimit, checkText } from '../request/policy-input.ts'
 import { change, refresh } from '../request/resource-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { assertNamespace, findRecord, listResources, type ResourceType } from '../service/crud.ts'
+import { assertNamespace, findRecord, listMethod, type ResourceType } from '../service/crud.ts'
 
 const hostLimitCodec = apiCodec('HostLimit')
 const connectionPattern = /^connection [^\s/]+$/
 
-const disabledTargets = listedType('disabledTarget', 'DisabledTarget', 'targets')
-const hostLimits = listedType('hostLimit', 'HostLimit', 'hostLimits')
+const disabledTargets = listedType('disabledTarget', 'DisabledTarget')
+const hostLimits = listedType('hostLimit', 'HostLimit')
 
 export const targetMethods: Methods<'TargetService', ResourceContext> = {
-  ListDisabledTargets: (...args) => listResources(disabledTargets, ...args),
-  ListHostLimits: (...args) => listResources(hostLimits, ...args),
+  ListDisabledTargets: listMethod(disabledTargets, 'targets'),
+  ListHostLimits: listMethod(hostLimits, 'hostLimits'),
 
   async DisableTarget(context, request, call) {
     const v = new Violations()
@@ -77,13 +77,12 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
   },
 }
 
-function listedType(
+function listedType<Name extends MessageName>(
   kind: ResourceKind,
-  message: MessageName,
-  plural: string,
-): ResourceType<object> {
+  message: Name,
+): ResourceType<MessageOutputs[Name]> {
   const find = findRecord(kind, ({ value }) => apiCodec(message).decode(value))
-  return { kind, message, plural, find, toWire: (one) => one.message, pageTokenOf: (key) => key }
+  return { kind, message, find, toWire: (one) => one.message, pageTokenOf: (key) => key }
 }
 
 function checkTarget(v: Violations, request: RequestOf<'EnableTarget'>): TargetName {

@@ -3,6 +3,7 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { attemptToWire } from '#engine/shard/task-output'
 import type { Command } from '#machine'
 import { namePatterns } from '#proto'
@@ -95,9 +96,9 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
   },
 }
 
-function toWire(found: FoundTask, full: boolean): object {
+function toWire(found: FoundTask, full: boolean): Output<'DeadLetter'> {
   const { task } = found
-  const wire = foundToWire(found, full) as { deadLetterReason: string; expireTime: object | null }
+  const wire = foundToWire(found, full)
   const newest = full ? task.attempts.toReversed() : []
   return {
     task: wire,

@@ -3,6 +3,7 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { causeId, otherCausesId, symptomName } from '#engine/shard/query/failure-cause'
 import {
   type FailureGroup,
@@ -11,7 +12,7 @@ import {
   groupName,
   joinFailures,
 } from '#engine/shard/query/failure-groups'
-import type { MessageOutputs } from '#proto'
+import { type MessageOutputs, wholeMessage } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
@@ -45,7 +46,7 @@ export const failureMethods: Methods<'TaskService'> = {
     // A cause that is large on one shard may be among the others on the next: all count again.
     const hasOthers = byCause && listed.length < first.groups.length
     const { groups, lowerBound } = hasOthers ? await ask({ listed: listed.map(groupName) }) : first
-    const toWire = (group: FailureGroup): object =>
+    const toWire = (group: FailureGroup): Output<'FailureGroup'> =>
       groupToWire(group, request.filter, byCause ? causeIdOf(group, listed) : '')
     return { groups: groups.map(toWire), lowerBound: lowerBound || first.lowerBound }
   },
@@ -57,17 +58,23 @@ function causeIdOf(group: FailureGroup, listed: readonly FailureGroup[]): string
   return otherCausesId(group, siblings.flatMap(({ cause }) => cause?.hash ?? []).sort())
 }
 
-function groupToWire(group: FailureGroup, given: WireFilter, id: string): object {
+function groupToWire(group: FailureGroup, given: WireFilter, id: string): Output<'FailureGroup'> {
   const { target, targetKind, status, deadCount, retryingCount, cause } = group
   const isExpired = group.kind === 'EXPIRED'
-  const kind = `FAILURE_KIND_${isExpired ? 'UNSPECIFIED' : group.kind}`
-  const ofCause = { ...given, target, targetKinds: [targetKind], causeId: id || given?.causeId }
+  const kind = `FAILURE_KIND_${group.kind === 'EXPIRED' ? 'UNSPECIFIED' : group.kind}` as const
+  const causeId = id || (given?.causeId ?? '')
+  const ofCause = wholeMessage('TaskFilter', {
+    ...given,
+    target,
+    targetKinds: [targetKind],
+    causeId,
+  })
   // No status is below 100. In JSON, 0 to 0 would be an empty range, which bulk calls refuse.
   const httpStatuses = [{ first: status, last: status || 99 }]
   const filter = { ...ofCause, failureKinds: [kind], httpStatuses }
   // The end leaves out what fails after the count, a redriven task that fails again included.
   const endTime = { from: given?.endTime?.from ?? null, until: toTimestamp(group.lastDeadMs + 1) }
-  const states = ['TASK_STATE_RETRYING', 'TASK_STATE_READY']
+  const states = ['TASK_STATE_RETRYING', 'TASK_STATE_READY'] as const
   return {
     target,
     targetKind,

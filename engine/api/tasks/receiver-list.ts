@@ -5,6 +5,7 @@ import { compareText } from '#base/order'
 import { targetCodec } from '#engine/catalog/disabled-targets'
 import { Violations } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import {
   joinReceivers,
   quietReceiver,
@@ -58,7 +59,10 @@ export const receiverMethods: Methods<'TargetService'> = {
   },
 }
 
-function receiverToWire(stats: ReceiverStats, disabledCount: number): object {
+function receiverToWire(
+  stats: ReceiverStats,
+  disabledCount: number,
+): Omit<Output<'Receiver'>, 'namespace' | 'limit'> {
   const { host } = stats
   return {
     host,

@@ -3,6 +3,7 @@
 
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { visibleState } from '#engine/shard/task-output'
 import type { Command } from '#machine'
 import { apiLimits } from '#proto'
@@ -82,7 +83,7 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     checkText({ v, field: 'reason' }, reason, apiLimits.reasonCharsMax)
     const { namespace, byShard } = locateBatch(context, v, request)
     context.quotas.admitChanges(namespace, request.taskIds.length)
-    const results: object[] = []
+    const results: Output<'BatchCancelTasksResult'>[] = []
     const writes = [...byShard].map(async ([shard, group]) => {
       const commands = group.map(({ id, key, position }) => {
         const ownId = requestId === '' ? '' : `${requestId} ${position}`
@@ -126,7 +127,11 @@ export function cancellation(key: string, guards: ReturnType<typeof guardsOf>, r
   return { type: 'CancelTask', key, ...guards, ...(reason === '' ? {} : { reason }) } as const
 }
 
-function cancelResult(taskId: string, written: WrittenTask, returnsTask: boolean): object {
+function cancelResult(
+  taskId: string,
+  written: WrittenTask,
+  returnsTask: boolean,
+): Output<'BatchCancelTasksResult'> {
   const { outcome, task, key, clockMs } = written
   const hasEnded = isRefused(outcome, 'TASK_ENDED')
   try {
@@ -142,6 +147,6 @@ function cancelResult(taskId: string, written: WrittenTask, returnsTask: boolean
   }
 }
 
-function notCancelled(taskId: string, error: unknown): object {
+function notCancelled(taskId: string, error: unknown): Output<'BatchCancelTasksResult'> {
   return { ...failedItem(taskId, error), state: 'TASK_STATE_UNSPECIFIED', inFlightAttempt: null }
 }

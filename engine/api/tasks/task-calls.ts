@@ -3,12 +3,12 @@
 import type { GroupId } from '#base/brand'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { WireTask } from '#engine/kernel/wire-types'
+import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
 import type { TaskHold } from '#engine/scheduler/stats/task-hold'
 import { etagOf, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
-import { apiLimits, statusObject } from '#proto'
+import { apiLimits, statusObject, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import {
   type Accepted,
@@ -73,7 +73,7 @@ export function locateBatch(
 }
 
 /** The result of one task of a batch that failed. */
-export function failedItem(taskId: string, error: unknown): object {
+export function failedItem(taskId: string, error: unknown): Output<'BatchTaskResult'> {
   return { taskId, error: statusObject(richStatusOf(error)), task: null }
 }
 
@@ -111,13 +111,13 @@ export function writtenAt(answer: WriteAnswer, at: number, { key, shard }: Locat
 }
 
 /** The reply of most methods that change a task. Throws if the machine refused. */
-export function changeReply(written: WrittenTask): { task: unknown; inFlightAttempt: unknown } {
+export function changeReply(written: WrittenTask): Output<'CancelTaskResponse'> {
   const { outcome, task, key, shard, clockMs } = written
   const inFlightAttempt = inFlight(task, accepted(outcome, key))
   return { task: task ? taskToWire(task, { shard, clockMs, full: false }) : null, inFlightAttempt }
 }
 
-export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean): object {
+export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean): Output<'Task'> {
   return taskToWire(task, { shard, clockMs, full })
 }
 
@@ -160,15 +160,18 @@ export function notFound(key: string): SchedulerError {
 }
 
 /** The attempt in flight at a write, if any. The record has its lease unless the write ended it. */
-export function inFlight(record: TaskRecord | undefined, outcome: Accepted): object | null {
+export function inFlight(
+  record: TaskRecord | undefined,
+  outcome: Accepted,
+): Output<'InFlightAttempt'> | null {
   const attempt = outcome.inFlightAttempt ?? 0
   if (attempt === 0) return null
   if (record?.lease?.attempt === attempt) return inFlightToWire(record)
   const ended = record?.attempts.find((a) => a.attempt === attempt)
-  return {
+  return wholeMessage('InFlightAttempt', {
     attemptNumber: attempt,
     executor: ended === undefined ? '' : executorName(ended.nodeId, ended.worker),
     leaseToken: String(ended?.token ?? 0),
     cancelRequested: true,
-  }
+  })
 }

@@ -4,9 +4,15 @@
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
 import { isPaused } from '#engine/catalog/queue-record'
-import { timestampMs, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
-import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
+import {
+  type HoldReason,
+  hostReasons,
+  type TaskAhead,
+  type TaskHold,
+} from '#engine/scheduler/stats/task-hold'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   ageBeginsMs,
@@ -25,12 +31,7 @@ import type { MessageOutputs } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
 import { spanWords } from '../service/time-words.ts'
 
-export interface Explanation {
-  /** UPPER_SNAKE, for programs. */
-  readonly code: string
-  readonly message: string
-  readonly time: WireTimestamp | null
-}
+export type Explanation = Output<'Explanation'>
 
 /** A pause that holds a task back. */
 interface Paused {
@@ -82,7 +83,7 @@ interface Moment {
 }
 
 /** The machine-readable reason why a due task waits; undefined: it is not due. */
-export function blockReason(task: TaskRecord, moment: Moment): string | undefined {
+export function blockReason(task: TaskRecord, moment: Moment): HoldReason | 'CAPACITY' | undefined {
   const { clockMs, pause, hold } = moment
   if (visibleState(task, clockMs) !== 'READY') return undefined
   if (pause !== undefined)

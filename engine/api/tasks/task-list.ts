@@ -3,7 +3,7 @@
 
 import type { GroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
-import type { WireTask } from '#engine/kernel/wire-types'
+import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ListRequest } from '#engine/scheduler/local-shard'
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import { taskToWire } from '#engine/shard/task-output'
@@ -86,7 +86,10 @@ const orderedLists: Readonly<Record<string, typeof listByShard>> = {
   [nextFirst]: listByDueTime,
 }
 
-async function listNewest(context: ServiceContext, listing: Listing): Promise<object> {
+async function listNewest(
+  context: ServiceContext,
+  listing: Listing,
+): Promise<Output<'ListTasksResponse'>> {
   const { query, token, full, call } = listing
   const { namespace, filter, stale } = query
   const count = context.shardCount()
@@ -103,7 +106,10 @@ async function listNewest(context: ServiceContext, listing: Listing): Promise<ob
   return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken }
 }
 
-async function listByDueTime(context: ServiceContext, listing: Listing): Promise<object> {
+async function listByDueTime(
+  context: ServiceContext,
+  listing: Listing,
+): Promise<Output<'ListTasksResponse'>> {
   const { query, token, full, call } = listing
   const from = readPosition(token.shard, token.after)
   const filter = waitingOnly(query.filter)
@@ -116,12 +122,15 @@ async function listByDueTime(context: ServiceContext, listing: Listing): Promise
   return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken: nextToken ?? '' }
 }
 
-async function listByShard(context: ServiceContext, listing: Listing): Promise<object> {
+async function listByShard(
+  context: ServiceContext,
+  listing: Listing,
+): Promise<Output<'ListTasksResponse'>> {
   const { query, token, full, call } = listing
   const size = query.limit
   const deadlineMs = deadlineOf(context, call)
   const isOfAll = query.namespace === '-'
-  const tasks: object[] = []
+  const tasks: Output<'Task'>[] = []
   if (isOfAll) await refresh(context, call)
   const names = isOfAll
     ? context.view.namespaces().map(({ message }) => message.namespace)

@@ -3,10 +3,11 @@
 import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import { countThatFits } from '#engine/shard/query/record-bytes'
 import { attemptToWire, resultToWire, taskToWire, visibleState } from '#engine/shard/task-output'
-import { terminalStates } from '#machine'
-import { apiLimits, type MessageOutputs } from '#proto'
+import { countedStates, terminalStates, type VisibleTaskState } from '#machine'
+import { apiLimits } from '#proto'
 import type { ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
@@ -45,7 +46,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
 
   async BatchGetTasks(context, request, call) {
     const { byShard } = locateBatch(context, new Violations(), request)
-    const results: object[] = []
+    const results: Output<'BatchTaskResult'>[] = []
     const full = request.view === 'VIEW_FULL'
     const read = async (shard: GroupId, names: readonly (Located & { position: number })[]) => {
       try {
@@ -66,7 +67,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
         await read(shard, names.slice(at, at + readPerCallMax))
       }
     }
-    return { results: withinMessage(results as BatchResults) }
+    return { results: withinMessage(results) }
   },
 
   /** The newest first. */
@@ -143,29 +144,26 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
         deadlineMs,
       ),
     )
-    const sums = new Map<string, number>()
-    for (const [state, count] of answers.flatMap((answer) => Object.entries(answer.byState))) {
-      sums.set(state, (sums.get(state) ?? 0) + count)
-    }
-    const byState = [...sums]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([state, count]) => ({ state: `TASK_STATE_${state}`, count: String(count) }))
-    const count = [...sums.values()].reduce((sum, each) => sum + each, 0)
+    const countOf = (state: VisibleTaskState): number =>
+      answers.reduce((sum, answer) => sum + (answer.byState[state] ?? 0), 0)
+    const states = [...countedStates, 'READY' as const].filter((state) => countOf(state) > 0).sort()
+    const byState = states.map(
+      (state) => ({ state: `TASK_STATE_${state}`, count: String(countOf(state)) }) as const,
+    )
+    const count = states.reduce((sum, state) => sum + countOf(state), 0)
     return { count: String(count), byState, lowerBound: answers.some((each) => each.lowerBound) }
   },
 }
 
-function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): object {
+function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): Output<'Task'> {
   const { task, clockMs, hold } = read
   const reason = blockReason(task, { clockMs, hold, pause: pauseOf(context, task) })
   const wire = foundToWire(read, full)
   return reason === undefined ? wire : { ...wire, blockedBy: [`BLOCK_REASON_${reason}`] }
 }
 
-type BatchResults = MessageOutputs['BatchGetTasksResponse']['results']
-
 /** Clients refuse oversized replies, so tasks that do not fit become errors to request again. */
-function withinMessage(results: BatchResults): object[] {
+function withinMessage(results: readonly Output<'BatchTaskResult'>[]): Output<'BatchTaskResult'>[] {
   let bytes = 0
   return results.map((result) => {
     if (bytes >= apiLimits.pageBytesMax) {

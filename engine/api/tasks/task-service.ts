@@ -8,7 +8,7 @@ import { defaultNamespace } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
-import type { WireTask } from '#engine/kernel/wire-types'
+import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/local-shard'
 import { payloadLengthOf } from '#engine/shard/spec-part'
 import { taskToWire } from '#engine/shard/task-output'
@@ -97,13 +97,9 @@ interface Creations {
 }
 
 /** The reply for one task: itself, or the holder of its dedupe key. Or else why it was refused. */
-interface Result {
-  readonly taskId?: string
-  readonly task?: object | null
-  readonly existing?: boolean
-  readonly deleted?: boolean
-  readonly error: unknown
-}
+type Result =
+  | (Output<'BatchCreateTasksResult'> & { readonly deleted: boolean })
+  | { readonly error: unknown }
 
 export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   async CreateTask(context, request, call) {
@@ -117,13 +113,12 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const created = newTask(context, task, origin, v)
     v.check()
     const { warnings } = created
-    if (request.validateOnly) return { task: null, existing: false, warnings }
+    if (request.validateOnly) return { task: null, existing: false, deleted: false, warnings }
     await admit(context, [created], call)
     const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
-    const [result] = await create(context, write, call)
-    const { error, ...reply } = defined(result, 'the task has a result')
-    if (error !== null) throw error
-    return { ...reply, warnings }
+    const result = defined((await create(context, write, call))[0], 'the task has a result')
+    if (!('task' in result)) throw result.error
+    return { task: result.task, existing: result.existing, deleted: result.deleted, warnings }
   },
 
   async BatchCreateTasks(context, request, call) {
@@ -142,7 +137,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     v.check()
     const allReferences = tasks.map((task) => referencesOf(task, request.namespace))
     await resolveReferences(context, allReferences, call)
-    const results = tasks.map((): { error?: unknown } => ({}))
+    const results = Array.from<Output<'BatchCreateTasksResult'>>({ length: tasks.length })
     const valid: NewTask[] = []
     const { nowMs, latestMs } = momentOf(context)
     for (const [position, references] of allReferences.entries()) {
@@ -165,7 +160,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       )
       for (const [at, { origin, name }] of group.entries()) {
         const result = defined(written[at], 'each task has a result')
-        results[origin.position] = result.error === null ? result : failed(name.id, result.error)
+        results[origin.position] = 'task' in result ? result : failed(name.id, result.error)
       }
     })
     await Promise.all(writes)
@@ -330,7 +325,7 @@ function referencesOf(task: WireTask, namespace: string): Required<TaskReference
   }
 }
 
-function failed(taskId: string, error: unknown): object {
+function failed(taskId: string, error: unknown): Output<'BatchCreateTasksResult'> {
   return { ...failedItem(taskId, error), existing: false }
 }
 

@@ -3,6 +3,7 @@
 //       while a lease request is in flight.
 
 import type { GroupId } from '#base/brand'
+import type { Output } from '#engine/kernel/wire-types'
 import type { Interest } from '#engine/scheduler/work-calls'
 import { joinKey } from '#machine'
 
@@ -34,7 +35,7 @@ export interface WorkerLease {
 
 interface WorkerStream {
   /** Sends a PollTasksResponse. */
-  readonly send: (message: object) => void
+  readonly send: (message: Output<'PollTasksResponse'>) => void
   readonly end: () => void
   /** Backpressure: earlier messages are still buffered, so the worker gets no more tasks. */
   readonly isBacklogged: () => boolean

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
 import { Router } from '#engine/cluster/router'
+import type { Output } from '#engine/kernel/wire-types'
 import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
 import {
   createWork,
@@ -22,17 +23,11 @@ import { checkHello } from './worker-hello.ts'
 import { notBegun } from './worker-reports.ts'
 
 const key = 'default/a'
-interface Assigned {
-  readonly attempt: { readonly leaseToken: string; readonly attemptNumber: number }
-}
 
 interface Fixture extends SoloMatcher {
   readonly gateway: WorkerGateway
   readonly worker: ConnectedWorker
-  readonly sent: {
-    readonly assignment?: Assigned
-    readonly revocation?: { readonly reason: string }
-  }[]
+  readonly sent: Output<'PollTasksResponse'>[]
   /** How far the gateway's wall clock is off. */
   skewMs: number
   /** The worker's stream does not take more at the moment. */

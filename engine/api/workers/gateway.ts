@@ -11,6 +11,7 @@ import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { toDuration } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import type {
   AwaitWorkAnswer,
   HeldTask,
@@ -396,7 +397,7 @@ export function assignmentOf(
   shard: number,
   clockMs: number,
   tracer?: TaskTracer,
-): object {
+): Output<'WorkerAssignment'> {
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
   const isOnce = definition.guarantee === 'AT_MOST_ONCE'
@@ -404,7 +405,7 @@ export function assignmentOf(
   const traceContext = tracer?.headersOf(task)
   return {
     task: traceContext === undefined ? wire : { ...wire, traceContext },
-    attempt: lease === undefined ? null : leaseToWire(lease),
+    attempt: lease === undefined ? null : { ...leaseToWire(lease), cancelRequested: false },
     // An occurrence's task id is the schedule's and its nominal time.
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),

@@ -136,7 +136,8 @@ test('WORKER-7: big tasks are leased as far as an answer holds them; the others 
   for (let left = 20; left > 0; left -= counts.at(-1) ?? 0) {
     const leased = await leaseTasks(gateway, request, { timeoutMs: 5_000 })
     assert.ok(leased.length > 0)
-    const answer = apiCodec('LeaseTasksResponse').encode({ assignments: leased })
+    const response: object = { assignments: leased }
+    const answer = apiCodec('LeaseTasksResponse').encode(response)
     assert.ok(answer.length < apiLimits.requestBytesMax, `${answer.length} bytes`)
     counts.push(leased.length)
   }

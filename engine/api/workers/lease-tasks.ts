@@ -8,6 +8,7 @@ import type { GroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
 import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
 import { joinKey, namespaceOf, type TaskRecord } from '#machine'
@@ -45,14 +46,14 @@ interface Wanted {
 }
 
 interface Leased extends HeldTask {
-  readonly assignment: object
+  readonly assignment: Output<'WorkerAssignment'>
 }
 
 export async function leaseTasks(
   gateway: WorkerGateway,
   request: LeaseRequest,
   call: CallContext,
-): Promise<object[]> {
+): Promise<Output<'WorkerAssignment'>[]> {
   const wanted = wantedOf(gateway, request, call)
   const { worker, ttlMs } = wanted
   const leased = await gateway.pollers.during(worker, ttlMs, () => poll(gateway, wanted, call))

@@ -4,6 +4,7 @@
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { joinKey } from '#machine'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
@@ -70,6 +71,13 @@ export const workerListMethods: Methods<'WorkerService', ApiNode> = {
   },
 }
 
-function toWire({ connectedAtMs, seenAtMs, ...worker }: ListedWorker): object {
-  return { ...worker, connectTime: toTimestamp(connectedAtMs), lastSeenTime: toTimestamp(seenAtMs) }
+function toWire({ connectedAtMs, seenAtMs, ...worker }: ListedWorker): Output<'Worker'> {
+  const { overdueCount = 0, polls = false } = worker
+  return {
+    ...worker,
+    overdueCount,
+    polls,
+    connectTime: toTimestamp(connectedAtMs),
+    lastSeenTime: toTimestamp(seenAtMs),
+  }
 }

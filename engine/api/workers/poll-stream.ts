@@ -7,6 +7,7 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { stopOf } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
 import { idOf, joinKey, type TaskRecord } from '#machine'
@@ -27,7 +28,7 @@ export const streamLimits = {
 type PollRequest = MessageOutputs['PollTasksRequest']
 type WireReport = NonNullable<PollRequest['report']>
 
-export type PollCall = ServerDuplexStream<PollRequest, object>
+export type PollCall = ServerDuplexStream<PollRequest, Output<'PollTasksResponse'>>
 
 export class PollStream {
   private readonly gateway: WorkerGateway
@@ -73,7 +74,7 @@ export class PollStream {
     })
   }
 
-  private readonly send = (message: object): void => {
+  private readonly send = (message: Output<'PollTasksResponse'>): void => {
     if (!this.isOver) this.call.write(message)
   }
 

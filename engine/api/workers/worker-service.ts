@@ -8,6 +8,7 @@ import { reportMsMax } from '#engine/delivery/webhook/response-rules'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import { stopOf } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
 import { taskToWire } from '#engine/shard/task-output'
@@ -81,7 +82,7 @@ async function end(
   context: WorkerContext,
   request: ReportRequest,
   reportOf: (v: Violations, nowMs: number) => AttemptReport,
-): Promise<object> {
+): Promise<Output<'CompleteTaskResponse'>> {
   const v = new Violations()
   const held = heldOf(context, v, request)
   const report = reportOf(v, context.gateway.options.clock.wallMs())
@@ -127,7 +128,7 @@ async function heartbeat(
   context: WorkerContext,
   request: RequestOf<'HeartbeatTask'>,
   call: CallContext,
-): Promise<object> {
+): Promise<Output<'HeartbeatTaskResponse'>> {
   const v = new Violations()
   const held = heldOf(context, v, request)
   const span = held.byReceiver === true ? reportSpan : ttlSpan
@@ -172,7 +173,7 @@ async function receiverHeartbeat(
   held: Held,
   ttlMs: number,
   progress: string | undefined,
-): Promise<object> {
+): Promise<Output<'HeartbeatTaskResponse'>> {
   const link = context.gateway.link(held.shard)
   const { key, token } = held
   const attempt = { key, token, byReceiver: true } as const
@@ -188,13 +189,21 @@ async function receiverHeartbeat(
 }
 
 /** The lease has ended: an answer if the task was cancelled, otherwise an error. */
-function afterLease(context: WorkerContext, held: Held, task: TaskRecord | undefined): object {
+function afterLease(
+  context: WorkerContext,
+  held: Held,
+  task: TaskRecord | undefined,
+): Output<'HeartbeatTaskResponse'> {
   context.gateway.pollers.ended(held)
   if (task?.state !== 'CANCELLED') throw staleLease(held, task)
   return heartbeatAnswer(task, held.token, undefined)
 }
 
-function heartbeatAnswer(task: TaskRecord, token: number, ttlMs: number | undefined): object {
+function heartbeatAnswer(
+  task: TaskRecord,
+  token: number,
+  ttlMs: number | undefined,
+): Output<'HeartbeatTaskResponse'> {
   const reason = stopOf(task, token)?.reason
   return {
     cancelRequested: task.state === 'CANCELLED',

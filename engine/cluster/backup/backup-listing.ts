@@ -1,6 +1,7 @@
 // Describes a stored backup as the API's message.
 
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
 import {
   ignoreDamage,
   readBegun,
@@ -14,7 +15,7 @@ import type { BackupStore } from './backup-store.ts'
 export async function describeBackup(
   store: BackupStore,
   backupId: string,
-): Promise<object | undefined> {
+): Promise<Output<'Backup'> | undefined> {
   const [manifest, verifiedMs] = await Promise.all([
     readManifest(store, backupId).catch(ignoreDamage),
     readVerified(store, backupId),
