@@ -692,7 +692,7 @@ type Result struct {
 	HTTPStatus int `api:"httpStatus"`
 	// The data was longer and is cut.
 	Truncated bool
-	// The broker's receipt: message id, sequence or offset.
+	// Not reported: always empty. A broker's receipt is in Data, as JSON.
 	Receipt string
 	// The attempt that gave it.
 	AttemptNumber int

@@ -493,7 +493,7 @@ class TaskResult:
     truncated: bool = False
     """The data was longer and is cut."""
     receipt: str = ""
-    """The broker's receipt: message id, sequence or offset."""
+    """Not reported: always empty. A broker's receipt is in `data`, as JSON."""
     attempt_number: int = 0
     """The attempt that gave it."""
     time: Optional[datetime] = None
