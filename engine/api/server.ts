@@ -57,6 +57,7 @@ import {
 import { withBoundedRequests } from './request/bounded-requests.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
+import { withFieldLevels } from './request/field-levels.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
 import { type Handler, type Handlers, serve } from './request/methods.ts'
 import {
@@ -180,7 +181,11 @@ export function handlersOf(node: ApiNode): Api {
   const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
   const table = () => store.table
   const keepsFields = (): boolean => isKnown(node.metadata.levels, 'auditedFields')
-  const checked = withKnownNamespaces(withCallerTrace(methods, tracer), context)
+  const leveled = withFieldLevels(withCallerTrace(methods, tracer), {
+    isUpgraded: () => router.allows('allFields'),
+    levels: () => node.metadata.levels,
+  })
+  const checked = withKnownNamespaces(leveled, context)
   const authorized = guard?.withRoles(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, warn, table, keepsFields })
   return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }

@@ -10,7 +10,7 @@ import {
   commandLevel,
   isKnown,
   type KnownLevels,
-  nodesWithout,
+  nodesBelow,
 } from './feature-levels.ts'
 import { applyTopology } from './topology-commands.ts'
 import { emptyTopology, type Topology } from './topology.ts'
@@ -30,10 +30,10 @@ function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, n
 }
 
 test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
-  assert.deepEqual(nodesWithout(known({}), 'ics_url'), [])
+  assert.deepEqual(nodesBelow(known({}), 7), [])
   const mixed = known({ levels: { 1: commandLevel, 2: 6 } })
-  assert.deepEqual(nodesWithout(mixed, 'ics_url'), [2, 3], 'one is old, one was not heard')
-  assert.deepEqual(nodesWithout(mixed, 'SetDrain'), [], 'what all versions know')
+  assert.deepEqual(nodesBelow(mixed, 7), [2, 3], 'one is old, one was not heard')
+  assert.ok(isKnown(mixed, 'SetDrain'), 'what all versions know')
   assert.throws(
     () => assertKnown(mixed, 'ics_url'),
     /node 2, 3 has not reported support for ics_url/,
@@ -44,15 +44,15 @@ test('TOPOLOGY-13: a down node counts with its last level, a removed one does no
   const levels = { 1: commandLevel, 2: commandLevel }
   const isAlive = (node: number): boolean => node !== 3
   const health = { levels: [{ node: 3, level: commandLevel }] }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive }), 'ics_url'), [3])
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, health }), 'ics_url'), [])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive }), 7), [3])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, health }), 7), [])
   const drains = [{ node: 3, reason: '', sinceMs: 1, leaves: true }] as const
   const leaving = { ...state, drains }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: leaving }), 'ics_url'), [])
-  assert.deepEqual(nodesWithout(known({ levels, state: leaving }), 'ics_url'), [3], 'it lives')
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, state: leaving }), 7), [])
+  assert.deepEqual(nodesBelow(known({ levels, state: leaving }), 7), [3], 'it lives')
   const invitations = [{ node: 3, secretHash: '', untilMs: 1 }]
   const invited = { ...state, invitations }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: invited }), 'ics_url'), [])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, state: invited }), 7), [])
 })
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {

@@ -39,6 +39,8 @@ const shardsSince = {
   owedRuns: 10,
   /** The machine follows its newest rules (machine/level.ts). */
   latestRules: latestLevel,
+  /** Requests may set all fields of this build (api/request/field-levels.ts). */
+  allFields: commandLevel,
 } as const
 
 export type ShardFeature = keyof typeof shardsSince
@@ -84,11 +86,6 @@ export interface KnownLevels {
   readonly finalized: number
 }
 
-/** Nodes that might receive the feature without supporting it, ascending. */
-export function nodesWithout(known: KnownLevels, type: Known): number[] {
-  return nodesBelow(known, knownSince[type] ?? 0)
-}
-
 /** The highest level that is in force. */
 export function clusterLevelOf(known: KnownLevels): number {
   let level = commandLevel
@@ -121,7 +118,8 @@ export function receivingNodes({
   return state.nodes.map(({ id }) => id).filter(mayMeetIt)
 }
 
-function nodesBelow(known: KnownLevels, level: number): number[] {
+/** Nodes that might receive a feature of this level without supporting it, ascending. */
+export function nodesBelow(known: KnownLevels, level: number): number[] {
   const { health, heard } = known
   if (level === 0) return []
   const levelOf = (node: number): number =>
@@ -131,18 +129,23 @@ function nodesBelow(known: KnownLevels, level: number): number[] {
 
 /** Throws unless the feature may be used (TOPOLOGY-13, TOPOLOGY-18). */
 export function assertKnown(known: KnownLevels, type: Known): void {
-  const older = nodesWithout(known, type)
+  assertLevel(known, knownSince[type] ?? 0, type)
+}
+
+/** Throws unless the level is in force. `feature` names what needs it. */
+export function assertLevel(known: KnownLevels, level: number, feature: string): void {
+  const older = nodesBelow(known, level)
   if (older.length === 0) {
-    if (!isHeldBack(known, knownSince[type] ?? 0)) return
+    if (!isHeldBack(known, level)) return
     throw new SchedulerError(
       'UPGRADE_NOT_FINALIZED',
-      `${type} is new in the version that the nodes run, and the upgrade is not finalized: ` +
+      `${feature} is new in the version that the nodes run, and the upgrade is not finalized: ` +
         '"schedctl cluster finalize" enables it, and rules out a rollback',
     )
   }
   throw new SchedulerError(
     'NODE_TOO_OLD',
-    `node ${older.join(', ')} has not reported support for ${type}: start this version of schedd ` +
-      'on all nodes first; "schedctl node remove --force" is for one that is gone for good',
+    `node ${older.join(', ')} has not reported support for ${feature}: start this version of ` +
+      'schedd on all nodes first; "schedctl node remove --force" is for one that is gone for good',
   )
 }

@@ -1,0 +1,65 @@
+// If this fails, a new field is accepted during an upgrade, and an older node drops it.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { listFields } from '#proto/fields'
+import { withFieldLevels } from './field-levels.ts'
+
+const since = new Map([
+  ['Task.concurrencyKey', 10],
+  ['Task.priority', 9],
+  ['Task.retryPolicy.jitter', 10],
+  ['Schedule.taskTemplate.concurrencyKey', 10],
+  ['Queue.maxTasks', 10],
+])
+
+/** One node of level `heard`, in a cluster that is finalized at `finalized`. */
+function send(path: string, request: object, { heard = 10, finalized = 9 } = {}): Promise<object> {
+  const node = { id: 1, zone: '', client: 'c:1', peer: 'p:1', admin: 'a:1' }
+  const state = { ...emptyTopology, nodes: [node] }
+  const levels = { state, health: {}, heard: () => heard, isAlive: () => true, finalized }
+  const cluster = { isUpgraded: () => false, levels: () => levels }
+  const handler = withFieldLevels({ [path]: async () => ({}) }, cluster, since)[path]
+  assert.ok(handler)
+  return handler(request as never, { timeoutMs: 1 })
+}
+
+const keyed = { concurrencyKey: 'k' }
+
+test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds it', async () => {
+  const resources = [{ queue: {} }, { schedule: { taskTemplate: keyed } }]
+  const cases = [
+    ['TaskService/CreateTask', { task: keyed }, 'task.concurrency_key'],
+    ['TaskService/BatchCreateTasks', { tasks: [{}, keyed] }, 'tasks[1].concurrency_key'],
+    [
+      'TaskService/UpdateTask',
+      { task: { retryPolicy: { jitter: 0 } } },
+      'task.retry_policy.jitter',
+    ],
+    ['QueueService/CreateQueue', { queue: { maxTasks: '5' } }, 'queue.max_tasks'],
+    [
+      'ConfigService/ApplyResources',
+      { resources },
+      'resources[1].schedule.task_template.concurrency_key',
+    ],
+  ] as const
+  for (const [path, request, field] of cases) {
+    const namesField = ({ message }: Error): boolean => message.startsWith(`${field} is new`)
+    await assert.rejects(send(path, request), namesField)
+    await assert.rejects(send(path, request, { heard: 9 }), { code: 'NODE_TOO_OLD' })
+    assert.deepEqual(await send(path, request, { finalized: 10 }), {})
+  }
+})
+
+test('fields that are unset, in force or of another message pass', async () => {
+  await send('TaskService/CreateTask', { task: { concurrencyKey: '', priority: 1 } })
+  await send('QueueService/CreateQueue', { queue: { maxTasks: '0' } })
+  await send('TaskService/ListTasks', { filter: keyed })
+})
+
+test("no field waits for a level beyond this build's", () => {
+  const fields = (['Task', 'Schedule', 'Queue'] as const).flatMap((one) => listFields(one))
+  for (const { path, since = 0 } of fields) assert.ok(since <= commandLevel, path)
+})

@@ -1,0 +1,73 @@
+// Refuses a request that sets a field of a task, a schedule or a queue which is newer than the
+// cluster's feature level (`since` in proto/fields.ts): an older node would drop it (TOPOLOGY-13).
+
+import protobuf from 'protobufjs'
+import { assertLevel, type KnownLevels } from '#engine/cluster/metadata/feature-levels'
+import { internalRoot, snakeCase } from '#proto'
+import { listFields } from '#proto/fields'
+import { isSet } from './field-mask.ts'
+import type { Handler, Handlers } from './methods.ts'
+
+type Message = Readonly<Record<string, unknown>>
+
+/** Feature levels by path, such as `Schedule.taskTemplate.priority`. */
+export type FieldLevels = ReadonlyMap<string, number>
+
+const definedMessages = ['Task', 'Schedule', 'Queue'] as const
+
+const levelsOfRows: FieldLevels = new Map(
+  definedMessages
+    .flatMap((message) => listFields(message).map((field) => ({ message, ...field })))
+    .flatMap(({ message, path, since }) => (since ? [[`${message}.${path}`, since]] : [])),
+)
+
+interface Cluster {
+  /** Whether this build's level is in force. Cheap, unlike `levels`. */
+  readonly isUpgraded: () => boolean
+  readonly levels: () => KnownLevels
+}
+
+export function withFieldLevels(
+  handlers: Handlers,
+  cluster: Cluster,
+  since: FieldLevels = levelsOfRows,
+): Handlers {
+  if (since.size === 0) return handlers
+  const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => {
+    const checked: Handler = async (request, call) => {
+      const type = internalRoot().lookupType(`sched.v1.${path.split('/')[1]}Request`)
+      for (const { declared, given } of setFields(type, request, { declared: '', given: '' })) {
+        const level = since.get(declared)
+        if (level !== undefined) assertLevel(cluster.levels(), level, given)
+      }
+      return await handler(request, call)
+    }
+    return [path, (request, call) => (cluster.isUpgraded() ? handler : checked)(request, call)]
+  })
+  return Object.fromEntries(entries)
+}
+
+interface Paths {
+  /** As in `FieldLevels`. */
+  readonly declared: string
+  /** As an error names it: `tasks[3].priority`. */
+  readonly given: string
+}
+
+/** The fields that are set, at every depth. */
+function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
+  const parent = definedMessages.find((name) => name === type.name) ?? at.declared
+  for (const { name, partOf, repeated, resolvedType } of type.fieldsArray) {
+    const value = message[name]
+    // An `optional` field is set also at zero.
+    if (partOf === null ? !isSet(value) : value === undefined || value === null) continue
+    const declared = `${parent}.${name}`
+    const given = at.given + snakeCase(name)
+    yield { declared, given }
+    if (!(resolvedType instanceof protobuf.Type)) continue
+    for (const [position, item] of ([value].flat() as Message[]).entries()) {
+      const below = `${given}${repeated ? `[${position}]` : ''}.`
+      yield* setFields(resolvedType, item, { declared, given: below })
+    }
+  }
+}
