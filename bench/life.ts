@@ -19,7 +19,7 @@ import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
 import { definitionDue, keyOf } from './sample-tasks.ts'
 
-const tasks = 60_000
+const tasksDefault = 60_000
 const perEntry = 250
 const sessionId = 1
 const term = 1 as Term
@@ -27,23 +27,22 @@ const group = 1 as GroupId
 
 export const lifeBench: MicroBench = {
   name: 'life',
-  summary: `${tasks} stored tasks fall due, are granted and completed; one replica of one shard`,
+  summary: 'stored tasks fall due, are granted and completed; one replica of one shard',
   run,
 }
 
-/** How many wait beside the tasks of the cycle. */
-const pendingSteps = [0, 10_000, 100_000, 1_000_000]
+/** How many wait for each task of the cycle. */
+const pendingFactors = [0, 0.5, 5, 50]
 const cycleAmongPending = 20_000
 const monthMs = 30 * 86_400_000
 
 export const pendingBench: MicroBench = {
   name: 'pending',
-  summary: `the life of ${cycleAmongPending} tasks among more and more that wait for another day`,
-  run: async (parent) => {
-    const count = cycleAmongPending
+  summary: 'the life of tasks among more and more that wait for another day',
+  run: async (parent, count = cycleAmongPending) => {
     await live(parent, { count, leads: true }) // Compiles.
     const figures: Figure[] = []
-    for (const pending of pendingSteps) {
+    for (const pending of pendingFactors.map((factor) => Math.round(factor * count))) {
       const steps = await live(parent, { count, leads: true, pending })
       const { value = Number.NaN } = steps.find(({ name }) => name === 'leader: all steps') ?? {}
       figures.push({ name: `among ${pending}`, value, unit: 'µs/task' })
@@ -55,7 +54,7 @@ export const pendingBench: MicroBench = {
 export const scatteredBench: MicroBench = {
   name: 'scattered',
   summary: 'the same life up to the removal of the record, with due times in no order',
-  run: async (parent) => {
+  run: async (parent, tasks = tasksDefault) => {
     await live(parent, { count: 10_000, leads: true, isScattered: true }) // Compiles.
     return await live(parent, { count: tasks, leads: true, isScattered: true })
   },
@@ -122,7 +121,7 @@ async function open(store: StateStore, leads: boolean): Promise<Fed> {
   )
 }
 
-async function run(parent: string): Promise<Figure[]> {
+async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
   for (const leads of [true, false]) await live(parent, { count: 10_000, leads }) // Compiles.
   const led = await live(parent, { count: tasks, leads: true })
   return [...led, ...(await live(parent, { count: tasks, leads: false }))]

@@ -9,60 +9,16 @@ import { join } from 'node:path'
 import { unpackReleased } from '../test-cluster/released/released-program.ts'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
+import { compared, microBenches, scenarios } from './catalog.ts'
 import { compare, printComparison } from './comparison.ts'
 import { contestants } from './contestants.ts'
 import { costFigures } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
 import { Lab } from './lab.ts'
-import { lifeBench, pendingBench, scatteredBench } from './life.ts'
-import { metricsBench } from './metrics.ts'
 import { machineFacts } from './machine-load.ts'
-import type { MicroBench } from './micro.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
 import { type FigureRow, printMachine, printProfile, printRows, rowsOf } from './report.ts'
-import type { ComparedScenario, Scenario, ScenarioResult } from './scenario.ts'
-import { backlog } from './scenarios/backlog.ts'
-import { burst } from './scenarios/burst.ts'
-import { changes } from './scenarios/changes.ts'
-import { cron } from './scenarios/cron.ts'
-import { failover } from './scenarios/failover.ts'
-import { forecast } from './scenarios/forecast.ts'
-import { idle } from './scenarios/idle.ts'
-import { ingest } from './scenarios/ingest.ts'
-import { precision } from './scenarios/precision.ts'
-import { queries } from './scenarios/queries.ts'
-import { reads } from './scenarios/reads.ts'
-import { single } from './scenarios/single.ts'
-import { soak } from './scenarios/soak.ts'
-import { steady } from './scenarios/steady.ts'
-import { workers } from './scenarios/workers.ts'
-import { webhooksBench } from './webhooks.ts'
-
-const scenarios: readonly Scenario[] = [
-  ingest,
-  single,
-  burst,
-  precision,
-  steady,
-  workers,
-  changes,
-  cron,
-  failover,
-  backlog,
-  soak,
-  reads,
-  queries,
-  forecast,
-  idle,
-]
-const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]
-const microBenches: readonly MicroBench[] = [
-  lifeBench,
-  metricsBench,
-  pendingBench,
-  scatteredBench,
-  webhooksBench,
-]
+import type { Scenario, ScenarioResult } from './scenario.ts'
 
 interface Repetition {
   readonly result: ScenarioResult
@@ -102,7 +58,9 @@ async function main(): Promise<number> {
   let isInvalid = false
   for (const micro of microBenches.filter(({ name }) => wanted.includes(name))) {
     const repetitions: Figure[][] = []
-    for (let i = 0; i < options.repeat; i += 1) repetitions.push(await micro.run(options.directory))
+    for (let i = 0; i < options.repeat; i += 1) {
+      repetitions.push(await micro.run(options.directory, options.tasks))
+    }
     const rows = rowsOf(repetitions)
     printRows(`${micro.name}: ${micro.summary}`, rows, options.repeat)
     measured.push({ name: micro.name, rows, repetitions })

@@ -5,6 +5,6 @@ import type { Figure } from './distribution.ts'
 export interface MicroBench {
   readonly name: string
   readonly summary: string
-  /** `directory` is for files; nothing stays in it. */
-  run(directory: string): Promise<Figure[]>
+  /** `directory` is for files; nothing stays in it. `tasks` replaces the benchmark's own number. */
+  run(directory: string, tasks: number | undefined): Promise<Figure[]>
 }

@@ -10,21 +10,21 @@ import { startNginx } from '../test-cluster/servers/nginx.ts'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
 
-const requestsPerRound = 20_000
+const requestsDefault = 20_000
 const rounds = 5
 const connections = 64
 const body = Buffer.alloc(100, 'x')
 
 export const webhooksBench: MicroBench = {
   name: 'webhooks',
-  summary: `${rounds} rounds of ${requestsPerRound} requests to nginx, in turns with plain undici`,
+  summary: `${rounds} rounds of requests to nginx, in turns with plain undici`,
   run,
 }
 
 /** Sends one request, and tells the status of its response. */
 type Send = (number: number, done: (status: number) => void) => void
 
-async function run(): Promise<Figure[]> {
+async function run(_directory: string, requests = requestsDefault): Promise<Figure[]> {
   const nginx = await startNginx()
   const origin = `http://127.0.0.1:${nginx.port}`
   const pool = new Pool(origin, { connections })
@@ -48,7 +48,7 @@ async function run(): Promise<Figure[]> {
       }),
   }
   try {
-    return await inTurns(senders)
+    return await inTurns(senders, requests)
   } finally {
     await executor.stop(0)
     await pool.destroy()
@@ -67,11 +67,14 @@ function statusHandler(done: (status: number) => void): Parameters<Pool['dispatc
   }
 }
 
-async function inTurns(senders: Readonly<Record<string, Send>>): Promise<Figure[]> {
+async function inTurns(
+  senders: Readonly<Record<string, Send>>,
+  requests: number,
+): Promise<Figure[]> {
   const runs = Object.entries(senders).map(([name, send]) => ({ name, send, us: [] as number[] }))
-  for (const { send } of runs) await cpuUsOf(send) // Compiles.
+  for (const { send } of runs) await cpuUsOf(send, requests) // Compiles.
   for (let round = 0; round < rounds; round += 1) {
-    for (const { send, us } of runs) us.push(await cpuUsOf(send))
+    for (const { send, us } of runs) us.push(await cpuUsOf(send, requests))
   }
   return runs.flatMap(({ name, us }) => {
     const sorted = us.toSorted((a, b) => a - b)
@@ -83,17 +86,17 @@ async function inTurns(senders: Readonly<Record<string, Send>>): Promise<Figure[
 }
 
 /** CPU of this thread for one request, with all connections busy. */
-async function cpuUsOf(send: Send): Promise<number> {
+async function cpuUsOf(send: Send, requests: number): Promise<number> {
   const before = process.threadCpuUsage()
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   let [sent, answered] = [0, 0]
   const done = (status: number): void => {
     if (status !== 200) reject(new Error(`a request ended with the status ${status}`))
-    else if (++answered === requestsPerRound) resolve()
-    else if (sent < requestsPerRound) send(sent++, done)
+    else if (++answered === requests) resolve()
+    else if (sent < requests) send(sent++, done)
   }
-  while (sent < connections) send(sent++, done)
+  while (sent < Math.min(connections, requests)) send(sent++, done)
   await promise
   const { user, system } = process.threadCpuUsage(before)
-  return (user + system) / requestsPerRound
+  return (user + system) / requests
 }

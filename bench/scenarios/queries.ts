@@ -1,6 +1,7 @@
 // Lists and counts over many pending tasks: what a question costs must not depend on how many tasks
 // it is not about. `--tasks 10000000` is the size that the bar names.
 
+import { startReceiver } from '../../test-cluster/receiver/receiver.ts'
 import { type Figure, percentilesOf } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
@@ -16,10 +17,6 @@ const endedTasks = 2_000
 const asks = 60
 const hourMs = 3_600_000
 const spreadMs = 30 * 24 * hourMs
-/** Of tasks that are never due here. */
-const closedUrl = 'http://127.0.0.1:9/hook'
-/** The lab does not allow this address: an attempt fails at once, and no host is spared for it. */
-const refusedUrl = 'http://127.0.0.2/hook'
 const restMs = 600_000
 
 export const queries: Scenario = {
@@ -53,7 +50,7 @@ class MemoryWatch {
   }
 }
 
-interface Simulation {
+interface Simulation extends Hosts {
   readonly lab: Lab
   readonly count: number
   readonly customers: number
@@ -70,8 +67,30 @@ interface Question {
 }
 
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
+  const other = await startReceiver()
+  const refusing = await startReceiver({ respond: () => ({ status: 400 }) })
+  try {
+    return await fillAndAsk(lab, options, { otherUrl: other.url, refusingUrl: refusing.url })
+  } finally {
+    await Promise.all([other.close(), refusing.close()])
+  }
+}
+
+interface Hosts {
+  /** Of tasks that are never due here. */
+  readonly otherUrl: string
+  /** It answers 400, which makes a dead letter at once. */
+  readonly refusingUrl: string
+}
+
+async function fillAndAsk(
+  lab: Lab,
+  options: ScenarioOptions,
+  hosts: Hosts,
+): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
   const sim: Simulation = {
+    ...hosts,
     lab,
     count,
     customers: Math.ceil(count / perCustomer),
@@ -142,7 +161,7 @@ async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
   const moreOf = (i: number) => ({
     labels: { customer: `c${i % customers}` },
     ...(i % rareEvery === 7 ? { queue: 'rare' } : {}),
-    ...(i % rareEvery === 13 ? { webhook: closedUrl } : {}),
+    ...(i % rareEvery === 13 ? { webhook: sim.otherUrl } : {}),
   })
   const pending = await register({
     addMany: (tasks, from) => {
@@ -160,7 +179,7 @@ async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
     prefix: `${prefix}done-`,
     addMany: (tasks) => lab.addMany(tasks),
   })
-  const refused = { webhook: refusedUrl, retry: { maxAttempts: 1 } }
+  const refused = { webhook: sim.refusingUrl, retry: { maxAttempts: 1 } }
   const dead = await register({
     ...ended,
     prefix: `${prefix}dead-`,
@@ -200,7 +219,10 @@ function questionsOf(sim: Simulation): Question[] {
     },
     { name: 'list by label', ask: (turn) => list({ labelSelector: customer(turn) }, 100) },
     { name: 'list by queue', ask: () => list({ queues: ['rare'] }, page) },
-    { name: 'list by target', ask: () => list({ target: '127.0.0.1:9', states: ['PENDING'] }) },
+    {
+      name: 'list by target',
+      ask: () => list({ target: new URL(sim.otherUrl).host, states: ['PENDING'] }),
+    },
     {
       name: 'list by due time',
       ask: (turn) => list({ states: ['PENDING'], scheduleTime: due(turn) }),

@@ -1,0 +1,51 @@
+// All that `npm run bench` can run.
+
+import { lifeBench, pendingBench, scatteredBench } from './life.ts'
+import { metricsBench } from './metrics.ts'
+import type { MicroBench } from './micro.ts'
+import type { ComparedScenario, Scenario } from './scenario.ts'
+import { backlog } from './scenarios/backlog.ts'
+import { burst } from './scenarios/burst.ts'
+import { changes } from './scenarios/changes.ts'
+import { cron } from './scenarios/cron.ts'
+import { failover } from './scenarios/failover.ts'
+import { forecast } from './scenarios/forecast.ts'
+import { idle } from './scenarios/idle.ts'
+import { ingest } from './scenarios/ingest.ts'
+import { precision } from './scenarios/precision.ts'
+import { queries } from './scenarios/queries.ts'
+import { reads } from './scenarios/reads.ts'
+import { single } from './scenarios/single.ts'
+import { soak } from './scenarios/soak.ts'
+import { steady } from './scenarios/steady.ts'
+import { workers } from './scenarios/workers.ts'
+import { webhooksBench } from './webhooks.ts'
+
+export const scenarios: readonly Scenario[] = [
+  ingest,
+  single,
+  burst,
+  precision,
+  steady,
+  workers,
+  changes,
+  cron,
+  failover,
+  backlog,
+  soak,
+  reads,
+  queries,
+  forecast,
+  idle,
+]
+
+/** Those that other schedulers can run too. */
+export const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]
+
+export const microBenches: readonly MicroBench[] = [
+  lifeBench,
+  metricsBench,
+  pendingBench,
+  scatteredBench,
+  webhooksBench,
+]
