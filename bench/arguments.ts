@@ -15,7 +15,7 @@ export interface BenchArguments {
   readonly json: string | undefined
   readonly profile: string | undefined
   readonly directory: string
-  /** Ids of who takes part in a comparison; empty: there is none. */
+  /** Ids of the peers in a comparison; empty: there is none. */
   readonly peers: readonly string[]
   /** The release that is asked the same queries. */
   readonly against: Release | undefined

@@ -1,4 +1,4 @@
-// Who takes part in a comparison.
+// The schedulers that a comparison runs.
 // Owns: the list; its first one is what the others are compared with.
 
 import type { Contestant } from './comparison.ts'

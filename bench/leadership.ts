@@ -1,5 +1,5 @@
 // What the leaders of a cluster went through during a measurement.
-// Owns: the comparison.  Does not: know who leads.
+// Owns: the comparison.  Does not: find the leaders.
 
 import type { Figure } from './distribution.ts'
 import { Lab } from './lab.ts'

@@ -197,19 +197,19 @@ test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', asy
   for (const name of readdirSync(stateIn(sample.folder))) {
     const { size } = statSync(join(stateIn(sample.folder), name))
     if (size === 0) continue
-    const harms = [
+    const damages = [
       (file: string) => flipBit(file, (size >> 1) * 8 + 3),
       (file: string) => flipBit(file, size * 8 - 1),
       (file: string) => truncateSync(file, size >> 1),
     ]
-    for (const [number, harm] of harms.entries()) {
+    for (const [number, damage] of damages.entries()) {
       copyOf(sample.folder, copy)
-      harm(join(stateIn(copy), name))
+      damage(join(stateIn(copy), name))
       const outcomes = await judge(sample, copy).catch((cause: unknown) => {
-        throw new Error(`${name}, harm ${number}`, { cause })
+        throw new Error(`${name}, damage ${number}`, { cause })
       })
       const isList = name.startsWith('MANIFEST') && number < 2
-      if (isList) assert.deepEqual([...outcomes], [['named', groups.length]], `harm ${number}`)
+      if (isList) assert.deepEqual([...outcomes], [['named', groups.length]], `damage ${number}`)
     }
   }
 })

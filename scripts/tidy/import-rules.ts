@@ -1,4 +1,4 @@
-// Who may import whom, as a table; and no file that nobody reaches.
+// The imports that each folder may have, as a table; and no file that nobody reaches.
 // Owns: the table and the resolution of specifiers.  Does not: read files (tree.ts).
 
 import { dirname, join, normalize } from 'node:path'
@@ -226,7 +226,7 @@ export function findDeadFiles(tree: Tree): Finding[] {
     }))
 }
 
-// Started by their path: by npm scripts, by hand, as threads, by who installs the package.
+// Started by their path: by npm scripts, by hand, as threads, by users of the package.
 const startedByPath =
   /^(.*[/-]main|sdk\/index|proto\/generate|bench\/.*\.bench|(web|examples)\/.*)\.ts$/
 

@@ -50,6 +50,8 @@ const terms: readonly Term[] = [
   ['storms?|weather', 'fault phase, network faults'],
   ['worlds?', 'simulation run', /^test-cluster\//],
   ['doors?', 'port, client, store or environment'],
+  ['miser(y|ies)', 'faults'],
+  ['(?<!third )part(y|ies)', 'node, client, peer', /^(test-cluster|bench)\//],
   ['upkeep', 'maintenance'],
   ['winds? down', 'graceful shutdown'],
 ]

@@ -1,4 +1,4 @@
-// If this breaks: who has no SDK, only curl, can not use the cluster, or is not told what is wrong.
+// If this breaks: a user with only curl can not use the cluster, or is not told what is wrong.
 // Covers: proto/ engine/api/rest/ engine/api/request/
 
 import assert from 'node:assert/strict'
@@ -71,7 +71,7 @@ async function askByOtherNames(admin: string): Promise<void> {
   const askAs = async (name: string, path: string): Promise<string> => {
     const socket = connect(Number(port), host)
     const page = `host: ${name}:${port}\r\naccept-language: en`
-    // Not ended: who has hung up gets no answer that takes a moment.
+    // Not ended: a client that hung up gets no answer that takes a moment.
     socket.write(`GET ${path} HTTP/1.1\r\n${page}\r\nconnection: close\r\n\r\n`)
     return String(Buffer.concat(await socket.toArray()))
   }

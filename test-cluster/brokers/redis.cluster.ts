@@ -99,7 +99,7 @@ test('a cluster: each message goes to the server that has its stream', async (t)
   assert.equal((counts[0] ?? 0) + (counts[1] ?? 0), streams.length)
   assert.ok(!counts.includes(0), 'all streams were on one server')
 
-  // A slot on its way: who has it asks for what is new to be put at the other.
+  // A migrating slot: its owner redirects new keys to the other node.
   const slot = Number(await first.call('CLUSTER', 'KEYSLOT', 'orders-new'))
   const [from, into] = slot < 8_192 ? [first, other] : [other, first]
   await into.call(

@@ -31,7 +31,7 @@ const authority = pathOf('authority')
 interface ServerSettings {
   /** For the name `localhost`. */
   readonly certificate: 'issued' | 'issued-expired'
-  /** Whoever connects needs a certificate too, which the same authority signed. */
+  /** A client needs a certificate too, which the same authority signed. */
   readonly asksForCertificate: boolean
 }
 

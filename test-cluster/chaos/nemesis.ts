@@ -32,7 +32,7 @@ export async function play(
   }
 }
 
-/** Whom the fault means; it waits while something else is done to all of them. */
+/** The fault's targets; it waits while other faults occupy all of them. */
 async function victimsOf(rig: Rig, fault: Fault): Promise<readonly number[]> {
   if (fault.type === 'churn' || fault.type === 'moves') return []
   if (fault.type === 'cut') return [...new Set(fault.directions.flat())]

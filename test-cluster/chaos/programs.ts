@@ -49,7 +49,7 @@ function hasHeaders(compiler: string | undefined): boolean {
   return spawnSync(compiler, ['-E', '-'], { input: '#include <stdlib.h>\n' }).status === 0
 }
 
-/** As {@link ownNamespaces}, for those who need no tap device. Rejects with {@link MissingTool}. */
+/** As {@link ownNamespaces}, but without a tap device. Rejects with {@link MissingTool}. */
 export async function offlineNamespaces(): Promise<readonly string[]> {
   const command = ownNamespaces(['true'])
   if (command !== undefined) return command

@@ -1,5 +1,5 @@
 // The cluster of a run and what can be done to it.
-// Owns: the processes, their network, who leads now.  Does not: decide what happens (nemesis.ts).
+// Owns: processes, network, current leaders.  Does not: decide what happens (nemesis.ts).
 
 import { dirname, join } from 'node:path'
 import type { Prng } from '#base/prng'
@@ -52,7 +52,7 @@ export class Rig {
   readonly faulty = new Set<number>()
   /** Nodes that say that their disks are slow. */
   private readonly slow: ReadonlySet<number>
-  /** What the cluster did not do that it should have, told by who did something to it. */
+  /** What the cluster did not do that it should have, as the faults report it. */
   disappointed: (what: string) => void = () => {}
   private readonly machines: ReadonlyMap<number, Machine>
   /** What each node is from its next start on; this version when it is not here. */
@@ -147,7 +147,7 @@ export class Rig {
     return this.ids.some((id) => !nodes.includes(id) && isFit(id))
   }
 
-  /** Who is meant now, of those that nothing is done to. */
+  /** The current targets, among the nodes without a fault. */
   whoIs(who: Who): number[] {
     const free = this.ids.filter((id) => !this.faulty.has(id))
     if (who === 'all') return free
@@ -162,7 +162,7 @@ export class Rig {
     return [this.prng.pick(rest)]
   }
 
-  /** Who alters the disk of a node waits for those before. Resolves with what ends its turn. */
+  /** Faults of a node's disk take turns. Resolves with the function that ends this turn. */
   async oneDiskAtATime(): Promise<() => void> {
     const before = this.diskTurn
     let end = (): void => {}

@@ -324,5 +324,5 @@ function weightOf(kind: string, batchMax: number): number {
   return kind === 'read' ? 4 : 1
 }
 
-/** Who makes so many at once wants load: most of it comes in batches. */
+/** A scenario with so many tasks wants load: most of it comes in batches. */
 const loadFrom = 50

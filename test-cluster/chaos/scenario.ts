@@ -7,7 +7,7 @@ import type { DiskError } from './machine.ts'
 import type { Direction, Way } from './network.ts'
 
 /**
- * A node; or who it is when its time comes: the one that leads most, one that leads less, all, or
+ * A node; or a role, resolved at the fault: the one that leads most, one that leads less, all, or
  * all of a zone or of a machine.
  */
 export type Who = number | 'leader' | 'other' | 'all' | `zone ${string}` | `host ${string}`

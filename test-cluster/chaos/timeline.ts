@@ -1,4 +1,4 @@
-// The picture of a run: what was done to whom, who led, what calls came to, how late tasks were.
+// The picture of a run: faults, leaders, the results of calls, and dispatch delay.
 // Owns: the drawing, as SVG.  Does not: know the page around it (page.ts).
 
 import { dispatchDelayOf, type Late } from './findings.ts'

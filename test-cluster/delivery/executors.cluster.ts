@@ -68,7 +68,7 @@ test('what the leader has no room for is sent by the others', async (t) => {
 
 interface Running {
   readonly tasks: Map<string, { readonly dueMs: number }>
-  /** Who runs each of them. */
+  /** The node that runs each of them. */
   readonly nodeOf: Map<string, string>
 }
 

@@ -63,7 +63,7 @@ test('with a dead host and one that hangs, the others are as punctual as without
   // Twice without, around the one with: what the machine does besides is in both.
   const before = await dispatchDelayOf('before', false)
   const withBad = await dispatchDelayOf('with', true)
-  // Who looks at the queue, or at one of the tasks, is told which host they wait for.
+  // The queue and each of its tasks show which host they wait for.
   const { stats } = await client.call('GetQueueStats', { queueId: 'default' })
   const hosts = (stats?.hostDelays ?? []).map(({ host }) => host)
   assert.ok(hosts.includes(`http://${hangingHost}:${port}`), `${hosts.join()} are waited for`)

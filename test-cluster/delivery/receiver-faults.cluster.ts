@@ -114,7 +114,7 @@ test('every fault of receivers is on record as what it was', async (t) => {
       taskId,
       webhook: url,
       payload: 'pay',
-      // Whoever does not hang has time enough on a busy machine.
+      // A receiver that does not hang has time enough on a busy machine.
       attemptTimeoutMs: /^(hangs|slow)/.test(taskId) ? 1_500 : 20_000,
       retry: { maxAttempts: attempts.length, minBackoffMs: 100, maxBackoffMs: 200 },
     }),

@@ -111,7 +111,7 @@ function checkDurable(
 }
 
 /**
- * Whoever the disks of a majority would elect now has everything that is committed. It shows a
+ * Any replica that a majority's disks would elect has everything that is committed. It shows a
  * term before the election that something was committed too early (figure 8).
  */
 function checkElectable(known: Log, replicas: readonly Facts[], voters: readonly number[]): void {

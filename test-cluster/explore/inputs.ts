@@ -44,7 +44,7 @@ export const inputsMax = 2 ** 28
 
 export interface Input {
   readonly kind: InputKind
-  /** deliver: a message; propose and change: which; read: what was committed; snapshot: whom to. */
+  /** deliver: a message; propose and change: which; read: what was committed; snapshot: target. */
   readonly argument: number
   readonly cut: number
 }

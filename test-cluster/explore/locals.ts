@@ -275,10 +275,10 @@ function hears(ear: Ear, message: PeerMessage): boolean {
   if (message.term > ear.term || ('preVote' in message && message.preVote)) return true
   switch (message.type) {
     case 'RequestVote':
-      // Its vote in this term is on disk: it goes to nobody else, and who got it was told.
+      // Its vote in this term is on disk: it goes to nobody else, and the candidate was told.
       return !ear.hasVoted
     case 'RequestVoteReply':
-      // Who campaigns or leads no more in a term does so never again in that term.
+      // A replica that stops campaigning or leading never resumes it in that term.
       return ear.isCandidate
     case 'AppendEntriesReply':
       // Where it is known to match it matches for ever.

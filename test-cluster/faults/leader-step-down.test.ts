@@ -1,4 +1,4 @@
-// If this breaks: a leader that should give way does not, or gives way to one who is no better.
+// If this breaks: a leader that should give way does not, or gives way to one that is no better.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

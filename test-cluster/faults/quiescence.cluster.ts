@@ -37,7 +37,7 @@ test('idle groups sleep; the death of their leader wakes them, and a task is tak
     const left = ids.length - receiver.arrivals.distinctKeys
     return left === 0 ? true : `${left} have not`
   })
-  // With a node that is gone nobody sleeps: who leads has to know who is there.
+  // With a node that is gone no group sleeps: a leader has to know which nodes are up.
   await within(30_000, 'the node is ready again', cluster.restart(victim))
   await eventually('everything sleeps again', async () => {
     const asleep = await metric(cluster, 'raft_groups_asleep')

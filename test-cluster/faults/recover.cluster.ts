@@ -16,7 +16,7 @@ const count = 200
 /** What no restart can mend: systemd leaves it alone. */
 const unusableExit = 78
 
-// If it broke, whoever loses a majority would lose everything, or have two clusters afterwards.
+// If it broke, the loss of a majority would lose everything, or leave two clusters.
 test('a minority goes on alone, and the old majority is refused', {
   timeout: 170_000,
 }, async (t) => {

@@ -83,7 +83,7 @@ test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4
   renameSync(data, `${data}.new`)
   renameSync(`${data}.old`, data)
   node.start()
-  // By whoever answers before it starts, or after.
+  // By any node that answers before it starts, or after.
   const told = Promise.any([node.event('refused'), node.event('fatal')])
   const end = await within(30_000, 'the old disk is told', told)
   assert.match(String(end['error']), /another data directory stands for node 3 now/)

@@ -43,7 +43,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
   fourth.start()
   await within(60_000, 'the new node is ready', fourth.event('ready'))
 
-  // As soon as whoever is asked has heard of it.
+  // As soon as the node that is asked has heard of it.
   await eventually('something is to move', async () => {
     const { moves } = await client.call('RebalanceCluster', { dryRun: true })
     return moves.length >= shards / 2 || `${moves.length} moves`

@@ -12,7 +12,7 @@ import { openTasks } from '../checkers/records-check.ts'
 
 const shards = 3
 
-// If it broke, who began small could never be safe, or would lose tasks on the way there.
+// If it broke, a cluster that began small could never become safe, or would lose tasks on the way.
 test('one replica of each shard becomes three, and one again', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
     cluster: { shards, replicationFactor: 1 },

@@ -13,7 +13,7 @@ import { clientFor, eventually, startFixture } from '../rig/cluster-fixture.ts'
 const slowly = { timeoutMs: 120_000, everyMs: 300 }
 const rootKey = 'root'.repeat(10)
 
-/** Waits until all problems, each as `namespace/id` and who knows of it, match. */
+/** Waits until all problems, each as `namespace/id` and the nodes that report it, match. */
 function problemsAre(client: SchedulerClient, wanted: RegExp): Promise<unknown> {
   const ask = async (): Promise<true | string> => {
     const { problems } = await client.call('ListProblems', { namespace: '-' })

@@ -1,4 +1,4 @@
-// If this breaks: who has a machine without npm can not install schedd, or what is installed lacks
+// If this breaks: schedd can not be installed on a machine without npm, or what is installed lacks
 // something that only the repository has.
 // Covers: package.json scripts/package deploy/debian/ deploy/schedd.
 

@@ -15,7 +15,7 @@ const common = {
     'asks to wait',
     'snoozes',
   ],
-  /** Who carries the policies that a task can inherit. */
+  /** The resource that carries the policies that a task can inherit. */
   policiesOn: ['task', 'queue'],
   maxAttempts: [0, 1, 3],
   maxAge: [0, 12],

@@ -1,5 +1,5 @@
 // A receiver of webhooks that costs next to nothing and misbehaves as told.
-// Owns: its server and connections, and who waits for arrivals.  Does not: know schedd; it only
+// Owns: its server and connections, and the waiters for arrivals.  Does not: know schedd; it only
 // looks at headers. By its own clock it is the witness of what was delivered when.
 //   TESTRECEIVER-1. An arrival is recorded when its last byte is read, before any answer.
 

@@ -1,4 +1,4 @@
-// If this breaks, who upgrades with many tasks never gets them listed newest first, gets a list
+// If this breaks, an upgrade with many tasks never gets them listed newest first, gets a list
 // that leaves some out, or cannot roll back before the finalization.
 // Covers: engine/node/index-backfill storage/index-
 

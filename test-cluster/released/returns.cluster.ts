@@ -1,4 +1,4 @@
-// If this breaks, who goes back from this version to the released one finds a node that does not
+// If this breaks, a rollback from this version to the released one leaves a node that does not
 // start, or that has forgotten what it had.
 // Covers: engine/shard/ engine/machine/ engine/catalog/ storage/
 

@@ -102,7 +102,7 @@ async function fill(cluster: ProcessCluster, ending: string, port: number): Prom
 }
 
 /**
- * Who asks without an SDK tries again while leaders change, when it was maybe done before; and a
+ * A client without an SDK retries while leaders change, when it was maybe done before; and a
  * task has to be a dead letter before it is redriven.
  */
 async function untilAnswered(call: () => Promise<unknown>): Promise<void> {

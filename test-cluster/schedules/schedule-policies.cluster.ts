@@ -34,7 +34,7 @@ test('a bulk pause, resumption and deletion are exact, over failovers', async (t
   const dry = await client.schedules.pauseAll(filter, { dryRun: true })
   assert.equal(dry.succeededCount, meant.length)
   const begun = await client.schedules.pauseAll(filter, { perSecond: 20, reason: 'moving' })
-  // Whoever leads the metadata group runs it: each node in turn is killed while it does.
+  // The metadata group's leader runs it: each node in turn is killed while it does.
   for (const nodeId of [1, 2, 3]) {
     await cluster.process(nodeId).kill()
     await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))

@@ -1,4 +1,4 @@
-// If this breaks: a cluster that wants to know who asks lets strangers in, or keeps out who may; or
+// If this breaks: a cluster with access control lets strangers in, or keeps out valid callers; or
 // a key that was revoked goes on at some node.
 // Run: core
 
@@ -17,7 +17,7 @@ const schedctl = join(import.meta.dirname, '../../cli/main.ts')
 
 type Made = Awaited<ReturnType<typeof startGuarded>>
 
-/** A cluster that wants to know who asks, and a client with its root key. */
+/** A cluster with access control, and a client with its root key. */
 async function startGuarded(t: TestContext) {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-access-'))
   t.after(() => rmSync(directory, { recursive: true }))

@@ -1,5 +1,5 @@
 // A server that a test started: a child with a folder of its own, awaited until it answers.
-// Owns: the process and its folder.  Does not: know a protocol; who starts it says when it is up.
+// Owns: the process and its folder.  Does not: know a protocol; the caller says when it is up.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

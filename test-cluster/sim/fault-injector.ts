@@ -1,4 +1,4 @@
-// The faults of a simulation: which, when, whom, for how long.
+// The faults of a simulation: which, when, where, for how long.
 // Owns: the choice, within the atlas (plan.ts), and healing.  Does not: know what is right.
 
 import type { NodeId } from '#base/brand'
@@ -174,7 +174,7 @@ export class FaultInjector {
     return true
   }
 
-  /** Others use the machines too, or one of them: whoever has a turn late has everything late. */
+  /** Others use the machines too, or one of them: a process that runs late has everything late. */
   private starve(machine: VirtualMachine): boolean {
     const { machines } = this.sim
     const starved = this.prng.range(0, 2) === 0 ? [machine] : machines
@@ -395,7 +395,7 @@ export class FaultInjector {
     return true
   }
 
-  /** Whoever lost something before has it back, or is it again, or few enough have not. */
+  /** Nodes that lost data before have it back or have rejoined, or few enough have not. */
   private victim(): VirtualMachine | undefined {
     const { machines, plan, isRebuilt } = this.sim
     for (const victim of this.victims) if (isRebuilt(victim)) this.victims.delete(victim)

@@ -1,7 +1,7 @@
 // The state store in memory, with LevelDB's meaning: atomic synced batches in their order, read
 // views, ordered scans. Rows outlive the process; a write in flight is there or not after a crash.
 // Owns: that meaning (STORAGE-1, STORAGE-5, STORAGE-6, STORAGE-8, STORAGE-23 of storage/), and what
-// damage comes to: a rotten value is noticed by whoever reads it or by the next start, which names
+// damage comes to: a rotten value is noticed by its reader or by the next start, which names
 // its group.  Does not: choose delays or faults.
 
 import { assert } from '#base/assert'

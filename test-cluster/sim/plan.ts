@@ -3,9 +3,9 @@
 // Owns: the draw.  Does not: carry any of it out.
 //
 // The fault atlas: at most `lossesAtOnce` machines lack what their disks lost, and `misledClocks`
-// may show any time; both are so few that every group keeps a majority without them. Who has been
-// rebuilt may lose everything again. So whatever is lost, early or stuck in a simulation is a bug,
-// never bad luck.
+// may show any time; both are so few that every group keeps a majority without them. A node that
+// was rebuilt may lose everything again. So whatever is lost, early or stuck in a simulation is a
+// bug, never bad luck.
 
 import { createPrng, type Prng } from '#base/prng'
 import type { PlacedNode } from '#engine/cluster/metadata/topology'
@@ -63,7 +63,7 @@ export interface SimulationPlan {
     readonly growthBytes: number
     readonly sealedSegmentsMax: number
   }
-  /** Of each group's log; little: who was away gets a snapshot. */
+  /** Of each group's log; little: a replica that was away gets a snapshot. */
   readonly retainedBytes: number
   readonly disk: { readonly writeMs: number; readonly syncMs: number }
   readonly networkFaults: NetworkFaults

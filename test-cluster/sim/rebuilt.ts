@@ -1,4 +1,4 @@
-// Whether a machine holds all that it is to hold, in the eyes of those who lead its groups.
+// Whether a machine holds all that it is to hold, as the leaders of its groups see it.
 // Owns: that look from outside.  Does not: know what was lost, or when.
 
 import type { GroupId } from '#base/brand'

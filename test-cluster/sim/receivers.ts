@@ -30,7 +30,7 @@ export interface Arrival {
   readonly sentMs: number
   readonly arrivedMs: number
   readonly manner: Manner
-  /** For who takes it over. */
+  /** For the node that takes it over. */
   readonly reportToken?: string
 }
 
@@ -53,7 +53,7 @@ export class Receivers {
 
   mannerOf(body: string): Manner {
     if (body.startsWith('extra later') && this.prng.range(0, 4) > 0) return 'takesOver'
-    // Who comes again holds up those behind it.
+    // A retry holds up those behind it.
     if (body.startsWith('extra line') && !this.isKind && this.prng.range(0, 4) === 0) {
       return 'asksForRetry'
     }

@@ -85,7 +85,7 @@ export class Simulation {
   private readonly touched = new Set<VirtualMachine>()
   /** A replica that was moved away and comes again begins anew. */
   private readonly applied = new WeakMap<LocalShard, number>()
-  /** Who voted when something was applied there last. */
+  /** The voters when something was applied there last. */
   private readonly voters = new WeakMap<LocalShard, readonly NodeId[]>()
 
   constructor(plan: SimulationPlan, location?: VirtualLocation) {

@@ -247,7 +247,7 @@ export class VirtualDisk {
     return true
   }
 
-  /** A value of the state rots; whoever reads it notices, or the next start. */
+  /** A value of the state rots; its reader notices, or the next start. */
   rotState(): string | undefined {
     const what = this.rows.rot(this.prng)
     if (what !== undefined) this.damageCount += 1

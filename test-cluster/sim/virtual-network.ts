@@ -1,6 +1,6 @@
 // The network between the machines of a simulation: what is sent arrives late, twice, out of order
 // or never, as drawn; links are cut one way or both.
-// Owns: links and their faults, and who listens.  Does not: know what it carries
+// Owns: links and their faults, and the listeners.  Does not: know what it carries
 // (virtual-peers.ts), or when a fault begins (fault-injector.ts).
 
 import type { Prng, Ratio } from '#base/prng'

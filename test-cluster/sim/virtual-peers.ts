@@ -70,7 +70,7 @@ export interface PeerProcess {
 export interface PeerContext {
   readonly network: VirtualNetwork
   readonly prng: Prng
-  /** Who answers on a node's peer port now. */
+  /** The process that answers on a node's peer port now. */
   readonly listening: Map<NodeId, VirtualPeers>
   /** Its machine has power, and refuses connections when nobody listens. */
   readonly isOn: (node: NodeId) => boolean
@@ -90,7 +90,7 @@ export class VirtualPeers implements PeerNetwork {
   private queued = new Map<NodeId, Frame>()
   private isClosed = false
   private peers: readonly PeerAddress[]
-  /** Who did not listen when it was tried last. */
+  /** The peers that did not listen at the last try. */
   private readonly refusing = new Set<NodeId>()
   /** Snapshots that leave: they break off when the process dies. */
   private readonly streams = new Set<() => void>()

@@ -52,7 +52,7 @@ test('a bulk cancel ends what its filter means and nothing else, over a failover
     const { operation } = await client.call('GetOperation', { operationId })
     return Number(operation?.succeededCount) > 0 ? true : 'none is'
   })
-  // Whoever leads the metadata group runs it: each node in turn is killed while it does.
+  // The metadata group's leader runs it: each node in turn is killed while it does.
   const status = await client.clusterStatus()
   assert.equal(status.nodes.length, 3)
   for (const nodeId of [1, 2, 3]) {

@@ -46,7 +46,7 @@ else {
   process.exitCode = isAsModel && isAsPeers ? 0 : 1
 }
 
-/** Every so many-th place, from its own seed: who checks it does not matter. */
+/** Every so many-th place, from its own seed: any process can check it. */
 function work(share: number): void {
   const places = everyPlace()
   const casesEach = Math.ceil(cases / places.length)

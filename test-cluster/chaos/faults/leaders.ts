@@ -18,7 +18,7 @@ export async function churn(
     while (!isOver) {
       asked += 1
       const to = { shardId: prng.range(1, shardCount + 1), targetNodeId: prng.pick(rig.ids) }
-      // Who has just been elected, or is down, refuses: the next one is asked anyway.
+      // A node that was just elected, or is down, refuses: the next one is asked anyway.
       await client.call('TransferLeader', to).catch(() => {})
       await delay(everyMs)
     }

@@ -16,7 +16,7 @@ export async function moves(rig: Rig): Promise<ActiveFault> {
   let isGivenUp = false
   const moving = (async () => {
     while (!isOver) {
-      // Who is asked while leaders change, or has no room, refuses: another one is asked for.
+      // A node refuses while leaders change, or if it has no room: another one is asked.
       const told = await move(rig, client, () => isGivenUp).catch(() => undefined)
       if (told !== undefined) done.push(told)
       await delay(lookEveryMs)

@@ -1,5 +1,5 @@
 // Histories made by hand, for the tests of the checkers.
-// Owns: a good task, a good arrival, and somebody who listens.
+// Owns: a good task, a good arrival, and a listener.
 
 import type { GroupId } from '#base/brand'
 import { History, type TaskStory, type TaskWrite } from '../history.ts'

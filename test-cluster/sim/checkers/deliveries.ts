@@ -50,7 +50,7 @@ export class DeliveryChecker {
     this.checkDefinition(story, arrival)
     this.checkEnd(story, arrival)
     this.sim.starts.arrived(story, arrival)
-    // Who starts a dead letter anew asks for another try.
+    // Retrying a dead letter asks for another try.
     const tries =
       1 +
       story.writes.filter(
@@ -73,7 +73,7 @@ export class DeliveryChecker {
     }
     if (allowed.length === 1 && attempt > 0) this.sim.history.saw('one definition')
     const saysMs = arrival.scheduledMs - epochMs
-    // Who starts it now says nothing of what it is: where a change is in doubt, of any of them.
+    // Starting it now says nothing of what it is: where a change is in doubt, of any of them.
     const fits = allowed.filter(
       ({ body: other, dueMs, isNow }) => isNow === true || (other === body && dueMs === saysMs),
     )

@@ -1,6 +1,6 @@
 // When entries were applied, as far as somebody looked: the times of grants, whose tokens are
 // indexes.
-// Owns: who had applied how much, and when that was seen.  Does not: look.
+// Owns: each replica's applied index, and when that was seen.  Does not: look.
 
 import type { GroupId } from '#base/brand'
 

@@ -1,11 +1,11 @@
 // Whether a group that can have a leader has one: not only in the end, when all is healed.
 // Owns: for how long which voters could have elected one, and since when there was none.  Does not:
-// know who is well (quorums.ts).
+// know which nodes are healthy (quorums.ts).
 
 import type { Violated } from './raft-log.ts'
 
 export interface GroupLook {
-  /** Somebody who is well leads it. */
+  /** A healthy node leads it. */
   readonly isLed: boolean
   /** Names of sets of voters that are well, reach each other, and are a majority. */
   readonly quorums: readonly string[]

@@ -8,7 +8,7 @@ import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
 
 /** What one member of a group has promised. */
 export class Life {
-  /** As whom it speaks; undefined: it has not yet. */
+  /** The member that it sends as; undefined: it has sent nothing yet. */
   member: NodeId | undefined
   /** It lost a part of this: nobody may speak as its member any more. */
   isOver = false
@@ -124,7 +124,7 @@ export class MemberLives {
     for (const group of [...this.livesOf(node).keys()]) this.end(node, group)
   }
 
-  /** Who speaks: the life that it stands for, or why it may not. */
+  /** The sender: the life that it stands for, or why it may not. */
   speaks(member: NodeId, group: GroupId): Life | string {
     const life = this.lifeOf(nodeOf(member), group)
     const known = this.byMember.get(nameOf(group, member))
@@ -140,7 +140,7 @@ export class MemberLives {
   member(member: NodeId, group: GroupId): Life | undefined {
     const known = this.byMember.get(nameOf(group, member))
     if (known !== undefined) return known
-    // Who is alone in a group never speaks.
+    // The only member of a group sends nothing.
     const life = this.livesOf(nodeOf(member)).get(group)
     return life?.member === undefined ? life : undefined
   }

@@ -1,5 +1,5 @@
 // If this breaks, a simulated node may vote twice, acknowledge what it does not hold, or go on as
-// who it was after it lost what it had promised, and no simulation notices.
+// its old member after it lost what it had promised, and no simulation notices.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -152,7 +152,7 @@ export class RaftLogChecker {
       this.violated(`group ${group}: entry ${index} was applied with terms ${before} and ${term}`)
     }
     known.set(index, term)
-    // Who held it and was lost since counts: it was acknowledged when it was there.
+    // A replica that held it and was lost since counts: it was acknowledged when it was there.
     const holders = voters.filter((voter) => this.lives.member(voter, group)?.holds(entry) === true)
     if (holders.length * 2 > voters.length) return
     this.violated(

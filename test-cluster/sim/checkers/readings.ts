@@ -71,7 +71,7 @@ export class ReadingChecker {
     story.readings.push({ invokedMs, answeredMs: this.nowMs(), ...shown })
   }
 
-  /** A version says one thing, whoever shows it. READY comes with the clock, not with a version. */
+  /** A version says one thing, on every replica. READY comes with the clock, not with a version. */
   private checkContent(story: TaskStory, task: WireTask): void {
     const version = Number(task.version)
     const { state, scheduleTime, attemptCount, redriveCount } = task

@@ -150,7 +150,7 @@ export class Bulk {
     if (changed > most) {
       violated(`an operation changed ${changed} tasks, and its filter fits ${most}`)
     }
-    // Who goes on for a runner that died finds nothing of what that one deleted last (OPERATION-2).
+    // The successor of a dead runner finds nothing of what that one deleted last (OPERATION-2).
     if (kind === 'delete' && isByOne && changed + Number(end.unchangedCount) < ends) {
       violated(`of ${ends} tasks that had ended an operation deleted ${changed}`)
     }

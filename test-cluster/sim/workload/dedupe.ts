@@ -1,6 +1,6 @@
 // Tasks with dedupe keys: a client makes a second one with a key that may be held, with each of the
 // four answers to that.
-// Owns: who holds a key as far as this client knows, and what the second one must be told.
+// Owns: the holder of each key as far as this client knows, and what the second one must be told.
 // Does not: share keys between clients.
 
 import { type TaskStory, type TaskWrite, wasAsked } from '../history.ts'
@@ -37,7 +37,7 @@ const keysPerClient = 3
 export class Dedupe {
   private readonly book: TaskBook
   private readonly holders = new Map<string, Holder>()
-  /** Keys of which nobody knows who holds them. */
+  /** Keys whose holder is unknown. */
   private readonly lost = new Set<string>()
 
   constructor(book: TaskBook) {

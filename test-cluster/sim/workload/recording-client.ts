@@ -23,7 +23,7 @@ export interface ClientContext {
   /** Rejects when there is no answer, or a refusal. */
   readonly call: (node: NodeId, method: string, request: object) => Promise<object>
   readonly violated: (what: string) => void
-  /** In which term the directory is led: who leads it runs operations. Absent: nobody can tell. */
+  /** The term of the metadata group, whose leader runs operations. Absent: unknown. */
   readonly directoryTerm?: () => number
 }
 

@@ -44,7 +44,7 @@ export class Tenants implements ExtraWorkload {
       this.tasks.make(`${tenant} ${i}`, dueMs, { fairness: { key: tenant } }),
     )
     const made = await Promise.all(all)
-    // Who comes late has missed the first turns.
+    // A tenant that comes late has missed the first turns.
     const isInTime = this.sim.api.nowMs < dueMs
     this.byTenant.set(tenant, isInTime ? made.filter((task) => task !== undefined) : [])
   }
