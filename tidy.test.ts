@@ -19,7 +19,7 @@ import {
   type SourceFile,
 } from './scripts/tidy/tree.ts'
 import { checkVocabulary } from './scripts/tidy/vocabulary-rules.ts'
-import { checkWords } from './scripts/tidy/word-rules.ts'
+import { checkJoinedNames, checkWords } from './scripts/tidy/word-rules.ts'
 
 const root = import.meta.dirname
 const tree = readTree(root)
@@ -51,6 +51,7 @@ describe('imports', () => {
 
 describe('words', () => {
   test('bans hold', () => assertNone(everyFile(checkWords)))
+  test('names are joined in one place', () => assertNone(everyFile(checkJoinedNames)))
   test("the field's terms are used", () => {
     const written = texts.filter(
       ({ path }) => /\.(ts|mjs|proto|md)$/.test(path) && !isGenerated(path),

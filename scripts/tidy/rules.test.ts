@@ -10,7 +10,7 @@ import { checkNamedFiles } from './document-rules.ts'
 import { checkImports, findDeadFiles } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
 import { type Finding, type Manifest, sourceFile, type Tree } from './tree.ts'
-import { checkWords } from './word-rules.ts'
+import { checkJoinedNames, checkWords } from './word-rules.ts'
 
 const manifest: Manifest = {
   imports: {
@@ -197,6 +197,12 @@ describe('words', () => {
   for (const [path, text] of allowed) {
     test(`allows ${text} in ${path}`, () => assert.deepEqual(wordFindings(path, text), []))
   }
+  test('only one file of the engine joins a namespace and an id', () => {
+    const count = (path: string): number =>
+      checkJoinedNames(sourceFile(path, 'f(`${task.namespace}/${id}`)')).length
+    assert.equal(count('engine/api/a.ts'), 1)
+    assert.equal(count('engine/machine/qualified-name.ts'), 0)
+  })
 })
 
 describe('shape', () => {

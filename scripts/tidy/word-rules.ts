@@ -1,8 +1,8 @@
-// The bans of STYLE.md that oxlint has no rule for. They look at tokens, so never into comments or
-// strings.
+// The bans of STYLE.md that oxlint has no rule for. Those in the table look at tokens, so never
+// into comments or strings.
 
 import type { Token } from './tokens.ts'
-import type { Finding, SourceFile } from './tree.ts'
+import { type Finding, isProduct, type SourceFile } from './tree.ts'
 
 interface Ban {
   readonly why: string
@@ -73,6 +73,17 @@ export function checkWords(file: SourceFile): Finding[] {
     findings.push({ path: file.path, line: token.line, message: `'${token.text}' ${ban.why}` })
   }
   return findings
+}
+
+/** The engine joins a namespace and an id in one place. */
+export function checkJoinedNames({ path, lines }: SourceFile): Finding[] {
+  const home = 'engine/machine/qualified-name.ts'
+  if (!path.startsWith('engine/') || !isProduct(path) || path === home) return []
+  return lines.flatMap((text, at) =>
+    /\$\{[\w.]*[nN]amespace\}\//.test(text)
+      ? [{ path, line: at + 1, message: `join names with ${home}` }]
+      : [],
+  )
 }
 
 function codeOf(token: Token | undefined): string {
