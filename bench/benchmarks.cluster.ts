@@ -1,6 +1,6 @@
 // If this breaks, a benchmark no longer runs, and the manual's figures cannot be measured again.
 // Each runs once at a tiny size; its figures are not judged.
-// Run: slow, 4 parts
+// Run: slow, 8 parts
 // Covers: bench/
 
 import assert from 'node:assert/strict'
@@ -31,7 +31,9 @@ for (const name of names.filter((_, at) => at % partCount === part - 1)) {
 
 function commandOf(name: string): string[] {
   if (name === 'raft') return ['raft/main.ts', '--seconds=1', '--groups=1', '--bytes=16']
-  return ['main.ts', name, '--tasks=250', `--nodes=${name === 'failover' ? 3 : 1}`]
+  // The answers that `queries` expects are right for whole thousands.
+  const tasks = name === 'queries' ? 1_000 : 250
+  return ['main.ts', name, `--tasks=${tasks}`, `--nodes=${name === 'failover' ? 3 : 1}`]
 }
 
 /** Rejects if the program fails, as it does when a task is lost. */
