@@ -229,13 +229,16 @@ function questionsOf(sim: Simulation): Question[] {
     },
     { name: 'list due next', ask: () => list({ nextAttemptTime: { from: fromMs } }, 100) },
     { name: 'list FAILED', ask: () => list({ states: ['FAILED'] }, 100) },
-    { name: 'list by error kind', ask: () => list({ failureKinds: ['BLOCKED'] }, 100) },
+    { name: 'list by error kind', ask: () => list({ failureKinds: ['HTTP_STATUS'] }, 100) },
     { name: 'list COMPLETED', ask: () => list({ states: ['COMPLETED'] }, 100) },
     { name: 'list by id prefix', ask: () => list({ taskIdPrefix: `${prefix}done-1` }, 100) },
     { name: 'list all, one page', ask: () => list({}, 100) },
     { name: 'count all', ask: () => tally({}, count + 2 * endedTasks) },
     { name: 'count a queue', ask: () => tally({ queues: ['rare'] }, rare) },
     { name: 'count a label', ask: (turn) => tally({ labelSelector: customer(turn) }, 100) },
-    { name: 'count by error kind', ask: () => tally({ failureKinds: ['BLOCKED'] }, endedTasks) },
+    {
+      name: 'count by error kind',
+      ask: () => tally({ failureKinds: ['HTTP_STATUS'] }, endedTasks),
+    },
   ]
 }
