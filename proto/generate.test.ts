@@ -16,7 +16,7 @@ test('bin/* generate without dev dependencies, and again only after a change', a
   const source = dirname(import.meta.dirname)
   const root = fs.mkdtempSync(join(tmpdir(), 'schedd-clone-'))
   t.after(() => fs.rmSync(root, { recursive: true }))
-  const needed = ['bin', 'package*.json', 'proto/{sched,google,generate.ts,describe-sources.ts}']
+  const needed = ['bin', 'package*.json', 'proto/{sched,google,*.ts}']
   for (const path of fs.globSync(needed, { cwd: source })) {
     fs.cpSync(join(source, path), join(root, path), { recursive: true })
   }
@@ -47,5 +47,5 @@ test('bin/* generate without dev dependencies, and again only after a change', a
   fs.writeFileSync(proto, original)
   await run('schedd')
   assert.doesNotMatch(fs.readFileSync(schema, 'utf8'), /"Extra"/)
-  assert.equal(fs.existsSync(join(root, 'proto/gen/sched/v1/Extra.ts')), false)
+  assert.doesNotMatch(fs.readFileSync(join(root, 'proto/gen/types.ts'), 'utf8'), /\bExtra\b/)
 })

@@ -1,7 +1,7 @@
 // Generates proto/gen from the .proto files, unless it is up to date. scripts/setup.mjs and bin/*
 // run this script; the output is not committed. It needs no network.
-//   gen/sched, gen/google   TypeScript types of messages and services (proto-loader-gen-types)
-//   gen/types.ts            their index; its first line is the stamp, a hash of all inputs
+//   gen/types.ts            the types of messages and services; its first line is the stamp, a hash
+//                           of all inputs
 //   gen/field-types.ts      the types of the fields in fields.ts
 //   gen/schema.json         the public and internal schema, in the form protobufjs loads fastest
 //   gen/files.json          the public file descriptors, for gRPC reflection
@@ -44,8 +44,11 @@ function write(path: string, content: string | Buffer): void {
   fs.renameSync(`${file}.${process.pid}`, file)
 }
 
-/** Of the tool's output, only the types that messages refer to are copied. */
-function writeMessageTypes(): void {
+/**
+ * The output of proto-loader-gen-types as one text. As a module for each message it would be most
+ * of the files of the npm packages. Nothing uses its client classes, handlers and enum objects.
+ */
+function messageTypes(): string {
   const scratch = fs.mkdtempSync(join(tmpdir(), 'schedd-proto-'))
   const args = [
     require.resolve('@grpc/proto-loader/build/bin/proto-loader-gen-types.js'),
@@ -63,10 +66,15 @@ function writeMessageTypes(): void {
   try {
     execFileSync(process.execPath, args, { cwd: projectRoot })
     const patterns = ['sched/v1/*', 'google/*/{Any,Duration,FieldMask,Status,Timestamp}.ts']
-    const used = fs.globSync(patterns, { cwd: scratch })
-    for (const path of used) write(path, fs.readFileSync(join(scratch, path)))
-    const stale = fs.globSync('*/*/*.ts', { cwd: gen }).filter((path) => !used.includes(path))
-    for (const path of stale) fs.rmSync(join(gen, path), { force: true })
+    const used = fs.globSync(patterns, { cwd: scratch }).sort()
+    const texts = used.map((path) => fs.readFileSync(join(scratch, path), 'utf8'))
+    return texts
+      .join('')
+      .replaceAll(/^(import |\/\/ Original file).*\n/gm, '')
+      .replaceAll(/^export interface \w+(Client|Handlers) extends grpc[^]*?^}\n/gm, '')
+      .replaceAll(/\b_(sched_v1|google_protobuf|google_rpc)_/g, '')
+      .replaceAll(/^export const [^]*?^} as const;\n/gm, '')
+      .replaceAll(/typeof (\w+)\[keyof typeof \w+]/g, 'Extract<$1, string>')
   } finally {
     fs.rmSync(scratch, { recursive: true })
   }
@@ -88,36 +96,24 @@ function readSchema(): protobuf.Root {
   return root
 }
 
-function typesIndex(root: protobuf.Root): string {
+function typesSource(root: protobuf.Root): string {
   const { nestedArray } = root.lookup('sched.v1') as protobuf.Namespace
-  const named = (kind: new (...args: never[]) => protobuf.ReflectionObject): string[] =>
-    nestedArray
-      .filter((object) => object instanceof kind)
-      .map((object) => object.name)
-      .sort()
-  const services = named(protobuf.Service)
-  const messages = named(protobuf.Type)
-  const enums = named(protobuf.Enum)
-  const from = (name: string): string => `from './sched/v1/${name}.ts'`
-  const pair = (name: string): string => `{ ${name}, ${name}__Output }`
-  const table = (name: string, keys: readonly string[], suffix: string): string => {
-    const members = keys.map((key) => `  readonly ${key}: ${key}${suffix}\n`)
+  const table = (
+    name: string,
+    kind: typeof protobuf.Type | typeof protobuf.Service,
+    suffix = '',
+  ) => {
+    const keys = nestedArray.filter((object) => object instanceof kind).map(({ name }) => name)
+    const members = keys.sort().map((key) => `  readonly ${key}: ${key}${suffix}\n`)
     return `export interface ${name} {\n${members.join('')}}`
   }
-  const serviceKinds = ['Client', 'Handlers', 'Definition']
-  const servicePart = (name: string): string => serviceKinds.map((kind) => name + kind).join(', ')
   return [
-    ...services.map((name) => `import type { ${servicePart(name)} } ${from(name)}`),
-    ...messages.map((name) => `import type ${pair(name)} ${from(name)}`),
-    ...[...messages, ...enums].map((name) => `export type ${pair(name)} ${from(name)}`),
-    ...services.map((name) => `export type { ${servicePart(name)} } ${from(name)}`),
-    ...['Duration', 'FieldMask', 'Timestamp'].map(
-      (name) => `export type ${pair(name)} from './google/protobuf/${name}.ts'`,
-    ),
-    "export type { Status, Status__Output } from './google/rpc/Status.ts'\n",
-    ...serviceKinds.map((kind) => table(`Service${kind}s`, services, kind)),
-    table('MessageInputs', messages, ''),
-    table('MessageOutputs', messages, '__Output'),
+    "import type * as grpc from '@grpc/grpc-js'",
+    "import type { AnyExtension, Long, MethodDefinition } from '@grpc/proto-loader'",
+    messageTypes(),
+    table('ServiceDefinitions', protobuf.Service, 'Definition'),
+    table('MessageInputs', protobuf.Type),
+    table('MessageOutputs', protobuf.Type, '__Output'),
   ].join('\n')
 }
 
@@ -125,7 +121,6 @@ const stamp = currentStamp()
 const index = join(gen, 'types.ts')
 if (!fs.existsSync(index) || !fs.readFileSync(index, 'utf8').startsWith(stamp)) {
   const root = readSchema()
-  writeMessageTypes()
   write('field-types.ts', fieldTypesSource(root))
   write('schema.json', `${JSON.stringify(root.toJSON())}\n`)
   const described = describeSources(emptyRoot(), [...sources('sched/v1/*.proto'), ...errorFiles])
@@ -135,6 +130,9 @@ if (!fs.existsSync(index) || !fs.readFileSync(index, 'utf8').startsWith(stamp)) 
     const args = ['build', '--path', 'proto/sched/v1', '--exclude-source-info', '-o', '-']
     write('descriptors.binpb', execFileSync(process.execPath, [buf, ...args], { cwd: projectRoot }))
   }
+  // An earlier generator wrote a module for each message, which the compiler would still find.
+  for (const name of ['sched', 'google'])
+    fs.rmSync(join(gen, name), { recursive: true, force: true })
   // Last, so that an interrupted run is repeated.
-  write('types.ts', `${stamp}\n${typesIndex(root)}\n`)
+  write('types.ts', `${stamp}\n${typesSource(root)}\n`)
 }

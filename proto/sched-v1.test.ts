@@ -13,7 +13,6 @@ import {
   serviceDefinition,
   statusDetailsKey,
   type Task,
-  type TaskServiceClient,
 } from './index.ts'
 
 const failure: RichStatus = {
@@ -47,6 +46,10 @@ function getTask(
   const metadata = new grpc.Metadata()
   metadata.set(statusDetailsKey, encodeStatus(failure))
   answer({ code: grpc.status.NOT_FOUND, details: failure.message, metadata })
+}
+
+interface TaskServiceClient extends grpc.Client {
+  GetTask(request: GetTaskRequest, done: grpc.requestCallback<GetTaskResponse__Output>): void
 }
 
 describe('over a connection', () => {

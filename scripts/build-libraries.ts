@@ -18,19 +18,26 @@ export interface Library {
   readonly readme: string
   /** In dist/. */
   readonly folder: string
+  /** The files that its modules read when they run. */
+  readonly data: string
   /** Subpath imports that it takes from another package instead of holding a copy. */
   readonly from?: Imports
 }
+
+const schemaFiles = 'proto/{gen/schema.json,google/**/*.proto,sched/v1/*.proto}'
+/** A node also describes its API. */
+const protoFiles = schemaFiles.replace('schema.json', '*.json')
 
 export const testingLibrary: Library = {
   manifest: 'testkit/manifest.json',
   readme: 'testkit/README.md',
   folder: 'testing-package',
+  data: protoFiles,
   from: { '#sdk': '@schedd/client' },
 }
 
 export const libraries: readonly Library[] = [
-  { manifest: 'sdk/package.json', readme: 'sdk/README.md', folder: 'client' },
+  { manifest: 'sdk/package.json', readme: 'sdk/README.md', folder: 'client', data: schemaFiles },
   testingLibrary,
 ]
 
@@ -57,14 +64,11 @@ export const entriesOf = (library: Library): string[] => [
   ...Object.values(manifestOf(library).bin ?? {}).map(fromDist),
 ]
 
-/** What the modules in proto/ read when they run. */
-const protoFiles = 'proto/{gen/*.json,google/**/*.proto,sched/v1/*.proto}'
-
 /** Writes dist/cjs/: what the libraries export, with the same types and files beside it. */
 export function writeCommonJs(imports: Imports): string {
   const modules = reachedModules(dist, libraries.flatMap(exportsOf), imports)
   const to = join(dist, commonJsFolder)
-  copyModules(modules, { from: dist, to })
+  copyModules(modules, { from: dist, to, data: protoFiles })
   for (const module of modules) {
     const file = join(to, `${module}.js`)
     write(file, asCommonJs(readFileSync(file, 'utf8'), `${module}.js`))
@@ -97,7 +101,7 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
   const forms = { module: '', commonjs: commonJsFolder }
   for (const [type, folder] of Object.entries(forms)) {
     const to = join(home, 'dist', folder)
-    copyModules(modules, { from: join(dist, folder), to })
+    copyModules(modules, { from: join(dist, folder), to, data: library.data })
     writeJson(join(to, 'package.json'), { type, version, imports })
   }
   const manifest = manifestOf(library)
@@ -109,12 +113,12 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
 
 function copyModules(
   modules: readonly string[],
-  { from, to }: { readonly from: string; readonly to: string },
+  { from, to, data }: Readonly<Record<'from' | 'to' | 'data', string>>,
 ): void {
   const code = modules.flatMap((module) => [`${module}.js`, `${module}.d.ts`])
   // A library's program has no CommonJS form.
   const present = code.filter((file) => existsSync(join(from, file)))
-  for (const file of [...present, ...globSync(protoFiles, { cwd: from })]) {
+  for (const file of [...present, ...globSync(data, { cwd: from })]) {
     copy(join(from, file), join(to, file))
   }
 }
