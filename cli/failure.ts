@@ -88,6 +88,7 @@ const remedies: Readonly<Record<string, string>> = {
   TASK_NOT_FAILED: 'create a new task, or start a waiting one with "task run"',
   TASK_NOT_COMPLETED: waitForTask,
   TASK_IN_FLIGHT: waitForTask,
+  TASK_DELIVERED: chooseAnotherId,
   SCHEDULE_EXISTS: chooseAnotherId,
   RESOURCE_EXISTS: chooseAnotherId,
   REQUEST_REUSED: 'repeat the original request, or omit --request-id',

@@ -47,6 +47,11 @@ export const fieldRows: FieldTable = {
   Task: {
     namespace,
     taskId: { byHand: '--id' },
+    ifExists: {
+      since: 10, flag: '--if-exists <what>',
+      help: 'if --id is taken: fail (default), keep, replace',
+      noForm: 'the form says that the id is taken, and its user decides',
+    },
     target: {},
     payload: {
       flag: '--data <text>', help: 'payload: text, @file, or - for stdin', empty: 'always',
@@ -227,6 +232,11 @@ export const fieldRows: FieldTable = {
       flag: '--max-backoff <duration>', help: 'longest delay between attempts',
       label: 'Longest backoff', hint: '10m',
     },
+    waits: {
+      since: 10, flag: '--retry-waits <durations>',
+      help: 'the wait before each retry, instead of a backoff: 1d,3d,14d',
+      label: 'Or these waits', hint: '1d, 3d, 14d',
+    },
     backoffMultiplier: {
       flag: '--backoff-multiplier <factor>', help: 'growth factor of the delay between attempts',
       label: 'Backoff factor', hint: '2',
@@ -394,6 +404,12 @@ export const fieldRows: FieldTable = {
     endTime: {
       flag: '--end <time>', help: 'latest time, inclusive',
       label: 'Not after', section: 'times',
+    },
+    shortMonths: {
+      since: 10, flag: '--short-months <policy>',
+      help: 'for a day that a month lacks, such as the 31st: skip, last-day',
+      label: 'If the month lacks the day', section: 'times',
+      choices: { SKIP: 'No run in that month', LAST_DAY: 'Run on its last day' },
     },
     dstGapPolicy: {
       flag: '--dst-gap <policy>',

@@ -111,6 +111,8 @@ export const apiLimits = {
   retryJitterDefault: 0.2,
   maxRetryAfterMsDefault: hourMs,
   maxRetryAfterMsMax: 7 * dayMs,
+  retryWaitCountMax: 32,
+  retryWaitMsMax: 366 * 86_400_000,
   retryRuleCountMax: 32,
   retryRuleErrorTypeCountMax: 16,
   errorTypeCharsMax: 128,

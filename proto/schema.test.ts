@@ -130,8 +130,10 @@ describe('every call', () => {
     const hasRequestId = ({ request }: Method): boolean =>
       request.fields['requestId'] !== undefined ||
       fieldAt(request, 'options.request_id') !== undefined
-    // They reach out to another server and change nothing here.
     assert.deepEqual(offenders(writes, hasRequestId), [
+      // It compares before it writes, so a repetition changes nothing.
+      '/sched.v1.ConfigService/DeclareApplication',
+      // They reach out to another server and change nothing here.
       '/sched.v1.ConnectionService/TestConnection',
       '/sched.v1.NotificationService/TestNotificationChannel',
     ])
@@ -178,7 +180,9 @@ describe('tasks', () => {
   const spec = schemaRoot().lookupType('sched.internal.v1.TaskSpec')
 
   test("a TaskSpec has the caller's fields of a Task, by number and type (PROTO-1)", () => {
-    const callers = task.fieldsArray.filter(({ id, name }) => id < 40 && name !== 'delay')
+    const callers = task.fieldsArray.filter(
+      ({ id, name }) => id < 40 && name !== 'delay' && name !== 'ifExists',
+    )
     const shape = ({ id, name, type, repeated, resolvedType }: protobuf.Field): unknown[] => [
       id,
       name,

@@ -8,6 +8,7 @@ import {
   calendarMethods,
   calendarUsers,
 } from './calendars/calendar-service.ts'
+import { applicationMethods } from './config/application-service.ts'
 import { ConfigApply } from './config/config-apply.ts'
 import { configMethods } from './config/config-service.ts'
 import {
@@ -37,7 +38,7 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
   return {
     ...definitionHandlers(context),
     ...scheduleService(context),
-    ...serve('ConfigService', { ...context, applier }, configMethods),
+    ...serve('ConfigService', { ...context, applier }, configMethods, applicationMethods),
   }
 }
 

@@ -4,6 +4,7 @@
 //       end reason says so.
 
 import { assert } from '#base/assert'
+import { cutText, outputAfter, withOlderLog } from './attempt-output.ts'
 import { notifyFailure } from './callbacks.ts'
 import type {
   AttemptResult,
@@ -58,15 +59,18 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
   return { ...ok(0), granted, stale }
 }
 
-function touch(state: State, task: LeasedRecord, { started, progress }: TouchedLease): void {
+function touch(state: State, task: LeasedRecord, touched: TouchedLease): void {
   const { lease } = task
+  const { started, progress } = touched
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress
+  const output = outputAfter(lease.output, touched)
   // A repeated report changes nothing.
-  if (!starts && !moves) return
+  if (!starts && !moves && output === lease.output) return
   changeTask(state, task, starts ? 'RUNNING' : task.state, (t) => {
     const begun = starts ? { ...lease, startedAtMs: state.atMs } : lease
-    t.lease = moves ? { ...begun, progress: cutText(progress, limits.progressCharsMax) } : begun
+    const moved = moves ? { ...begun, progress: cutText(progress, limits.progressCharsMax) } : begun
+    t.lease = output === lease.output ? moved : { ...moved, output }
   })
 }
 
@@ -92,6 +96,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
   }
   if (details !== undefined) attempt.details = details
   if (lease.worker !== undefined) attempt.worker = lease.worker
+  if (lease.progress || lease.output) Object.assign(attempt, keptOf(state, lease))
   switch (outcome) {
     case 'SUCCEEDED':
       endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
@@ -322,7 +327,15 @@ export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome
     error: '',
     response: new Uint8Array(0),
     ...(lease.worker === undefined ? {} : { worker: lease.worker }),
+    ...keptOf(state, lease),
   }
+}
+
+/** What the handler has told stays with the attempt, however that ends. */
+function keptOf(state: State, lease: Lease): Pick<AttemptRecord, 'progress' | 'output'> {
+  const { progress, output } = lease
+  const keepsProgress = Boolean(progress) && follows(state, 'attemptsKeepProgress')
+  return { ...(keepsProgress && { progress }), ...(output && { output }) }
 }
 
 /** Called inside `changeTask`. */
@@ -330,12 +343,17 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
   if (last === undefined) task.attempts = [attempt]
-  else if (last.response.length > limits.olderResponseBytesMax) {
-    const cut = { ...last, response: last.response.slice(0, limits.olderResponseBytesMax) }
-    task.attempts = [...attempts.slice(0, -1), cut, attempt].slice(-limits.attemptsKeptMax)
-  } else {
-    task.attempts = [...attempts, attempt].slice(-limits.attemptsKeptMax)
+  else {
+    const all = [...attempts.slice(0, -1), asOlder(last), attempt]
+    task.attempts = all.slice(-limits.attemptsKeptMax)
   }
+}
+
+/** Only the last attempt keeps its whole response and log. */
+function asOlder(attempt: AttemptRecord): AttemptRecord {
+  const response = cutBytes(attempt.response, limits.olderResponseBytesMax)
+  const cut = response === attempt.response ? attempt : { ...attempt, response }
+  return attempt.output === undefined ? cut : { ...cut, output: withOlderLog(attempt.output) }
 }
 
 type LeasedRecord = TaskRecord & { readonly lease: Lease }
@@ -348,12 +366,4 @@ function leasedTask(state: State, key: string): LeasedRecord {
 
 function cutBytes(bytes: Uint8Array, max: number): Uint8Array {
   return bytes.length <= max ? bytes : bytes.slice(0, max)
-}
-
-/** Cuts between characters: half a surrogate pair would not come back from disk as it was. */
-export function cutText(text: string, max: number): string {
-  if (text.length <= max) return text
-  const last = text.charCodeAt(max - 1)
-  const splitsPair = last >= 0xd800 && last <= 0xdbff
-  return text.slice(0, max - (splitsPair ? 1 : 0))
 }

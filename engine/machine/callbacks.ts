@@ -90,7 +90,9 @@ function snapshotOf(task: TaskRecord, includesPayload: boolean): TaskRecord {
   const spec = includesPayload ? definition.spec : (options?.basicSpec ?? definition.spec)
   const last = task.attempts.length - 1
   const attempts = task.attempts.map((attempt, at): AttemptRecord => {
-    return includesPayload && at === last ? attempt : { ...attempt, response: noBytes }
+    const kept = includesPayload && at === last ? attempt : { ...attempt, response: noBytes }
+    // No event has a log.
+    return kept.output === undefined ? kept : { ...kept, output: { ...kept.output, log: [] } }
   })
   const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
   return extra === undefined ? copy : { ...copy, extra: { ...extra, cause: undefined } }

@@ -3,6 +3,7 @@
 // What a command does is a stored format: never change one, add a new one.
 
 import type {
+  AttemptOutput,
   Reservation,
   ResultDetails,
   RunSource,
@@ -10,7 +11,7 @@ import type {
   TaskDefinition,
 } from './records.ts'
 import type { Backlog, OverlapPolicy, SchedulePolicy } from './schedule-records.ts'
-import type { OutcomeIn } from './states.ts'
+import type { OutcomeIn, TaskState } from './states.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
@@ -55,8 +56,10 @@ export interface CreateTask {
   readonly requestHash: number
   /** The dedupe key to reserve. Absent: only its own key makes the task unique. */
   readonly reservation?: Reservation | undefined
-  /** If the dedupe key's holder is returned: how long repetitions get that same response. */
+  /** If it meets a dedupe key's holder, or `replaces`: how long repetitions are recognised. */
   readonly memoryMs?: number | undefined
+  /** A task with this key gives way to the new one. Absent: the command is refused. */
+  readonly replaces?: boolean | undefined
 }
 
 /** Replaces the definition of a task that has not ended. */
@@ -137,6 +140,8 @@ export interface TouchedLease {
   readonly started: boolean
   /** Stored with the lease. Absent: unchanged. */
   readonly progress?: string | undefined
+  /** Its log is appended. Its counts go with `progress`: without that they stay unchanged. */
+  readonly output?: AttemptOutput | undefined
 }
 
 /** Progress reports of running attempts. Those under a stale lease are ignored (LEASE-4). */
@@ -334,8 +339,10 @@ export type RefusalCode =
   | 'TASK_NOT_ENDED'
   /** Only a FAILED task can be redriven. */
   | 'TASK_NOT_FAILED'
-  /** An attempt is under way: there is nothing to make due. */
+  /** An attempt is under way: there is nothing to make due, or to replace. */
   | 'TASK_IN_FLIGHT'
+  /** Its receiver knows the id, and would take a replacement for a repeat. */
+  | 'TASK_DELIVERED'
   /** Another task holds the dedupe key. */
   | 'DEDUPE_KEY_HELD'
   | 'VERSION_MISMATCH'
@@ -376,4 +383,6 @@ export type Outcome =
       readonly version: number
       /** DEDUPE_KEY_HELD: by this task. */
       readonly heldBy?: string
+      /** TASK_EXISTS: the state of that task. */
+      readonly state?: TaskState
     }

@@ -3,7 +3,7 @@
 //   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
 
 import { assert } from '#base/assert'
-import { cutText } from './attempts.ts'
+import { cutText } from './attempt-output.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'

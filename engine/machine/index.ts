@@ -1,5 +1,6 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
+export { cutText, logBytes, newestLines } from './attempt-output.ts'
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
 export { TaskCounts } from './counts.ts'

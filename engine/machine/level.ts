@@ -28,6 +28,8 @@ const rulesSince = {
   retriesTakeTemplate: 10,
   /** Failures do not pause a schedule that has nothing left to start. */
   lastRunsDoNotPause: 10,
+  /** The record of an attempt has its last progress text. */
+  attemptsKeepProgress: 10,
 } as const
 
 export const latestLevel: number = Math.max(...Object.values(rulesSince))

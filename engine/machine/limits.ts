@@ -12,6 +12,14 @@ export const limits = {
   errorCharsMax: 512,
   /** Characters of an executor's progress text. */
   progressCharsMax: 1_024,
+  /** Lines of an attempt's log; older ones are dropped. */
+  logLinesMax: 200,
+  /** Characters of one line. */
+  logLineCharsMax: 2_048,
+  /** Characters of the log of the attempt in flight, and of the last one that has ended. */
+  logCharsMax: 16_384,
+  /** Characters of the logs of the attempts before it. */
+  olderLogCharsMax: 2_048,
   /** Bytes of the last attempt's response that are kept, if the executor kept so many. */
   responseBytesMax: 64 * 1024,
   /** Bytes of the responses of the attempts before it. */
@@ -24,6 +32,8 @@ export const limits = {
   leaseGraceMs: 10_000,
   /** Longest backoff, whatever the policy says: keeps its arithmetic exact. */
   backoffMaxMs: 30 * 24 * 60 * 60 * 1_000,
+  /** Longest of a policy's listed waits, for the same reason. */
+  waitMaxMs: 366 * 24 * 60 * 60 * 1_000,
   /** Fastest growth of a backoff, in hundredths. */
   multiplierPercentMax: 100_000,
   /** A receiver may ask for a wait of up to this (`Retry-After`); more is cut to it. */
@@ -52,4 +62,5 @@ assert(
   limits.backoffMaxMs * Math.max(limits.multiplierPercentMax, 65_536) < Number.MAX_SAFE_INTEGER,
   'backoff is exact in integers',
 )
+assert(2 * limits.waitMaxMs * 65_536 < Number.MAX_SAFE_INTEGER, 'a wait is exact in integers')
 assert(limits.attemptsKeptMax >= 1, 'the last attempt is always kept')

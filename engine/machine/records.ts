@@ -19,6 +19,8 @@ export interface RetryPolicy {
   readonly jitterPercent: number
   /** No attempt starts later than this after the due time; 0: no bound. */
   readonly maxAgeMs: number
+  /** The wait before each retry, instead of the growing backoff; the last one repeats. */
+  readonly waitsMs?: readonly number[] | undefined
 }
 
 /** What the client asked for. Immutable: an update replaces the whole. */
@@ -126,6 +128,28 @@ export interface AttemptRecord {
   readonly details?: AttemptDetails | undefined
   /** The name of the worker that ran it. Absent: a node did. */
   readonly worker?: string | undefined
+  /** The last progress text of its lease. */
+  readonly progress?: string | undefined
+  readonly output?: AttemptOutput | undefined
+}
+
+/** What a handler has told of its work beside the progress text (attempt-output.ts). */
+export interface AttemptOutput {
+  /** In the worker's own unit; only stored, so they may have fractions. */
+  readonly done: number
+  readonly total: number
+  /** Oldest first. */
+  readonly log: readonly LogLine[]
+}
+
+export const logLevels = ['DEBUG', 'INFO', 'WARNING', 'ERROR'] as const
+
+export interface LogLine {
+  /** Ascending within an attempt, from 1. In a command 0 stands for the next. */
+  readonly number: number
+  readonly atMs: number
+  readonly level: (typeof logLevels)[number]
+  readonly message: string
 }
 
 /** Reported by the executor along with the outcome. */
@@ -163,6 +187,7 @@ export interface Lease {
   readonly startedAtMs?: number | undefined
   /** The executor's last progress text. */
   readonly progress?: string | undefined
+  readonly output?: AttemptOutput | undefined
   /** When the session ends unless it is renewed. Only in responses; never stored. */
   readonly expiresAtMs?: number | undefined
 }

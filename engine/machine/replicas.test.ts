@@ -270,6 +270,7 @@ const everyEnd = [
   'START_DEADLINE',
   'SUCCEEDED',
   'TARGET_DISABLED',
+  'TASK_DELIVERED',
   'TASK_ENDED',
   'TASK_EXISTS',
   'TASK_IN_FLIGHT',
@@ -328,7 +329,10 @@ function checkFate(
   const isSame = task?.number === before.number
   if (!isSame) {
     const deleted = entry.batch.commands.some((command, position) => {
-      return command.type === 'DeleteTask' && command.key === before.key && isOk(entry, position)
+      const removes =
+        command.type === 'DeleteTask' ||
+        (command.type === 'CreateTask' && command.replaces === true)
+      return removes && command.key === before.key && isOk(entry, position)
     })
     // A backfill runs what did not run.
     const isBackfill = before.state === 'SKIPPED' && task?.origin?.run?.source === 'BACKFILL'

@@ -31,8 +31,10 @@ export function backoffMs(
   after: { readonly attempt: number; readonly jitter: number; readonly retryAfterMs: number },
 ): number {
   assert(after.jitter >= 0 && after.jitter < jitterSteps, 'jitter is drawn from [0, 65536)')
-  const maxMs = Math.min(policy.maxBackoffMs, limits.backoffMaxMs)
-  const middleMs = growth(policy, maxMs, after.attempt)
+  const listedMs = policy.waitsMs?.[Math.min(Math.max(after.attempt, 1), policy.waitsMs.length) - 1]
+  const maxMs =
+    listedMs === undefined ? Math.min(policy.maxBackoffMs, limits.backoffMaxMs) : limits.waitMaxMs
+  const middleMs = Math.min(listedMs ?? growth(policy, maxMs, after.attempt), maxMs)
   const spanMs = divFloor(middleMs * Math.min(policy.jitterPercent, 100), 100)
   // Spread over [middle - span, middle + span], but not above the maximum: at the plateau the whole
   // spread lies below it, so that a burst of retries does not meet again in one millisecond.

@@ -3,6 +3,7 @@
 
 import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
+import { logBytes } from './attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './counts.ts'
 import { type Digest, mix } from './digest.ts'
@@ -173,8 +174,8 @@ export function bufferedBytes(buffer: readonly BufferedRun[]): number {
 function bytesOfTask(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
   let bytes = recordBytes + task.definition.spec.length + event
-  for (const { response } of task.attempts) bytes += response.length
-  return bytes
+  for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
+  return bytes + logBytes(task.lease?.output)
 }
 
 // ---- tasks
@@ -329,6 +330,7 @@ export function assertDefinition(definition: TaskDefinition): void {
   assertCount(retry.multiplierPercent)
   assertCount(retry.jitterPercent)
   assertCount(retry.maxAgeMs)
+  if (retry.waitsMs !== undefined) for (const waitMs of retry.waitsMs) assertCount(waitMs)
   if (definition.extra !== undefined) assertCount(definition.extra.jitterMs)
   for (const { ms } of definition.extra?.retentions ?? []) assertCount(ms)
   assert(priority <= tasks.priorityMax, 'a priority is at most 9', () => priority)

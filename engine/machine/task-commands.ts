@@ -55,8 +55,12 @@ export function createTask(state: State, command: CreateTask): Outcome {
   if (existing !== undefined) {
     const previous = findRequest(existing, requestHash)
     if (previous !== undefined) return ok(previous.version, true)
-    const taken = { ok: false, code: 'TASK_EXISTS', version: existing.version } as const
-    return reuseRefusal(existing, requestHash) ?? taken
+    const reused = reuseRefusal(existing, requestHash)
+    if (reused !== undefined) return reused
+  }
+  if (command.replaces === true) return replaceTask(state, existing, command)
+  if (existing !== undefined) {
+    return { ok: false, code: 'TASK_EXISTS', version: existing.version, state: existing.state }
   }
   if (wasCreated(state, key, requestHash)) return ok(0, true)
   if (reservation === undefined) return insertNew(state, command)
@@ -82,6 +86,28 @@ function insertNew(
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
   if (reservation !== undefined) reserve(state, reservation, key)
   return ok(task.version)
+}
+
+/** The task under the command's key, if there is one, gives way to the new one. */
+function replaceTask(state: State, task: TaskRecord | undefined, command: CreateTask): Outcome {
+  const { key, definition, requestHash: hash, memoryMs = 0 } = command
+  // A late repetition must not undo a later replacement or deletion, which forget the record.
+  if (remembered(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
+  if (task !== undefined) {
+    failIfInDoubt(state, task)
+    const { version } = task
+    if (!isWaiting(task) && !hasEnded(task)) return { ok: false, code: 'TASK_IN_FLIGHT', version }
+    if (task.state === 'COMPLETED' && definition.extra?.handler === undefined) {
+      return { ok: false, code: 'TASK_DELIVERED', version }
+    }
+  }
+  rememberRequest(state, { key, hash, memoryMs })
+  if (task !== undefined && isWaiting(task)) {
+    redefine(state, task, { definition, hash, resetsRetries: task.state === 'RETRYING' })
+    return ok(task.version)
+  }
+  if (task !== undefined) removeTask(state, task)
+  return insertNew(state, command)
 }
 
 /** Another task holds the dedupe key. */

@@ -14,6 +14,8 @@ export interface CronFields {
   readonly daysOfMonth: readonly number[]
   /** The last day of the month matches, too. */
   readonly lastDayOfMonth: boolean
+  /** It also matches for those of `daysOfMonth` that lie beyond it. */
+  readonly usesLastDay?: boolean
   readonly months: readonly number[]
   /** 0 is Sunday. */
   readonly daysOfWeek: readonly number[]

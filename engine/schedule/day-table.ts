@@ -61,10 +61,11 @@ function maskOfKind(
   sets: DaySets,
   kind: { readonly firstWeekday: number; readonly length: number },
 ): number {
+  const isShort = fields.usesLastDay === true && fields.daysOfMonth.some((day) => day > kind.length)
   let mask = 0
   for (let day = 1; day <= kind.length; day += 1) {
     const weekdayBit = 1 << ((kind.firstWeekday + day - 1) % 7)
-    const isLastDay = fields.lastDayOfMonth && day === kind.length
+    const isLastDay = (fields.lastDayOfMonth || isShort) && day === kind.length
     const isNth = fields.nthDayOfWeek === 0 || Math.ceil(day / 7) === fields.nthDayOfWeek
     const isLastWeek = day > kind.length - 7
     const byMonth = isLastDay || (sets.daysOfMonth & (1 << day)) !== 0

@@ -111,10 +111,12 @@ export class RruleDays {
   }
 
   private isMonthDay(day: number): boolean {
-    const { monthDays } = this.rule
+    const { monthDays, usesLastDay } = this.rule
     if (monthDays.length === 0) return true
     const month = monthIndexOf(day)
     const date = day - firstDayOf(month) + 1
+    const isLast = usesLastDay === true && date === monthLengthOf(month)
+    if (isLast && monthDays.some((named) => named > date)) return true
     return monthDays.includes(date) || monthDays.includes(date - monthLengthOf(month) - 1)
   }
 
@@ -125,7 +127,8 @@ export class RruleDays {
     const span = spanOf(first, monthLengthOf(month))
     if (days.length === 0 && monthDays.length === 0) {
       const date = this.anchorDay - firstDayOf(monthIndexOf(this.anchorDay))
-      return date < span.length ? [first + date] : []
+      if (date < span.length) return [first + date]
+      return this.rule.usesLastDay === true ? span.slice(-1) : []
     }
     const byDay = days.length === 0 ? span : nthDays(span, days)
     return byDay.filter((day) => this.isMonthDay(day))

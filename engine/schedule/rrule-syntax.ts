@@ -37,6 +37,8 @@ export interface Rrule {
   readonly positions: readonly number[]
   /** 0 is Sunday. */
   readonly weekStart: number
+  /** A day that a month lacks means its last day, as with SKIP=BACKWARD of RFC 7529. */
+  readonly usesLastDay?: boolean
 }
 
 const weekdays = ['SU', 'MO', 'TU', 'WE', 'TH', 'FR', 'SA']
@@ -64,7 +66,7 @@ export function parseRrule(text: string): Rrule {
     weekStart: weekStartOf(parts),
   }
   if (parts.has('RSCALE') || parts.has('SKIP')) {
-    const advice = 'for the 31st, or else the last day, write BYMONTHDAY=31,-1;BYSETPOS=1'
+    const advice = 'for the last day of months that are too short, set short_months to LAST_DAY'
     refuse(parts.has('RSCALE') ? 'RSCALE' : 'SKIP', 'is not supported', advice)
   }
   for (const name of parts.keys()) refuse(name, 'is not known here', 'leave it out')

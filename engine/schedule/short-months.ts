@@ -33,10 +33,7 @@ function ofCron(text: string, seed: string): string | undefined {
   if (!/\b(?:29|30|31)\b/.test(text)) return undefined
   const { daysOfMonth, lastDayOfMonth, dayRule, months } = parseCron(text, seed)
   if (lastDayOfMonth || dayRule === 'EITHER') return undefined
-  const day = Math.min(...daysOfMonth)
-  const remedy =
-    day === 31 ? 'write L for the last day' : `use the rule FREQ=MONTHLY;${orLast(day)}`
-  return leftOut(day, months, remedy)
+  return leftOut(Math.min(...daysOfMonth), months)
 }
 
 function ofRule(text: string, anchor: Date): string | undefined {
@@ -45,17 +42,16 @@ function ofRule(text: string, anchor: Date): string | undefined {
   const day = monthDays.length === 0 ? anchor.getUTCDate() : Math.min(...monthDays)
   const reached = everyMonth.map((step) => ((anchor.getUTCMonth() + step * interval) % 12) + 1)
   const meant = reached.filter((month) => months.length === 0 || months.includes(month))
-  return leftOut(day, meant, `write ${orLast(day)}`)
+  return leftOut(day, meant)
 }
 
-/** The day, or else the last of the month. */
-const orLast = (day: number): string => `BYMONTHDAY=${day},-1;BYSETPOS=1`
-
-function leftOut(day: number, months: readonly number[], remedy: string): string | undefined {
+function leftOut(day: number, months: readonly number[]): string | undefined {
   const short = shortMonths.filter(({ month, length }) => months.includes(month) && length < day)
   // Who names only the 29th of February means the leap day.
   if (short.length === 0 || new Set(months).size === 1) return undefined
   const names = short.map(({ name }) => name).join(', ')
   const when = day === 29 ? `${names}, except in leap years` : names
-  return `has no run in months without a day ${day} (${when}); to run in those too, ${remedy}`
+  const remedy =
+    'set short_months to LAST_DAY to run on their last day, or to SKIP if that is meant'
+  return `has no run in months without a day ${day} (${when}); ${remedy}`
 }

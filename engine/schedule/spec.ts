@@ -37,6 +37,8 @@ export interface PlainSpec {
   readonly anchorMs?: number | undefined
   /** Intervals of whole days follow the wall clock. Absent: a day is 24 hours. */
   readonly localDays?: boolean
+  /** In `cron` and `rrules`, a day that a month lacks means its last day. Absent: no run. */
+  readonly usesLastDay?: boolean
 }
 
 export const specLimits = {
@@ -107,7 +109,9 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
   }
   const zone = tryParse(() => zoneOf(spec.timeZone || 'UTC'), 'time_zone', report)
   if (violations.length > 0 || zone === undefined) throw new SpecError(violations)
-  return { cron, excludeCron, rrules, zone }
+  if (spec.usesLastDay !== true) return { cron, excludeCron, rrules, zone }
+  const clamped = <T>(parsed: T): T => ({ ...parsed, usesLastDay: true })
+  return { cron: cron.map(clamped), excludeCron, rrules: rrules.map(clamped), zone }
 }
 
 type Report = (field: string, description: string) => void

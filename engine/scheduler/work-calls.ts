@@ -2,7 +2,7 @@
 // (worker-matcher.ts). Property names are a wire format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import type { TaskRecord } from '#machine'
+import type { AttemptOutput, TaskRecord } from '#machine'
 
 /** Worker session ids lie above all process session ids, so none looks like a dead process. */
 export const workerSessionsFrom: number = 2 ** 52
@@ -88,6 +88,7 @@ export interface LeaseWorkAnswer {
 export interface TouchedTask extends HeldTask {
   readonly started: boolean
   readonly progress?: string | undefined
+  readonly output?: AttemptOutput | undefined
 }
 
 export interface ReportedTask extends HeldTask {

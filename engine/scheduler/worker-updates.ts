@@ -11,6 +11,7 @@ import {
   type Command,
   countedAttempts,
   limits,
+  logBytes,
   type Machine,
   noSession,
   type Outcome,
@@ -49,12 +50,13 @@ export function planTouch(
   const put = (sessionIds: readonly number[], of: (sessionId: number) => Command): number[] =>
     sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
   const touchedAt = touches.map((touched) => {
-    const { token, started, progress } = touched
+    const { token, started, progress, output } = touched
     const { task, sessionIds } = leaseOf(machine, touched)
-    const items = [{ task, token, started, progress }]
+    const items = [{ task, token, started, progress, output }]
     return put(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes
+  for (const { output } of touches) bytes += logBytes(output)
   const reportedAt = results.map((reported) => {
     const { key, report } = reported
     const { sessionIds, task } = leaseOf(machine, reported)

@@ -157,11 +157,13 @@ export function versionOfEtag(etag: string): number | undefined {
 
 function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): Task['retryPolicy'] {
   const { retry } = task.definition
+  const grows = retry.waitsMs === undefined
   return {
     maxAttempts: retry.maxAttempts === 0 ? -1 : retry.maxAttempts,
-    minBackoff: toDuration(retry.minBackoffMs),
-    maxBackoff: toDuration(retry.maxBackoffMs),
-    backoffMultiplier: retry.multiplierPercent / 100,
+    minBackoff: grows ? toDuration(retry.minBackoffMs) : null,
+    maxBackoff: grows ? toDuration(retry.maxBackoffMs) : null,
+    backoffMultiplier: grows ? retry.multiplierPercent / 100 : 0,
+    waits: retry.waitsMs?.map(toDuration) ?? [],
     jitter: retry.jitterPercent / 100,
     maxAge: retry.maxAgeMs === 0 ? null : toDuration(retry.maxAgeMs),
     ignoreRetryAfter: policy?.ignoreRetryAfter ?? false,
@@ -184,7 +186,7 @@ export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequeste
     leaseToken: String(lease.token),
     grantTime: toTimestamp(lease.grantedAtMs),
     startTime: toTimestamp(isStarted ? lease.grantedAtMs : 0),
-    progress: lease.progress ?? '',
+    ...progressOf(lease),
     deadlineTime: toTimestamp(timeoutAtMs(lease)),
     leaseExpireTime: toTimestamp(lease.expiresAtMs ?? 0),
   }
@@ -260,7 +262,12 @@ export function attemptToWire(
     result: full ? resultToWire(attempt, true) : null,
     retryAfter: details?.retryAfterMs ? toDuration(details.retryAfterMs) : null,
     nextAttemptTime: toTimestamp(details?.nextAttemptAtMs ?? 0),
+    ...progressOf(attempt),
   }
+}
+
+function progressOf({ progress = '', output }: Lease | AttemptRecord) {
+  return { progress, done: output?.done ?? 0, total: output?.total ?? 0 }
 }
 
 export function executorName(nodeId: number, worker?: string): string {

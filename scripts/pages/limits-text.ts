@@ -51,6 +51,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | longest backoff, if attempts are counted | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |
 | multiplier | {backoffMultiplierMin} to {backoffMultiplierMax} | {backoffMultiplierDefault} |
 | longest \`Retry-After\` obeyed | {maxRetryAfterMsMax} | {maxRetryAfterMsDefault} |
+| listed waits of a retry policy | {retryWaitCountMax}, each up to {retryWaitMsMax} | |
 | retry rules | {retryRuleCountMax}, with {retryRuleErrorTypeCountMax} error types each | |
 
 ## Webhooks and brokers
@@ -79,7 +80,11 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | result (truncated) | {responseBytesMax} | |
 | error message (truncated) | {machine/limits#errorCharsMax} | |
 | stack trace (truncated) | {api/workers/worker-reports#stackBytesMax} | |
-| progress (truncated) | {api/workers/worker-reports#progressBytesMax} | |
+| progress (truncated) | {api/workers/worker-progress#progressBytesMax} | |
+| lines of an attempt's log (the last are kept) | {machine/limits#logLinesMax} | |
+| characters of that log | {machine/limits#logCharsMax} | |
+| the same once a later attempt has ended | {machine/limits#olderLogCharsMax} | |
+| line of a log (truncated) | {machine/limits#logLineCharsMax} characters | |
 
 ## Schedules and calendars
 

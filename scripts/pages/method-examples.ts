@@ -104,6 +104,11 @@ const requests: Readonly<Record<string, object | string>> = {
   RestoreBackup: { location },
   PauseCluster: { reason: 'the database is down' },
 
+  DeclareApplication: {
+    application: 'shop',
+    revision: '3f9a',
+    resources: [{ queue: { queueId: 'mail' } }],
+  },
   ApplyResources: { resources: [{ queue: { queueId: 'mail' } }], dryRun: true },
 
   CreateConnection: {

@@ -128,6 +128,7 @@ export const checkRetryInput: Check = shape<RetryInput>({
   maxRetryAfterMs: elsewhere,
   ignoreRetryAfter: flag,
   rules: listOf(checkRetryRule),
+  waitsMs: listOf(elsewhere),
 })
 
 export const checkDedupeInput: Check = shape<DedupeInput>({
@@ -186,6 +187,7 @@ export const checkTaskInput: Check = shape<TaskInput>({
   callbacks: listOf(checkCallbackInput),
   dedupe: checkDedupeInput,
   traceContext: checkTraceContextInput,
+  ifExists: oneOf('FAIL', 'KEEP', 'REPLACE'),
 })
 
 export const checkTaskChanges: Check = shape<TaskChanges>({
@@ -209,6 +211,7 @@ export const checkTaskChanges: Check = shape<TaskChanges>({
   retentionMs: elsewhere,
   jitter: checkJitterInput,
   callbacks: listOf(checkCallbackInput),
+  ifExists: oneOf('FAIL', 'KEEP', 'REPLACE'),
 })
 
 export const checkInterval: Check = shape<Interval>({
@@ -235,6 +238,7 @@ export const checkScheduleTimes: Check = shape<ScheduleTimes>({
   timeZone: text,
   dstGapPolicy: oneOf('SHIFT_FORWARD', 'SKIP'),
   dstOverlapPolicy: oneOf('FIRST', 'LAST', 'BOTH'),
+  shortMonths: oneOf('SKIP', 'LAST_DAY'),
 })
 
 export const checkTemplateInput: Check = shape<TemplateInput>({
@@ -331,6 +335,7 @@ export const checkScheduleInput: Check = shape<ScheduleInput>({
   scheduleId: text,
   namespace: text,
   pausedFor: text,
+  shortMonths: oneOf('SKIP', 'LAST_DAY'),
   retentionMaxCount: whole,
   retentionMsByState: elsewhere,
 })
@@ -371,6 +376,7 @@ export const checkScheduleSettings: Check = shape<ScheduleSettings>({
   deleteAfterMs: elsewhere,
   retentionMs: elsewhere,
   callbacks: listOf(checkScheduleCallbackInput),
+  shortMonths: oneOf('SKIP', 'LAST_DAY'),
   retentionMaxCount: whole,
   retentionMsByState: elsewhere,
 })

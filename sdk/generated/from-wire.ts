@@ -6,6 +6,7 @@ import { agesOf, skipCountsOf, statusRangeOf } from '../field-codecs.ts'
 import {
   dateOf,
   datesOf,
+  durationsOf,
   msOf,
   optionalName,
   shortName,
@@ -196,6 +197,7 @@ export function retryPolicyOf(wire: MessageOutputs['RetryPolicy']): RetryPolicyO
     ignoreRetryAfter: wire.ignoreRetryAfter,
     maxRetryAfterMs: msOf(wire.maxRetryAfter),
     rules: wire.rules.map(retryRuleOf),
+    waitsMs: durationsOf(wire.waits),
   }
 }
 
@@ -252,6 +254,8 @@ export function inFlightAttemptOf(wire: MessageOutputs['InFlightAttempt']): InFl
     leaseExpireTime: dateOf(wire.leaseExpireTime),
     cancelRequested: wire.cancelRequested,
     progress: wire.progress,
+    done: wire.done,
+    total: wire.total,
   }
 }
 
@@ -352,6 +356,9 @@ export function attemptOf(wire: MessageOutputs['Attempt']): Attempt {
     result: wire.result ? taskResultOf(wire.result) : undefined,
     retryAfterMs: msOf(wire.retryAfter),
     nextAttemptTime: dateOf(wire.nextAttemptTime),
+    progress: wire.progress,
+    done: wire.done,
+    total: wire.total,
   }
 }
 
@@ -402,6 +409,7 @@ export function scheduleSpecOf(wire: MessageOutputs['ScheduleSpec']): ScheduleSp
     timeZone: wire.timeZone || 'UTC',
     dstGapPolicy: optionalName('DST_GAP_POLICY_', wire.dstGapPolicy) ?? 'SHIFT_FORWARD',
     dstOverlapPolicy: optionalName('DST_OVERLAP_POLICY_', wire.dstOverlapPolicy) ?? 'FIRST',
+    shortMonths: optionalName('SHORT_MONTHS_', wire.shortMonths),
   }
 }
 
@@ -524,6 +532,7 @@ export function scheduleFieldsOf(wire: MessageOutputs['Schedule']): ScheduleFiel
     timeZone: spec.timeZone,
     dstGapPolicy: spec.dstGapPolicy,
     dstOverlapPolicy: spec.dstOverlapPolicy,
+    shortMonths: spec.shortMonths,
     task: taskTemplateOf(wire.taskTemplate ?? unset('TaskTemplate')),
     overlap: optionalName('OVERLAP_POLICY_', wire.overlapPolicy) ?? 'SKIP',
     maxConcurrentRuns: wire.maxConcurrentRuns,

@@ -13,6 +13,7 @@ import {
   noTexts,
   type Paths,
   wireDuration,
+  wireDurations,
   wireEnum,
   wireEnums,
   wireTime,
@@ -211,6 +212,7 @@ export function retryPolicyToWire(input: RetryInput, at: string): MessageInputs[
     ignoreRetryAfter: input.ignoreRetryAfter ?? false,
     maxRetryAfter: wireDuration(input.maxRetryAfterMs, `${at}.maxRetryAfterMs`),
     rules: input.rules?.map((rule) => retryRuleToWire(rule, `${at}.rules`)) ?? [],
+    waits: wireDurations(input.waitsMs, `${at}.waitsMs`),
   }
 }
 
@@ -224,6 +226,7 @@ export const retryPolicyPaths: Paths<RetryInput> = {
   maxRetryAfterMs: 'max_retry_after',
   ignoreRetryAfter: 'ignore_retry_after',
   rules: 'rules',
+  waitsMs: 'waits',
 }
 
 export function dedupeToWire(input: DedupeInput, at: string): MessageInputs['Dedupe'] {
@@ -290,6 +293,7 @@ export function taskToWire(input: Partial<TaskInput>): MessageInputs['Task'] {
     concurrencyKey: input.concurrencyKey ?? '',
     fairness: input.fairness ? fairnessToWire(input.fairness) : null,
     traceContext: input.traceContext ? traceContextToWire(input.traceContext) : null,
+    ifExists: wireEnum('IF_EXISTS_', input.ifExists),
   }
 }
 
@@ -314,6 +318,7 @@ export const taskPaths: Paths<TaskChanges> = {
   retentionMs: 'retention',
   jitter: 'jitter',
   callbacks: 'callbacks',
+  ifExists: 'if_exists',
 }
 
 export function intervalSpecToWire(input: Interval, at: string): MessageInputs['IntervalSpec'] {
@@ -345,6 +350,7 @@ export function scheduleSpecToWire(input: ScheduleTimes): MessageInputs['Schedul
     timeZone: input.timeZone ?? '',
     dstGapPolicy: wireEnum('DST_GAP_POLICY_', input.dstGapPolicy),
     dstOverlapPolicy: wireEnum('DST_OVERLAP_POLICY_', input.dstOverlapPolicy),
+    shortMonths: wireEnum('SHORT_MONTHS_', input.shortMonths),
   }
 }
 
@@ -499,6 +505,7 @@ export const scheduleFieldsPaths: Paths<ScheduleSettings> = {
   deleteAfterMs: 'completion',
   retentionMs: 'retention.max_age',
   callbacks: 'callbacks',
+  shortMonths: 'spec.short_months',
   retentionMaxCount: 'retention.max_count',
   retentionMsByState: 'retention.by_state',
 }

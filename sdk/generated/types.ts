@@ -203,6 +203,15 @@ export interface RetryInput {
    * and 504 also THROTTLE.
    */
   readonly rules?: readonly RetryRule[]
+  /**
+   * The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
+   * days. Unless they are set beside it, `maxAttempts` is one more than the waits, and there is no
+   * `maxAgeMs` and no `jitter`. With more attempts the last wait repeats. Not with `minBackoffMs`,
+   * `maxBackoffMs` or `backoffMultiplier`. An update that sets the waits unsets those of these six
+   * that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
+   * backoff is set.
+   */
+  readonly waitsMs?: readonly number[]
 }
 
 /** Keeps a second task with the same key from being created. */
@@ -333,6 +342,8 @@ export interface TaskChanges extends TargetInput {
   readonly concurrencyKey?: string
   /** Unset: the concurrency key is also the fairness key, with weight 1. */
   readonly fairness?: FairnessInput
+  /** What a creation does if a task with this `taskId` exists. Default FAIL. */
+  readonly ifExists?: IfExists
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -422,6 +433,11 @@ export interface ScheduleTimes {
   readonly dstGapPolicy?: DstGapPolicy
   /** For local times that exist twice. Default FIRST. */
   readonly dstOverlapPolicy?: DstOverlapPolicy
+  /**
+   * For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
+   * SKIP, with a warning.
+   */
+  readonly shortMonths?: ShortMonths
 }
 
 /** What the tasks of a schedule are like. Fields as in Task. */
@@ -1308,6 +1324,15 @@ export interface RetryPolicyOfTask {
    * and 504 also THROTTLE.
    */
   readonly rules: readonly RetryRule[]
+  /**
+   * The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
+   * days. Unless they are set beside it, `maxAttempts` is one more than the waits, and there is no
+   * `maxAgeMs` and no `jitter`. With more attempts the last wait repeats. Not with `minBackoffMs`,
+   * `maxBackoffMs` or `backoffMultiplier`. An update that sets the waits unsets those of these six
+   * that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
+   * backoff is set.
+   */
+  readonly waitsMs: readonly number[]
 }
 
 /** Keeps a second task with the same key from being created. */
@@ -1386,6 +1411,10 @@ export interface InFlightAttempt {
   readonly cancelRequested: boolean
   /** The worker's latest progress report. At most 1 KiB. */
   readonly progress: string
+  /** How much of its work it has done, in the worker's own unit. */
+  readonly done: number
+  /** How much there is in all. 0: not known. */
+  readonly total: number
 }
 
 /** Why an attempt failed. */
@@ -1416,7 +1445,7 @@ export interface TaskResult {
   readonly httpStatus: number
   /** The data was longer and is cut. */
   readonly truncated: boolean
-  /** The broker's receipt: message id, sequence or offset. */
+  /** Not reported: always empty. A broker's receipt is in `data`, as JSON. */
   readonly receipt: string
   /** The attempt that gave it. */
   readonly attemptNumber: number
@@ -1614,6 +1643,12 @@ export interface Attempt {
   readonly retryAfterMs: number | undefined
   /** When the next attempt was due. */
   readonly nextAttemptTime: Date | undefined
+  /** The worker's last progress report, as in InFlightAttempt. */
+  readonly progress: string
+  /** As in InFlightAttempt. */
+  readonly done: number
+  /** As in InFlightAttempt. */
+  readonly total: number
 }
 
 /** A FAILED task of a queue, with the details of its failure. */
@@ -1700,6 +1735,11 @@ export interface ScheduleSpec {
   readonly dstGapPolicy: DstGapPolicy
   /** For local times that exist twice. Default FIRST. */
   readonly dstOverlapPolicy: DstOverlapPolicy
+  /**
+   * For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
+   * SKIP, with a warning.
+   */
+  readonly shortMonths: ShortMonths | undefined
 }
 
 /** What the tasks of a schedule are like. Fields as in Task. */
@@ -2919,6 +2959,23 @@ export type DeliveryGuarantee =
    */
   | 'AT_MOST_ONCE'
 
+/**
+ * What a creation does if its `taskId` is taken. An id is taken until its task's retention has
+ * passed.
+ */
+export type IfExists =
+  /** The error TASK_EXISTS, which names the state of that task. */
+  | 'FAIL'
+  /** That task stays as it is, also if it has ended, and is the response. */
+  | 'KEEP'
+  /**
+   * A task that waits takes the new definition, and its attempts count anew; one that has ended
+   * makes room for a new one. Refused with TASK_IN_FLIGHT during an attempt, and with
+   * TASK_DELIVERED if it is COMPLETED and the new target is a webhook or a broker: the id is their
+   * idempotency key, so they would take the task for a repeat.
+   */
+  | 'REPLACE'
+
 /** What an interval is counted from. */
 export type IntervalAnchor =
   /** 1970-01-01T00:00:00Z. */
@@ -2958,6 +3015,13 @@ export type DstOverlapPolicy =
   | 'LAST'
   /** Both: two occurrences. */
   | 'BOTH'
+
+/** What the 29th, 30th or 31st means in a month that is shorter. */
+export type ShortMonths =
+  /** That month has no such run, as in cron. */
+  | 'SKIP'
+  /** The last day of that month. Days that fall together give one run. */
+  | 'LAST_DAY'
 
 /** Which of the missed occurrences run. */
 export type CatchupMode =

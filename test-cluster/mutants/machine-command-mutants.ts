@@ -8,9 +8,9 @@ export const machineCommandMutants: readonly Mutant[] = [
     rule: 'request ids',
     file: 'engine/machine/task-commands.ts',
     find: `    if (previous !== undefined) return ok(previous.version, true)
-    const taken =`,
+    const reused = reuseRefusal(existing`,
     replace: `    if (previous !== undefined && previous.hash < 0) return ok(previous.version, true)
-    const taken =`,
+    const reused = reuseRefusal(existing`,
     effect: 'a client that repeats a call is told that its task is not its own',
   },
   {

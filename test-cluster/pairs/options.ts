@@ -19,7 +19,7 @@ const common = {
   policiesOn: ['task', 'queue'],
   maxAttempts: [0, 1, 3],
   maxAge: [0, 12],
-  backoff: ['default', 'constant', 'steep'],
+  backoff: ['default', 'constant', 'steep', 'listed'],
   retryAfter: ['obeyed', 'ignored', 'capped'],
   rule: ['none', 'RETRY', 'FAIL', 'SUCCEED', 'THROTTLE', 'DISABLE_TARGET'],
   guarantee: ['AT_LEAST_ONCE', 'AT_MOST_ONCE'],
@@ -109,6 +109,8 @@ export const amounts = {
     default: { min: 1, max: 600, multiplier: 2, jitter: 0.2 },
     constant: { min: 7, max: 7, multiplier: 1, jitter: 0 },
     steep: { min: 2, max: 9, multiplier: 3, jitter: 0.5 },
+    /** Given as the list of its first two waits, which allows three attempts. */
+    listed: { min: 2, max: 6, multiplier: 3, jitter: 0 },
   },
   ruleBackoff: 6,
   askedWait: 8,

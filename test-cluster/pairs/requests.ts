@@ -123,13 +123,14 @@ function callbackOf(event: string): object {
 function policiesOf(c: Case): object {
   const { min, max, multiplier, jitter } = amounts.backoffs[c.backoff]
   const waits = { minBackoff: span(min), maxBackoff: span(max), backoffMultiplier: multiplier }
+  const listed = { waits: [span(min), span(max)] }
   return {
     startDeadline: span(c.startDeadline),
     attemptTimeout: span(c.attemptTimeout),
     retryPolicy: {
       maxAttempts: c.maxAttempts,
       maxAge: span(c.maxAge),
-      ...(c.backoff !== 'default' && { ...waits, jitter }),
+      ...(c.backoff === 'listed' ? listed : c.backoff !== 'default' && { ...waits, jitter }),
       ignoreRetryAfter: c.retryAfter === 'ignored',
       maxRetryAfter: span(c.retryAfter === 'capped' ? amounts.cappedWait : 0),
       rules: c.rule === 'none' ? [] : [ruleOf(c)],

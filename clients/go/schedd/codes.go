@@ -35,6 +35,7 @@ const (
 	ErrTaskNotFailed       Code = "TASK_NOT_FAILED"
 	ErrTaskNotCompleted    Code = "TASK_NOT_COMPLETED"
 	ErrTaskInFlight        Code = "TASK_IN_FLIGHT"
+	ErrTaskDelivered       Code = "TASK_DELIVERED"
 	ErrDedupeKeyHeld       Code = "DEDUPE_KEY_HELD"
 	ErrVersionMismatch     Code = "VERSION_MISMATCH"
 	ErrRequestReused       Code = "REQUEST_REUSED"

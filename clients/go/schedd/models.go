@@ -70,6 +70,8 @@ type Task struct {
 	Fairness Fairness
 	// Kept and sent with every attempt.
 	TraceContext TraceContext
+	// What a creation does if a task with this ID exists. Default FAIL.
+	IfExists IfExists
 
 	// The server sets the remaining fields, and ignores them in requests.
 
@@ -295,6 +297,13 @@ type RetryPolicy struct {
 	// 451 FAIL, since the same request would be refused again; all else RETRY, of these 429, 502,
 	// 503 and 504 also THROTTLE.
 	Rules []RetryRule
+	// The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
+	// days. Unless they are set beside it, MaxAttempts is one more than the waits, and there is no
+	// MaxAge and no Jitter. With more attempts the last wait repeats. Not with MinBackoff,
+	// MaxBackoff or BackoffMultiplier. An update that sets the waits unsets those of these six that
+	// it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
+	// backoff is set.
+	Waits []time.Duration
 }
 
 // RetryRule says what to do about one kind of outcome.
@@ -436,7 +445,8 @@ const (
 type Callback struct {
 	// The events that trigger it. At least one.
 	Events []CallbackEvent
-	// Where it goes. Its payload is the JSON of an Event.
+	// Where it goes: a webhook, a broker, or a worker's handler in the queue of the task. Its
+	// payload is the JSON of an Event.
 	Target Target
 	// For CONSECUTIVE_FAILURES: after how many. 2 to 1000.
 	ConsecutiveFailures int
@@ -482,6 +492,22 @@ type TraceContext struct {
 	// As the header of this name. At most 512 characters.
 	Tracestate string
 }
+
+// IfExists says what a creation does if its `task_id` is taken. An id is taken until its task's
+// retention has passed. Empty: FAIL.
+type IfExists string
+
+const (
+	// The error TASK_EXISTS, which names the state of that task.
+	IfExistsFail IfExists = "IF_EXISTS_FAIL"
+	// That task stays as it is, also if it has ended, and is the response.
+	IfExistsKeep IfExists = "IF_EXISTS_KEEP"
+	// A task that waits takes the new definition, and its attempts count anew; one that has ended
+	// makes room for a new one. Refused with TASK_IN_FLIGHT during an attempt, and with
+	// TASK_DELIVERED if it is COMPLETED and the new target is a webhook or a broker: the id is
+	// their idempotency key, so they would take the task for a repeat.
+	IfExistsReplace IfExists = "IF_EXISTS_REPLACE"
+)
 
 // TaskState is the lifecycle state of a task. Empty: not set.
 type TaskState string
@@ -532,6 +558,10 @@ type InFlightAttempt struct {
 	CancelRequested bool
 	// The worker's latest progress report. At most 1 KiB.
 	Progress string
+	// How much of its work it has done, in the worker's own unit.
+	Done float64
+	// How much there is in all. 0: not known.
+	Total float64
 }
 
 // AttemptError says why an attempt failed.
@@ -728,6 +758,12 @@ type Attempt struct {
 	RetryAfter time.Duration
 	// When the next attempt was due.
 	NextAttemptTime time.Time
+	// The worker's last progress report, as in InFlightAttempt.
+	Progress string
+	// As in InFlightAttempt.
+	Done float64
+	// As in InFlightAttempt.
+	Total float64
 }
 
 // How an attempt ended. Empty: still in flight.
@@ -868,6 +904,9 @@ type ScheduleSpec struct {
 	DSTGapPolicy DSTGapPolicy `api:"dstGapPolicy"`
 	// For local times that exist twice. Default FIRST.
 	DSTOverlapPolicy DSTOverlapPolicy `api:"dstOverlapPolicy"`
+	// For a day of the month in Cron or RRules that some months lack, such as the 31st. Unset:
+	// SKIP, with a warning.
+	ShortMonths ShortMonths
 }
 
 // Interval: every so often. Whole days keep their hour on the wall clock of `time_zone`, from
@@ -937,6 +976,17 @@ const (
 	DSTOverlapLast DSTOverlapPolicy = "DST_OVERLAP_POLICY_LAST"
 	// Both: two occurrences.
 	DSTOverlapBoth DSTOverlapPolicy = "DST_OVERLAP_POLICY_BOTH"
+)
+
+// ShortMonths says what the 29th, 30th or 31st means in a month that is shorter. Empty: SKIP,
+// and the response warns of it.
+type ShortMonths string
+
+const (
+	// That month has no such run, as in cron.
+	ShortMonthsSkip ShortMonths = "SHORT_MONTHS_SKIP"
+	// The last day of that month. Days that fall together give one run.
+	ShortMonthsLastDay ShortMonths = "SHORT_MONTHS_LAST_DAY"
 )
 
 // TaskTemplate says what the tasks of a schedule are like. Fields as in Task.

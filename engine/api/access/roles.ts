@@ -57,6 +57,9 @@ const anybody = { role: undefined, of: 'cluster' } as const
 
 const methods: Readonly<Record<string, MethodRule>> = {
   'TaskService/GetTaskResult': { role: 'ROLE_EDITOR', of: 'namespace' },
+  'TaskService/GetTaskLog': { role: 'ROLE_EDITOR', of: 'namespace' },
+  // It asks for more if it has to write a queue.
+  'ConfigService/DeclareApplication': { role: 'ROLE_EDITOR', of: 'namespace' },
   'ConfigService/ExportResources': { role: 'ROLE_EDITOR', of: 'namespace' },
   'SecretService/ResealSecrets': { role: 'ROLE_OPERATOR', of: 'cluster' }, // released name
   'EventService/ListAuditEvents': { role: 'ROLE_ADMIN', of: 'namespace', emptyIsAll: true },

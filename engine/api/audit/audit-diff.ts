@@ -133,6 +133,11 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
   async ApplyResources() {
     return (answer) => (answer as MessageOutputs['ApplyResourcesResponse']).changes.flatMap(applied)
   },
+
+  async DeclareApplication() {
+    return (answer) =>
+      (answer as MessageOutputs['DeclareApplicationResponse']).changes.flatMap(applied)
+  },
 }
 
 /** Each path begins with its resource, such as `queues/mail`. */

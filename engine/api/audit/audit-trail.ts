@@ -122,13 +122,20 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
     }
     try {
       const answer = await of.handler(request, call)
-      note(answer)
+      if (!isIdle(method, answer)) note(answer)
       return answer
     } catch (error) {
       note({}, error)
       throw error
     }
   }
+}
+
+/** Each instance of an application repeats its declaration every minute. */
+function isIdle(method: string, answer: object): boolean {
+  if (method !== 'DeclareApplication') return false
+  const { changes } = answer as MessageOutputs['DeclareApplicationResponse']
+  return changes.every(({ action, error }) => action === 'CHANGE_ACTION_NONE' || error !== null)
 }
 
 /** A call is made and recorded even if such a detail cannot be found out. */

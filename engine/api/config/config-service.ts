@@ -34,7 +34,10 @@ export const configMethods: Methods<'ConfigService', Context> = {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const requestId = checkRequestId(v, request.requestId)
-    const given = givenOf(v, request, namespace)
+    const given = givenOf(v, request.resources, namespace)
+    if (request.resources.length + request.declaredKinds.length === 0) {
+      v.add('resources', 'is required: give what is to be')
+    }
     const selector = parseSelector(v, 'prune_label_selector', request.pruneLabelSelector)
     if (request.pruneLabelSelector !== '' && selector.length === 0) {
       // A blank selector would match, and so prune, everything.
@@ -95,7 +98,7 @@ async function pruned(
   return found
 }
 
-function changeOf({ given, action, fields, warnings }: Plan): Change {
+export function changeOf({ given, action, fields, warnings }: Plan): Change {
   return {
     kind: given.kind.name,
     resourceId: given.id,
@@ -106,18 +109,18 @@ function changeOf({ given, action, fields, warnings }: Plan): Change {
   }
 }
 
-function deletionOf({ kind, id }: Deletion): Change {
+export function deletionOf({ kind, id }: Deletion): Change {
   const action = 'CHANGE_ACTION_DELETE'
   return { kind: kind.name, resourceId: id, action, fields: [], error: null, warnings: [] }
 }
 
 /** Finds the kind and id of each resource in the request. */
-function givenOf(v: Violations, request: ApplyRequest, namespace: string): GivenResource[] {
-  const { resources } = request
+export function givenOf(
+  v: Violations,
+  resources: ApplyRequest['resources'],
+  namespace: string,
+): GivenResource[] {
   const { resourcesMax } = configLimits
-  if (resources.length + request.declaredKinds.length === 0) {
-    v.add('resources', 'is required: give what is to be')
-  }
   if (resources.length > resourcesMax) {
     v.add('resources', `has ${resources.length} entries, at most ${resourcesMax} are allowed`)
     return []

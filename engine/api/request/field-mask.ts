@@ -2,7 +2,7 @@
 // Paths are in snake_case, as clients write them. The caller validates the result.
 
 import type { Violations } from '#engine/kernel/violations'
-import { type MessageName, mutableFields, snakeCase, withField } from '#proto'
+import { camelCase, type MessageName, mutableFields, snakeCase, withField } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
 
@@ -46,7 +46,28 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
       v.add('update_mask.paths', `"${path}" is not a field; ${top} has none of this name`)
     else merged = next
   }
+  for (const path of displacedPaths(paths, changes)) {
+    merged = withField(message, path, { into: merged, from: {} }) ?? merged
+  }
   return merged as M
+}
+
+const backoffFields = ['min_backoff', 'max_backoff', 'backoff_multiplier']
+/** Setting one of these fields of a retry policy unsets those others, unless they are named too. */
+const displaced: Readonly<Record<string, readonly string[]>> = {
+  waits: [...backoffFields, 'max_attempts', 'max_age', 'jitter'],
+  ...Object.fromEntries(backoffFields.map((field) => [field, ['waits']])),
+}
+
+function displacedPaths(paths: readonly string[], changes: Message): string[] {
+  return paths.flatMap((path) => {
+    const [, policy, field = ''] = /^(.*retry_policy\.)(\w+)$/.exec(path) ?? []
+    const value = path
+      .split('.')
+      .reduce<unknown>((at, key) => (at as Message)?.[camelCase(key)], changes)
+    const others = isSet(value) ? (displaced[field] ?? []) : []
+    return others.map((other) => policy + other).filter((other) => !paths.includes(other))
+  })
 }
 
 export function maskPaths({ message, mask, changes }: MaskedChange<object>): readonly string[] {

@@ -71,6 +71,7 @@ const retryRanges = {
   minBackoff: { min: apiLimits.minBackoffMsMin, max: apiLimits.minBackoffMsMax },
   maxBackoff: { min: apiLimits.minBackoffMsMin, max: apiLimits.maxBackoffMsMax },
   multiplier: { min: apiLimits.backoffMultiplierMin, max: apiLimits.backoffMultiplierMax },
+  wait: { min: apiLimits.minBackoffMsMin, max: apiLimits.retryWaitMsMax },
   jitter: { min: 0, max: 1 },
   maxRetryAfter: { min: 0, max: apiLimits.maxRetryAfterMsMax },
   ruleBackoff: { min: 0, max: apiLimits.maxBackoffMsMax },
@@ -97,6 +98,32 @@ export function checkRetryPolicy(path: FieldPath, policy: WireRetryPolicy | null
   checkRange(within(path, 'jitter'), policy.jitter, retryRanges.jitter)
   checkDuration(within(path, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
   checkDuration(within(path, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
+  checkWaits(path, policy)
+}
+
+function checkWaits(path: FieldPath, policy: WireRetryPolicy): void {
+  const { waits = [] } = policy
+  if (waits.length === 0) return
+  const { v, field } = within(path, 'waits')
+  const max = apiLimits.retryWaitCountMax
+  if (waits.length > max) {
+    v.add(
+      field,
+      `has ${waits.length} waits, at most ${max}; with more max_attempts the last repeats`,
+    )
+    return
+  }
+  for (const [at, wait] of waits.entries()) {
+    checkDuration({ v, field: `${field}[${at}]` }, wait, retryRanges.wait)
+  }
+  if (hasBackoff(policy)) {
+    v.add(field, 'replaces min_backoff, max_backoff and backoff_multiplier; give only one kind')
+  }
+}
+
+/** Whether it says how its waits grow, instead of listing them. */
+export function hasBackoff(policy: WireRetryPolicy): boolean {
+  return Boolean(policy.minBackoff ?? policy.maxBackoff ?? policy.backoffMultiplier)
 }
 
 export function checkRetention(

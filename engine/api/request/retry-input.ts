@@ -15,6 +15,7 @@ export function retryPolicy(
   if (policy === null || policy === undefined) return defaultRetryPolicy
   const field = `${path}retry_policy`
   checkRetryPolicy({ v, field }, policy)
+  if (policy.waits?.length) return listedPolicy(policy)
   const attempts = policy.maxAttempts || apiLimits.attemptsDefault
   const isCounted = attempts !== apiLimits.attemptsUnlimited
   const multiplier = policy.backoffMultiplier || apiLimits.backoffMultiplierDefault
@@ -30,6 +31,26 @@ export function retryPolicy(
     jitterPercent: Math.round((policy.jitter ?? apiLimits.retryJitterDefault) * 100),
     // A default age would cut off attempts that were asked for.
     maxAgeMs: durationMs(policy.maxAge) ?? (isCounted ? 0 : apiLimits.retryAgeMsDefault),
+  }
+}
+
+function listedPolicy({
+  waits = [],
+  maxAttempts,
+  jitter = 0,
+  maxAge,
+}: WireRetryPolicy): RetryPolicy {
+  const waitsMs = waits.map((wait) => durationMs(wait) ?? 0)
+  const attempts = maxAttempts || waitsMs.length + 1
+  return {
+    // Only for an at-most-once task of which nothing could be sent.
+    minBackoffMs: Math.min(...waitsMs),
+    maxBackoffMs: Math.max(...waitsMs),
+    multiplierPercent: 100,
+    maxAttempts: attempts === apiLimits.attemptsUnlimited ? 0 : attempts,
+    jitterPercent: Math.round(jitter * 100),
+    maxAgeMs: durationMs(maxAge) ?? 0,
+    waitsMs,
   }
 }
 

@@ -49,6 +49,9 @@ const dayWord = { PLAIN: '', LOCAL: ' at the same local time', ELAPSED: ' of 24 
 function limitsOf(key: string, spec: Spec): string[] {
   const { excludeCron, excludeTimes, calendars, startTime, endTime } = spec
   const clauses = excludeCron.map((text) => `but not ${wordsOf(text, key)}`)
+  if (spec.shortMonths === 'SHORT_MONTHS_LAST_DAY') {
+    clauses.unshift('in shorter months on the last day')
+  }
   if (excludeTimes.length > 0) clauses.push(`but not at ${timesWords(excludeTimes.length)}`)
   for (const { calendarId, mode } of calendars) {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)

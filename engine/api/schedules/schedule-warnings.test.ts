@@ -17,12 +17,13 @@ function doubtOf(spec: object, anchor = '2027-01-15T09:00Z'): string {
 test('months without a run are named, with the remedy', () => {
   const five = /day 31 \(February, April, June, September, November\)/
   assert.match(doubtOf({ cron: ['0 9 31 * *'] }), five)
-  assert.match(doubtOf({ cron: ['0 9 30,31 * *'] }), /\(February\).*BYMONTHDAY=30,-1;BYSETPOS=1/)
+  assert.match(doubtOf({ cron: ['0 9 30,31 * *'] }), /\(February\).*short_months to LAST_DAY/)
+  assert.equal(doubtOf({ cron: ['0 9 31 * *'], shortMonths: 'SHORT_MONTHS_SKIP' }), '')
   assert.match(doubtOf({ rrules: ['FREQ=MONTHLY;BYMONTHDAY=29'] }), /except in leap years/)
   const inTokyo = { rrules: ['FREQ=MONTHLY'], timeZone: 'Asia/Tokyo' }
   assert.match(doubtOf(inTokyo, '2027-01-30T20:00Z'), five)
   assert.match(doubtOf({ rrules: ['FREQ=MONTHLY;INTERVAL=3'] }, '2027-01-31T09:00Z'), /\(April\)/)
-  assert.throws(() => parseRrule('RSCALE=GREGORIAN;FREQ=MONTHLY;SKIP=BACKWARD'), /BYSETPOS=1/)
+  assert.throws(() => parseRrule('RSCALE=GREGORIAN;FREQ=MONTHLY;SKIP=BACKWARD'), /short_months/)
 })
 
 test('definitions that miss no month give no warning', () => {

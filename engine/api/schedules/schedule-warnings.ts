@@ -16,8 +16,9 @@ export function scheduleWarnings(
   if (spec === null) return []
   const { offset } = zoneOf(spec.timeZone || 'UTC').at(Math.floor(anchorMs / 1000))
   const anchor = new Date(anchorMs + offset * 1000)
+  const isDecided = spec.shortMonths !== 'SHORT_MONTHS_UNSPECIFIED'
   const warnings = [
-    ...ofSpec('SHORT_MONTHS', shortMonthGaps(spec, anchor, key)),
+    ...ofSpec('SHORT_MONTHS', isDecided ? [] : shortMonthGaps(spec, anchor, key)),
     ...ofSpec('TIME_FROM_START', unnamedTimes(spec.rrules, anchor)),
   ]
   const message = zoneFault(spec.timeZone) ?? fixedOffset(spec.timeZone)

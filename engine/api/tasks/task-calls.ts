@@ -130,15 +130,18 @@ export function accepted(outcome: Outcome | undefined, key: string): Accepted {
 
 const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   TASK_EXISTS: 'exists already; choose another task_id',
+  TASK_DELIVERED:
+    'was delivered, and its id is the idempotency key: a receiver would take a replacement for a ' +
+    'repeat; choose another task_id',
   TASK_ENDED: 'has ended and can not be changed any more',
   TASK_NOT_ENDED: 'has not ended; use force to cancel it first',
   TASK_NOT_FAILED: 'is not FAILED: only a dead letter can be retried',
-  TASK_IN_FLIGHT: 'has an attempt under way: there is nothing to make due',
+  TASK_IN_FLIGHT: 'has an attempt under way; wait for its end, or cancel the task',
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }
 
 function refused(refusal: Extract<Outcome, { ok: false }>, key: string): SchedulerError {
-  const { code, version, heldBy } = refusal
+  const { code, version, heldBy, state } = refusal
   if (code === 'TASK_NOT_FOUND') return notFound(key)
   if (heldBy !== undefined) {
     const message =
@@ -147,6 +150,11 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
     return new SchedulerError(code, message, { metadata: { task: heldBy, task_id: idOf(heldBy) } })
   }
   const metadata = { task: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }
+  if (state !== undefined) {
+    const remedy = 'choose another task_id, or set if_exists'
+    const message = `task ${key} exists already, and is ${state}; ${remedy}`
+    return new SchedulerError(code, message, { metadata: { ...metadata, state } })
+  }
   const message =
     code === 'VERSION_MISMATCH'
       ? `was changed meanwhile: its etag is ${etagOf(version)} now; read it and try again`

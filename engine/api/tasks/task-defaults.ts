@@ -10,6 +10,7 @@ import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import { joinKey } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
+import { hasBackoff } from '../request/policy-input.ts'
 import { change, refresh } from '../request/resource-calls.ts'
 import type { InputContext } from '../request/validate.ts'
 import { checkQueueCount } from './task-quotas.ts'
@@ -161,13 +162,18 @@ function mergedPolicy(
   queue: QueueMessage['retryPolicy'],
 ): WireRetryPolicy | null {
   if (own === null || queue === null) return own ?? queue
-  const jitter = own.jitter ?? queue.jitter
+  const { waits = [] } = own
+  // Listed waits and a backoff exclude each other, and the list says how many attempts there are.
+  const isOther = waits.length > 0 || (queue.waits.length > 0 && hasBackoff(own))
+  const pace: WireRetryPolicy = isOther ? {} : queue
+  const jitter = own.jitter ?? pace.jitter
   const merged: Required<Omit<WireRetryPolicy, 'jitter' | '_jitter'>> = {
-    maxAttempts: own.maxAttempts || queue.maxAttempts,
-    maxAge: own.maxAge ?? queue.maxAge,
-    minBackoff: own.minBackoff ?? queue.minBackoff,
-    maxBackoff: own.maxBackoff ?? queue.maxBackoff,
-    backoffMultiplier: own.backoffMultiplier || queue.backoffMultiplier,
+    maxAttempts: own.maxAttempts || (pace.maxAttempts ?? 0),
+    maxAge: own.maxAge ?? pace.maxAge ?? null,
+    minBackoff: own.minBackoff ?? pace.minBackoff ?? null,
+    maxBackoff: own.maxBackoff ?? pace.maxBackoff ?? null,
+    backoffMultiplier: own.backoffMultiplier || (pace.backoffMultiplier ?? 0),
+    waits: pace.waits ?? waits,
     ignoreRetryAfter: own.ignoreRetryAfter === true || queue.ignoreRetryAfter,
     maxRetryAfter: own.maxRetryAfter ?? queue.maxRetryAfter,
     rules: (own.rules?.length ?? 0) > 0 ? (own.rules ?? []) : queue.rules,

@@ -6,6 +6,7 @@ import { failureMethods } from './failure-counts.ts'
 import { receiverMethods } from './receiver-list.ts'
 import { taskActionMethods } from './task-actions.ts'
 import { taskListMethods } from './task-list.ts'
+import { taskLogMethods } from './task-log.ts'
 import { TaskQuotas } from './task-quotas.ts'
 import { type TaskReadContext, taskReadMethods } from './task-reads.ts'
 import { taskWriteMethods } from './task-service.ts'
@@ -16,7 +17,7 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
   const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
   const tables = [taskWriteMethods, taskActionMethods, taskReadMethods, taskListMethods]
   return {
-    ...serve('TaskService', context, ...tables, failureMethods),
+    ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
     ...serve('OperationService', context, bulkTaskMethods),

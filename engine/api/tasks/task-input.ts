@@ -189,6 +189,9 @@ export function callbacksOf<Event extends string>(
       return event === undefined ? [] : [event]
     })
     const carrier = { queue, priority, labels, retention, target, contentType: 'application/json' }
+    // A handler that cleans up after a long job may need as long as the job.
+    const isLong = (durationMs(owner.attemptTimeout) ?? 0) > apiLimits.attemptTimeoutMsDefault
+    if (target?.worker && isLong) Object.assign(carrier, { attemptTimeout: owner.attemptTimeout })
     const definition = definitionOf(carrier as WireTask, { ...context, path: at })
     return { events, definition, includesPayload: includePayload === true }
   })

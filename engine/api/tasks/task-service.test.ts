@@ -210,7 +210,11 @@ test('a batch answers entry by entry: the wrong ones do not stop the right ones'
     [
       ['a', ''],
       ['b', 'tasks[1].priority'],
-      ['taken', 'task default/taken exists already; choose another task_id'],
+      [
+        'taken',
+        'task default/taken exists already, and is PENDING; ' +
+          'choose another task_id, or set if_exists',
+      ],
       ['c', ''],
     ],
   )

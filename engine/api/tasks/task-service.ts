@@ -14,6 +14,8 @@ import { payloadLengthOf } from '#engine/shard/spec-part'
 import { taskToWire } from '#engine/shard/task-output'
 import {
   type Command,
+  type DedupeConflict,
+  hasEnded,
   idOf,
   initialTask,
   isWaiting,
@@ -87,6 +89,8 @@ interface NewTask {
   readonly origin: Origin
   readonly name: Located
   readonly command: Extract<Command, { type: 'CreateTask' }>
+  /** A task that has the id already is the answer. */
+  readonly keepsExisting: boolean
   readonly warnings: readonly Warning[]
 }
 
@@ -228,11 +232,23 @@ function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violat
   const definition = definitionOf(inherit(context, namespace, task), input)
   const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
   const plain = { type: 'CreateTask', key: name.key, definition, requestHash } as const
-  const command =
-    reservation === undefined
-      ? plain
-      : { ...plain, reservation, ...memoryOf(reservation, requestId) }
-  return { origin, name, command, warnings: v.any ? [] : taskWarnings(path, task, definition) }
+  const ifExists = ifExistsOf(v, path, task)
+  let command: NewTask['command'] = plain
+  if (reservation !== undefined) {
+    command = { ...plain, reservation, ...memoryOf(reservation.onConflict, requestId) }
+  } else if (ifExists === 'IF_EXISTS_REPLACE') {
+    command = { ...plain, replaces: true, ...memoryOf('REPLACE', requestId) }
+  }
+  const warnings = v.any ? [] : taskWarnings(path, task, definition)
+  return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', warnings }
+}
+
+function ifExistsOf(v: Violations, path: string, task: WireTask): WireTask['ifExists'] {
+  const { ifExists, taskId } = task
+  if (!taskId && (ifExists === 'IF_EXISTS_KEEP' || ifExists === 'IF_EXISTS_REPLACE')) {
+    v.add(`${path}if_exists`, 'needs a task_id; for a dedupe key there is dedupe.on_conflict')
+  }
+  return ifExists
 }
 
 /**
@@ -264,6 +280,9 @@ async function unlessKnown(context: TaskContext, task: NewTask, call: CallContex
   const [own, holder] = (await readShard(context, name.shard, read, call)).tasks
   // An edit that comes too late for the holder becomes a task of its own.
   const isDuplicate = holder && (reservation?.onConflict !== 'DEBOUNCE' || isWaiting(holder))
+  if (own !== undefined && command.replaces === true) {
+    return [{ ...origin.references, isDuplicate: !hasEnded(own) }]
+  }
   return own === undefined ? [{ ...origin.references, isDuplicate: isDuplicate === true }] : []
 }
 
@@ -279,7 +298,9 @@ async function create(
   for (const [at, task] of tasks.entries()) {
     const { name } = task
     try {
-      const { existingTask: holder, repeated } = accepted(answer.outcomes[at], name.key)
+      const outcome = answer.outcomes[at]
+      const isKept = task.keepsExisting && isRefused(outcome, 'TASK_EXISTS')
+      const { existingTask: holder, repeated } = isKept ? kept : accepted(outcome, name.key)
       const existing = repeated || holder !== undefined
       const taskId = holder === undefined ? name.id : idOf(holder)
       if (!returnTasks) {
@@ -302,6 +323,8 @@ async function create(
   }
   return results
 }
+
+const kept = { existingTask: undefined, repeated: true } as const
 
 function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
   const commands = tasks.map(({ command }) => command)
@@ -371,7 +394,7 @@ function newTaskId(
 }
 
 /** Asks for an idempotency record, so that a retry after the holder has ended creates no task. */
-function memoryOf({ onConflict }: Reservation, requestId: string): { readonly memoryMs?: number } {
+function memoryOf(onConflict: DedupeConflict, requestId: string): { readonly memoryMs?: number } {
   if (onConflict === 'REJECT') return {}
   // Without a request id only the engine itself repeats it.
   const isShort = onConflict === 'RETURN_EXISTING' || requestId === ''

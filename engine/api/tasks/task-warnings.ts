@@ -29,6 +29,13 @@ export function taskWarnings(
   } else if ((policy?.maxAttempts ?? 0) > 1) {
     const why = 'with AT_MOST_ONCE, which ends the task at its first failure; use AT_LEAST_ONCE'
     warnings.push(unused(`${path}retry_policy.max_attempts`, why))
+  } else if (policy?.waits?.length) {
+    warnings.push(unused(`${path}retry_policy.waits`, 'with AT_MOST_ONCE, which never retries'))
+  }
+  const listed = policy?.waits?.length ?? 0
+  if (guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts > 0 && retry.maxAttempts <= listed) {
+    const why = `from its wait ${retry.maxAttempts} on, since max_attempts ends the task`
+    warnings.push(unused(`${path}retry_policy.waits`, why))
   }
   for (const [at, { events = [] }] of callbacks.entries()) {
     const isOnlyMissed = events.every((event) => event === 'CALLBACK_EVENT_MISSED')
@@ -72,7 +79,8 @@ function attemptsWithin(retry: RetryPolicy, wanted: number): number {
   const { minBackoffMs, maxBackoffMs, multiplierPercent, jitterPercent, maxAgeMs } = retry
   let [count, ageMs, waitMs] = [1, 0, minBackoffMs]
   for (; count < wanted; count += 1) {
-    ageMs += waitMs * (1 - jitterPercent / 100)
+    ageMs +=
+      (retry.waitsMs?.[count - 1] ?? retry.waitsMs?.at(-1) ?? waitMs) * (1 - jitterPercent / 100)
     if (ageMs > maxAgeMs) break
     waitMs = Math.min(maxBackoffMs, (waitMs * multiplierPercent) / 100)
   }

@@ -14,6 +14,7 @@ import { itemBytes } from '#engine/scheduler/work-plan'
 import { joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
+import { checkLabels } from '../request/label-input.ts'
 import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
 import { assignmentOf, type WorkerGateway } from './gateway.ts'
@@ -94,6 +95,8 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   const waitSpan = { unset: 0, min: 0, max: apiLimits.leaseTasksWaitMsMax }
   const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, waitSpan)
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, leaseTtlSpan)
+  const { labels = {} } = request
+  checkLabels(labels, { violations: v, path: '', nowMs: 0 })
   v.check()
   const { clock, random } = gateway.options
   // Worker ids contain no newline, so this never names the session of a stream.
@@ -104,7 +107,15 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   const deadlineMs = nowMs + call.timeoutMs
   const overdueCount = Math.max(0, request.overdueCount ?? 0)
   return {
-    worker: { namespace, workerId, queues, handlers, address: call.peer ?? '', overdueCount },
+    worker: {
+      namespace,
+      workerId,
+      queues,
+      handlers,
+      address: call.peer ?? '',
+      overdueCount,
+      labels,
+    },
     interests: queues.map((queue) => ({ namespace, queue, handlers })),
     sessions: Array.from({ length: count }, (_, at) => sessionOf(`${base}\n${at}`)),
     ttlMs,

@@ -37,7 +37,7 @@ export function workersHere({
     const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
     return { ...listed, ...state, credits, overdueCount, nodeId }
   })
-  const unknown = { capacity: 0, credits: 0, clientVersion: '', labels: {}, draining: false }
+  const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }
   const polling = pollers.list().map((poller) => ({ ...poller, ...unknown, polls: true, nodeId }))
   return [...connected, ...polling]
 }

@@ -18,7 +18,8 @@ import { richStatusOf } from '../request/status.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 import { checkHello, missingQueues, type WireHello } from './worker-hello.ts'
-import { completed, failed, notBegun, snoozed, truncatedProgress } from './worker-reports.ts'
+import { recordLastProgress, touchOf } from './worker-progress.ts'
+import { completed, failed, notBegun, snoozed } from './worker-reports.ts'
 
 export const streamLimits = {
   /** Unanswered reports of one worker; at this count its stream is paused. */
@@ -182,8 +183,7 @@ export class PollStream {
     const held = { key: joinKey(namespace, taskId), token: Number(leaseToken) }
     const { gateway } = this
     if (message.started || message.progress) {
-      const progress = truncatedProgress(message.progress?.progress)
-      const touch = { ...held, started: true, progress }
+      const touch = touchOf(held, message.progress, gateway.options.clock.wallMs())
       const link = gateway.link(gateway.shardOf(held.key))
       const { isGood, task } = await link.touch({ type: 'touch', touch })
       // A cancelled handler may still send progress while it stops (LEASE-7).
@@ -193,6 +193,7 @@ export class PollStream {
     const v = new Violations()
     const report = outcomeOf(message, v, gateway.options.clock.wallMs())
     v.check()
+    recordLastProgress(gateway, held, message.report?.lastProgress)
     const { isGood, task } = await gateway.report(worker, held, report)
     if (!isGood) throw staleLease(held, task)
   }

@@ -18,6 +18,7 @@ export interface PollingWorker {
   readonly handlers: readonly string[]
   readonly address: string
   readonly overdueCount: number
+  readonly labels: Readonly<Record<string, string>>
 }
 
 export interface SeenPoller extends PollingWorker {

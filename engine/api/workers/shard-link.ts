@@ -18,7 +18,7 @@ import type {
   WorkMark,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
-import type { TaskRecord } from '#machine'
+import { logBytes, type TaskRecord } from '#machine'
 
 export const linkLimits = {
   /** A poll waits this long for work; less than a call to another node may take. */
@@ -212,6 +212,7 @@ export class ShardLink {
       if (count === linkLimits.itemsPerCallMax || bytes >= linkLimits.bytesPerCallMax) break
       count += 1
       if (touch.type === 'result') bytes += touch.result.report.response.length
+      if (touch.type === 'touch') bytes += logBytes(touch.touch.output)
     }
     return this.queue.splice(0, count)
   }

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
-import { completed, failed, truncatedProgress } from './worker-reports.ts'
+import { touchOf } from './worker-progress.ts'
+import { completed, failed } from './worker-reports.ts'
 
 test('done is done: a long result is cut and marked, never refused', () => {
   const max = apiLimits.responseBytesMax
@@ -33,6 +34,8 @@ test('a long type of an error is cut: the failure counts, and its task goes on',
 })
 
 test('a long word of progress is cut between characters: the lease is renewed with it', () => {
+  const truncatedProgress = (progress: string) =>
+    touchOf({ key: 'a', token: 1 }, { progress }, 0).progress
   assert.equal(truncatedProgress('half'), 'half')
   assert.equal(truncatedProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
 })

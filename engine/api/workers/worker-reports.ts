@@ -19,7 +19,6 @@ const stackBytesMax = 8 * 1024
 const snoozeMsMin = 1_000
 const snoozeMsMax = 366 * 86_400_000
 const cutNote = 'retry_after was cut to 366 days'
-const progressBytesMax = 1_024
 
 const nothing = new Uint8Array(0)
 
@@ -86,14 +85,6 @@ export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): Atte
     resetsAttempts: report.resetAttempts === true,
     agesAnew: true,
   }
-}
-
-/** Refusing an oversized progress text would cost the worker its lease. */
-export function truncatedProgress(progress: string | undefined): string | undefined {
-  if (progress === undefined || Buffer.byteLength(progress) <= progressBytesMax) return progress
-  const bytes = Buffer.from(progress).subarray(0, progressBytesMax)
-  // Stream mode drops a character that was cut in the middle.
-  return new TextDecoder().decode(bytes, { stream: true })
 }
 
 /** The receiver of a webhook is still working, and will report within `withinMs`. */

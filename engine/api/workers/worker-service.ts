@@ -10,7 +10,7 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { stopOf } from '#engine/scheduler/stop-reasons'
-import type { HeldTask } from '#engine/scheduler/work-calls'
+import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
 import { taskToWire } from '#engine/shard/task-output'
 import { idOf, joinKey, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import type { CallContext } from '../request/context.ts'
@@ -24,14 +24,8 @@ import { staleLease } from './poll-stream.ts'
 import { sessionLifeMs, silenceMs } from './session-life.ts'
 import type { Touched } from './shard-link.ts'
 import { missingQueues, sessionOf } from './worker-hello.ts'
-import {
-  accepted,
-  completed,
-  failed,
-  notBegun,
-  snoozed,
-  truncatedProgress,
-} from './worker-reports.ts'
+import { recordLastProgress, touchOf } from './worker-progress.ts'
+import { accepted, completed, failed, notBegun, snoozed } from './worker-reports.ts'
 
 type ReportRequest = Pick<RequestOf<'ReleaseTask'>, 'report'> & { readonly requestId?: string }
 type AttemptName = NonNullable<ReportRequest['report']>
@@ -87,6 +81,7 @@ async function end(
   const held = heldOf(context, v, request)
   const report = reportOf(v, context.gateway.options.clock.wallMs())
   v.check()
+  recordLastProgress(context.gateway, held, request.report?.lastProgress)
   const touched = await context.gateway.report(undefined, held, report)
   if (touched.task === undefined) throw notFound(held.key)
   if (!touched.isGood) throw staleLease(held, touched.task)
@@ -134,8 +129,8 @@ async function heartbeat(
   const span = held.byReceiver === true ? reportSpan : ttlSpan
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, span)
   v.check()
-  const progress = truncatedProgress(request.progress?.progress)
-  if (held.byReceiver === true) return await receiverHeartbeat(context, held, ttlMs, progress)
+  const touch = touchOf(held, request.progress, context.gateway.options.clock.wallMs())
+  if (held.byReceiver === true) return await receiverHeartbeat(context, held, ttlMs, touch)
   const { key, token, shard } = held
   const { router, clock } = context.gateway.options
   const read = { tasks: [key], schedules: [], stale: false }
@@ -151,7 +146,6 @@ async function heartbeat(
     throw invalid('lease_ttl', 'belongs to the stream that the task was assigned on; leave it out')
   }
   const session = ttlMs > 0 ? { id, ttlMs: sessionLifeMs(ttlMs) } : { id }
-  const touch = { key, token, started: true, progress }
   const [renewed, touched] = await Promise.all([
     link.touch({ type: 'session', session }),
     link.touch({ type: 'touch', touch }),
@@ -172,12 +166,11 @@ async function receiverHeartbeat(
   context: WorkerContext,
   held: Held,
   ttlMs: number,
-  progress: string | undefined,
+  touch: TouchedTask,
 ): Promise<Output<'HeartbeatTaskResponse'>> {
   const link = context.gateway.link(held.shard)
   const { key, token } = held
   const attempt = { key, token, byReceiver: true } as const
-  const touch = { ...attempt, started: true, progress }
   const touches = [link.touch({ type: 'touch', touch })]
   if (ttlMs > 0) {
     const report = accepted(context.gateway.options.clock.wallMs(), ttlMs)

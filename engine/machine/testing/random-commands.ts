@@ -94,6 +94,7 @@ function randomWrite(prng: Prng, leader: Machine): Command {
   if (kind < 4) {
     const definition = randomDefinition(prng, leader.clockMs)
     const create = { type: 'CreateTask', key, definition, requestHash: request } as const
+    if (prng.range(0, 6) === 0) return { ...create, replaces: true, memoryMs: 5_000 }
     if (prng.range(0, 3) > 0) return create
     return {
       ...create,
@@ -176,6 +177,8 @@ function randomGrant(prng: Prng, leader: Machine): Command {
   }
 }
 
+const logLine = { atMs: 1, level: 'INFO', message: 'at work' } as const
+
 function randomTouch(prng: Prng, leader: Machine): Command {
   const sessionId = prng.pick(sessionIds)
   const items = leader.leasesOf(sessionId).map(({ number, token }) => ({
@@ -183,6 +186,10 @@ function randomTouch(prng: Prng, leader: Machine): Command {
     started: prng.chance({ numerator: 1, denominator: 2 }),
     token: token - (prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0),
     progress: prng.pick([undefined, 'half', 'whole']),
+    output: prng.pick([
+      undefined,
+      { done: 1, total: 2, log: [{ ...logLine, number: prng.range(0, 4) }] },
+    ]),
   }))
   return { type: 'TouchLeases', sessionId, items }
 }

@@ -50,6 +50,7 @@ function plainDefinition(prng: Prng, clockMs: number): TaskDefinition {
       multiplierPercent: prng.pick([50, 100, 150, 200]),
       jitterPercent: prng.pick([0, 20, 100]),
       maxAgeMs: prng.pick([0, 0, 1_000, 100_000]),
+      ...(prng.range(0, 5) === 0 && { waitsMs: [1, 700] }),
     },
     attemptTimeoutMs: prng.pick([1, 500, 30_000]),
     startDeadlineMs: prng.pick([0, 0, 1, 5_000]),

@@ -45,7 +45,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const whole = [...commandToFields(drawn)]
       // What came to a command later and is not there holds its place with 0.
       const least: Partial<Record<Command['type'], number>> = {
-        CreateTask: 6,
+        CreateTask: 7,
         CancelTask: 5,
         GrantLeases: 5,
         DeleteTask: 7,
@@ -81,7 +81,7 @@ test('a definition is read as it was written; the first retry policy is one byte
   assert.ok(drawn !== undefined)
   assert.equal(layout.encode({ ...drawn, retry: equal })[3], 0)
   for (const name of Object.keys(equal) as (keyof typeof equal)[]) {
-    const other = { ...equal, [name]: equal[name] + 1 }
+    const other = { ...equal, [name]: Number(equal[name]) + 1 }
     const fields = layout.encode({ ...drawn, retry: other })
     assert.deepEqual(layout.decode(fields).retry, other, `${name} is not dropped`)
   }

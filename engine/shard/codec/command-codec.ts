@@ -10,7 +10,7 @@ import {
   namesByCode,
   type ResultDetails,
 } from '#machine'
-import { definition, reservation, resultDetailFields } from './definition-codec.ts'
+import { attemptOutput, definition, reservation, resultDetailFields } from './definition-codec.ts'
 import { filterFields } from './field-levels.ts'
 import {
   bytes,
@@ -74,6 +74,7 @@ const declared: Declarations = {
     requestHash: number,
     reservation: optional(reservation, { since: 0, none: 0 }),
     memoryMs: optional(number, { since: 0, none: 0 }),
+    replaces: optional(flag, { since: 10, none: 0 }),
   },
   UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number },
   CancelTask: {
@@ -117,6 +118,8 @@ const declared: Declarations = {
         token: number,
         started: flag,
         progress: optional(text, { since: 0 }),
+        // Refusing it would cost the worker its lease.
+        output: optional(attemptOutput, { since: 10, isDroppable: true }),
       }),
     ),
   },

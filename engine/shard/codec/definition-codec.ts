@@ -1,6 +1,7 @@
 // Layouts that commands and stored records share: task definitions, reservations, result details.
 
 import {
+  type AttemptOutput,
   type Callback,
   callbackEvents,
   countedStates,
@@ -8,6 +9,7 @@ import {
   type DefinitionExtra,
   deliveryGuarantees,
   failureKinds,
+  logLevels,
   type Reservation,
   type ResultDetails,
   type RetryPolicy,
@@ -61,13 +63,14 @@ export const firstRetryPolicy: RetryPolicy = {
   maxAgeMs: 3 * 86_400_000,
 }
 
-const retryFields = recordLayout<RetryPolicy>(6, {
+const retryFields = recordLayout<RetryPolicy>(7, {
   maxAttempts: number,
   minBackoffMs: number,
   maxBackoffMs: number,
   multiplierPercent: number,
   jitterPercent: number,
   maxAgeMs: number,
+  waitsMs: optional(listOf(number), { since: 10 }),
 })
 
 const isSamePolicy = sameIn<RetryPolicy>(Object.keys(retryFields.shape.fields))
@@ -130,6 +133,14 @@ export const reservation = recordLayout<Reservation>(4, {
   windowMs: number,
   onConflict: oneOf(dedupeConflicts, 'dedupe conflict policy'),
   maxWaitMs: optional(number, { since: 7, isDroppable: true }),
+})
+
+export const attemptOutput = recordLayout<AttemptOutput>(3, {
+  done: number,
+  total: number,
+  log: listOf(
+    recordLayout(4, { number, atMs: number, level: oneOf(logLevels, 'log level'), message: text }),
+  ),
 })
 
 export const resultDetailFields: Fields<ResultDetails> = {

@@ -118,6 +118,7 @@ export function plainSpecOf(
     overlap: overlaps[spec.dstOverlapPolicy],
     anchorMs,
     localDays,
+    usesLastDay: spec.shortMonths === 'SHORT_MONTHS_LAST_DAY',
   }
 }
 

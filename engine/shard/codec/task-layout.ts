@@ -17,6 +17,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import {
+  attemptOutput,
   callbackEvent,
   definition,
   definitionExtra,
@@ -46,7 +47,7 @@ const details = recordLayout<AttemptDetails>(7, {
   nextAttemptAtMs: number,
 })
 
-export const attempt = recordLayout<AttemptRecord>(12, {
+export const attempt = recordLayout<AttemptRecord>(14, {
   attempt: number,
   token: number,
   sessionId: number,
@@ -59,9 +60,11 @@ export const attempt = recordLayout<AttemptRecord>(12, {
   response: bytes,
   details: optional(details, { since: 0, none: 0 }),
   worker: optional(text, { since: 0 }),
+  progress: optional(text, { since: 10 }),
+  output: optional(attemptOutput, { since: 10 }),
 })
 
-const lease = recordLayout<Lease>(10, {
+const lease = recordLayout<Lease>(11, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -72,6 +75,7 @@ const lease = recordLayout<Lease>(10, {
   startedAtMs: optional(number, { since: 0, none: 0 }),
   progress: optional(text, { since: 0, none: 0 }),
   expiresAtMs: optional(number, { since: 0, none: 0 }),
+  output: optional(attemptOutput, { since: 10 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {

@@ -99,6 +99,8 @@ const rareFields = fieldsExcept('Task', [
   'deliveryGuarantee',
   'dedupe',
   'retention',
+  // Only for its creation.
+  'ifExists',
 ])
 
 /** The parts that the state machine's `RetryPolicy` lacks. */
@@ -109,6 +111,7 @@ const rareRetryFields = fieldsExcept('RetryPolicy', [
   'maxBackoff',
   'backoffMultiplier',
   'jitter',
+  'waits',
 ])
 
 /** `more`: rarely used fields, appended as sent. Task and TaskSpec share their field numbers. */

@@ -3,6 +3,7 @@
 
 import fc from 'fast-check'
 import {
+  type AttemptOutput,
   type AttemptRecord,
   attemptOutcomes,
   type AttemptResult,
@@ -16,6 +17,7 @@ import {
   failureKinds,
   type IdempotencyRecord,
   type Lease,
+  logLevels,
   namesByCode,
   type Reservation,
   type ReservationRecord,
@@ -50,6 +52,7 @@ const retry = fc.oneof(
     multiplierPercent: natural,
     jitterPercent: natural,
     maxAgeMs: natural,
+    waitsMs: maybe(list(natural)),
   }),
 )
 
@@ -130,6 +133,19 @@ const result = complete<AttemptResult>({
   isInterrupted: maybe(yes),
 })
 
+const output = complete<AttemptOutput>({
+  done: fc.oneof(natural, fc.constant(0.25)),
+  total: natural,
+  log: list(
+    complete({
+      number: natural,
+      atMs: natural,
+      level: fc.constantFrom(...logLevels),
+      message: text,
+    }),
+  ),
+})
+
 const write = { key: text, expectedVersion: natural, requestHash: natural }
 
 const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: T }>> } = {
@@ -145,6 +161,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     requestHash: natural,
     reservation: maybe(reservation),
     memoryMs: maybe(positive),
+    replaces: maybe(yes),
   }),
   UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition }),
   CancelTask: complete({ type: typed('CancelTask'), ...write, reason: maybe(text) }),
@@ -182,7 +199,13 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     type: typed('TouchLeases'),
     sessionId: natural,
     items: list(
-      complete({ task: natural, token: natural, started: fc.boolean(), progress: maybe(text) }),
+      complete({
+        task: natural,
+        token: natural,
+        started: fc.boolean(),
+        progress: maybe(text),
+        output: maybe(output),
+      }),
     ),
   }),
   ExpireTasks: complete({ type: typed('ExpireTasks'), keys: list(text) }),
@@ -218,6 +241,8 @@ const attempt = complete<AttemptRecord>({
     }),
   ),
   worker: maybe(text),
+  progress: maybe(text),
+  output: maybe(output),
 })
 
 const lease = complete<Lease>({
@@ -231,6 +256,7 @@ const lease = complete<Lease>({
   startedAtMs: maybe(positive),
   progress: maybe(text),
   expiresAtMs: maybe(positive),
+  output: maybe(output),
 })
 
 const requests = list(

@@ -1,7 +1,7 @@
 // Promises about the results of tasks and about their attempts.
 
 import { type Delivery, type History, type Run, secondsOf } from '../history.ts'
-import { amounts } from '../options.ts'
+import { amounts, type Case } from '../options.ts'
 import {
   countedOf,
   dueOf,
@@ -52,7 +52,7 @@ function mayFail(h: History, run: Run): boolean {
     }
     default: {
       const made = inDoubt ? run.deliveries : countedOf(c, run.deliveries)
-      return made.length >= (isOnce ? 1 : c.maxAttempts || Infinity)
+      return made.length >= (isOnce ? 1 : attemptsOf(c))
     }
   }
 }
@@ -100,7 +100,8 @@ export const attemptPromises: readonly ManualPromise[] = [
       const { c } = h
       for (const run of h.runs) {
         const counted = countedOf(c, run.deliveries).filter((one) => !isInDoubt(h, one)).length
-        if (c.maxAttempts > 0) yield [counted <= c.maxAttempts, `${nameOf(run)} had ${counted}`]
+        if (attemptsOf(c) < Infinity)
+          yield [counted <= attemptsOf(c), `${nameOf(run)} had ${counted}`]
         if (run.state !== 'FAILED') continue
         yield [mayFail(h, run), `${nameOf(run)} failed too soon, as ${run.reason}`]
       }
@@ -211,3 +212,7 @@ export const attemptPromises: readonly ManualPromise[] = [
     },
   },
 ]
+
+function attemptsOf({ maxAttempts, backoff }: Case): number {
+  return maxAttempts || (backoff === 'listed' ? 3 : Infinity)
+}

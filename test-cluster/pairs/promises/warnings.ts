@@ -11,6 +11,7 @@ function doubtsAbout(c: Case): Readonly<Record<string, boolean>> {
   const isCutShort = c.maxAge > 0 && c.backoff === 'constant' && c.rule !== 'RETRY'
   const ofTask = {
     max_attempts: c.maxAttempts === 3 && ((isOwn && isOnce) || isCutShort),
+    waits: isOwn && c.backoff === 'listed' && (isOnce ? c.maxAttempts !== 3 : c.maxAttempts === 1),
     ignore_retry_after: isOwn && c.target === 'worker' && c.retryAfter === 'ignored',
     max_retry_after: isOwn && c.target === 'worker' && c.retryAfter === 'capped',
   }

@@ -101,6 +101,8 @@ class TaskChanges(TypedDict, total=False):
     bytes. Empty: only the queue's limits."""
     fairness: Optional[models.Fairness]
     """Unset: the concurrency key is also the fairness key, with weight 1."""
+    if_exists: models.IfExists
+    """What a creation does if a task with this `task_id` exists. Default FAIL."""
 
 
 class TaskFields(TaskChanges, total=False):
@@ -154,6 +156,9 @@ class TimeFields(TypedDict, total=False):
     """For local times that do not exist. Default SHIFT_FORWARD."""
     dst_overlap_policy: models.DstOverlapPolicy
     """For local times that exist twice. Default FIRST."""
+    short_months: models.ShortMonths
+    """For a day of the month in `cron` or `rrule` that some months lack, such as the 31st. Unset:
+    SKIP, with a warning."""
 
 
 class ScheduleFields(TimeFields, total=False):

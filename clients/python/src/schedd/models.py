@@ -238,6 +238,13 @@ class RetryPolicy:
     Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and 451
     FAIL, since the same request would be refused again; all else RETRY, of these 429, 502, 503 and
     504 also THROTTLE."""
+    waits: Sequence[timedelta] = field(default_factory=list)
+    """The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
+    days. Unless they are set beside it, `max_attempts` is one more than the waits, and there is no
+    `max_age` and no `jitter`. With more attempts the last wait repeats. Not with `min_backoff`,
+    `max_backoff` or `backoff_multiplier`. An update that sets the waits unsets those of these six
+    that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
+    backoff is set."""
 
 
 DeliveryGuarantee = Annotated[Literal[
@@ -311,7 +318,8 @@ class Callback:
     events: Sequence[CallbackEvent] = field(default_factory=list)
     """The events that trigger it. At least one."""
     target: Optional[Target] = None
-    """Where it goes. Its payload is the JSON of an Event."""
+    """Where it goes: a webhook, a broker, or a worker's handler in the queue of the task. Its
+    payload is the JSON of an Event."""
     consecutive_failures: int = 0
     """For CONSECUTIVE_FAILURES: after how many. 2 to 1000."""
     include_payload: bool = False
@@ -338,6 +346,14 @@ class TraceContext:
     """As the header of this name. At most 128 characters."""
     tracestate: str = ""
     """As the header of this name. At most 512 characters."""
+
+
+IfExists = Annotated[Literal[
+    "UNSPECIFIED",
+    "FAIL",
+    "KEEP",
+    "REPLACE",
+], "IF_EXISTS_"]
 
 
 TaskState = Annotated[Literal[
@@ -380,6 +396,10 @@ class InFlightAttempt:
     stopped."""
     progress: str = ""
     """The worker's latest progress report. At most 1 KiB."""
+    done: float = 0.0
+    """How much of its work it has done, in the worker's own unit."""
+    total: float = 0.0
+    """How much there is in all. 0: not known."""
 
 
 @dataclass(frozen=True)
@@ -578,6 +598,8 @@ class Task:
     """Unset: the concurrency key is also the fairness key, with weight 1."""
     trace_context: Optional[TraceContext] = None
     """Kept and sent with every attempt."""
+    if_exists: IfExists = "UNSPECIFIED"
+    """What a creation does if a task with this `task_id` exists. Default FAIL."""
     state: TaskState = "UNSPECIFIED"
     """The lifecycle state of the task."""
     etag: str = ""
@@ -696,6 +718,13 @@ DstOverlapPolicy = Annotated[Literal[
 ], "DST_OVERLAP_POLICY_"]
 
 
+ShortMonths = Annotated[Literal[
+    "UNSPECIFIED",
+    "SKIP",
+    "LAST_DAY",
+], "SHORT_MONTHS_"]
+
+
 @dataclass(frozen=True)
 class ScheduleSpec:
     """The times of a schedule: the union of everything listed, minus what is excluded, from
@@ -730,6 +759,9 @@ class ScheduleSpec:
     """For local times that do not exist. Default SHIFT_FORWARD."""
     dst_overlap_policy: DstOverlapPolicy = "UNSPECIFIED"
     """For local times that exist twice. Default FIRST."""
+    short_months: ShortMonths = "UNSPECIFIED"
+    """For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
+    SKIP, with a warning."""
 
 
 @dataclass(frozen=True)
@@ -1187,6 +1219,12 @@ class Attempt:
     """The wait that the target asked for."""
     next_attempt_time: Optional[datetime] = None
     """When the next attempt was due."""
+    progress: str = ""
+    """The worker's last progress report, as in InFlightAttempt."""
+    done: float = 0.0
+    """As in InFlightAttempt."""
+    total: float = 0.0
+    """As in InFlightAttempt."""
 
 
 @dataclass(frozen=True)

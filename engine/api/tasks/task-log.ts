@@ -1,0 +1,78 @@
+// TaskService.GetTaskLog: the lines that a task's attempts have logged, and a long poll for more.
+
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { hasEnded, type LogLine, type TaskRecord, terminalStates } from '#machine'
+import { apiLimits } from '#proto'
+import type { ServiceContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import { answerMs } from '../request/status.ts'
+import { checkSpan } from '../request/validate.ts'
+import { foundToWire, locateTask, readTask } from './task-calls.ts'
+
+/** A parked read ends at once when the task ends. Lines are found by looking again after this. */
+const lookMs = 250
+
+/** The version of the task that a reader has seen, and the last line of it. */
+interface Cursor {
+  readonly version: number
+  /** Of the line's attempt. Tokens grow, also across snoozes, redrives and replacements. */
+  readonly token: number
+  readonly line: number
+}
+
+type FoundLine = LogLine & { readonly attempt: number; readonly token: number }
+
+export const taskLogMethods: Methods<'TaskService', ServiceContext> = {
+  async GetTaskLog(context, request, call) {
+    const v = new Violations()
+    const { key } = locateTask(context, v, request)
+    const seen = cursorOf(v, request.cursor)
+    const range = { unset: 0, min: 0, max: apiLimits.waitMsMax }
+    const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, range)
+    v.check()
+    const { clock } = context
+    const untilMs = clock.monotonicMs() + Math.min(waitMs, call.timeoutMs - answerMs)
+    let read = await readTask(context, request, call)
+    while (read.task.version === seen.version && !hasEnded(read.task)) {
+      const maxMs = Math.min(lookMs, untilMs - clock.monotonicMs())
+      if (maxMs <= 0 || call.hasHungUp?.() === true) break
+      read = await readTask(context, request, call, {
+        wait: { key, states: terminalStates, maxMs },
+      })
+    }
+    const { task } = read
+    const lines = linesOf(task).filter(
+      ({ token, number }) => token > seen.token || (token === seen.token && number > seen.line),
+    )
+    const { token, number } = lines.at(-1) ?? { token: seen.token, number: seen.line }
+    return {
+      lines: lines.map((line) => ({
+        lineNumber: line.number,
+        time: toTimestamp(line.atMs),
+        level: `LOG_LEVEL_${line.level}` as const,
+        message: line.message,
+        attemptNumber: line.attempt,
+      })),
+      cursor: `${task.version}.${token}.${number}`,
+      task: foundToWire(read, false),
+      ended: hasEnded(task),
+    }
+  },
+}
+
+function cursorOf(v: Violations, text: string): Cursor {
+  const match = /^(\d{1,15})\.(\d{1,16})\.(\d{1,15})$/.exec(text)
+  if (match === null && text !== '') v.add('cursor', 'is not one that this method gave out')
+  const [version = 0, token = 0, line = 0] = match?.slice(1).map(Number) ?? []
+  return { version, token, line }
+}
+
+function linesOf(task: TaskRecord): FoundLine[] {
+  const { attempts, lease } = task
+  // The lease of a cancelled task repeats its last attempt (LEASE-7).
+  const all = lease === undefined || hasEnded(task) ? attempts : [...attempts, lease]
+  return all.flatMap(({ attempt, token, output }) =>
+    (output?.log ?? []).map((line) => ({ ...line, attempt, token })),
+  )
+}

@@ -1,0 +1,35 @@
+// If this fails, a customer who pays on the 31st is not billed in February, or twice in a month.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { compileSpec } from './evaluator.ts'
+import type { PlainSpec } from './spec.ts'
+
+function daysOf(parts: Partial<PlainSpec>, count: number): string[] {
+  const none = { cron: [], intervals: [], times: [], excludeCron: [], excludeTimes: [] }
+  const policies = { timeZone: 'UTC', gap: 'SHIFT_FORWARD', overlap: 'FIRST' } as const
+  const span = { startMs: Date.UTC(2027, 0, 1), endMs: undefined }
+  const spec = { ...none, ...policies, ...span, usesLastDay: true, ...parts }
+  const times = compileSpec(spec, 's').preview(0, count)
+  return times.map((ms) => new Date(ms).toISOString().slice(0, 10))
+}
+
+test('each day from the 28th on runs once in each month, by cron and by rule', () => {
+  for (let day = 28; day <= 31; day += 1) {
+    const expected = Array.from({ length: 24 }, (_, month) => {
+      const last = new Date(Date.UTC(2027, month + 1, 0)).getUTCDate()
+      return new Date(Date.UTC(2027, month, Math.min(day, last))).toISOString().slice(0, 10)
+    })
+    assert.deepEqual(daysOf({ cron: [`0 9 ${day} * *`] }, 24), expected)
+    assert.deepEqual(daysOf({ rrules: [`FREQ=MONTHLY;BYMONTHDAY=${day}`] }, 24), expected)
+    const anchorMs = Date.UTC(2027, 0, day)
+    assert.deepEqual(daysOf({ rrules: ['FREQ=MONTHLY'], anchorMs }, 24), expected)
+  }
+})
+
+test('days that fall together run once, and an exclusion keeps its own day', () => {
+  const inFebruary = ['2027-02-28', '2028-02-29']
+  assert.deepEqual(daysOf({ cron: ['0 9 29-31 2 *'] }, 2), inFebruary)
+  const spec = { cron: ['0 9 31 * *'], excludeCron: ['* * 31 * *'] }
+  assert.deepEqual(daysOf(spec, 2), ['2027-02-28', '2027-04-30'])
+})
