@@ -9,6 +9,7 @@ import type { ReadyLanes } from './ready.ts'
 import type { TaskRecord } from './records.ts'
 import { dueExtraOf, timerOfTask } from './tasks.ts'
 import type { Timers } from './timers.ts'
+import { waitListKey } from './wait-list.ts'
 
 /** The part of a shard's state that decides which task may start. */
 export interface QueueState {
@@ -19,10 +20,7 @@ export interface QueueState {
   readonly order: Order
 }
 
-/**
- * The wait list of due tasks that are blocked by their ordering key. No namespace has this name.
- */
-export const orderWaitList = 'order|'
+const orderWaitList = waitListKey({ type: 'order' })
 
 /** Registers a task's new timer. One beyond the window is registered when its row is loaded. */
 export function registerOrder(state: QueueState, row: DueRow): void {

@@ -5,7 +5,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { noShare } from './fair-queue.ts'
-import { ReadyLanes, workerWaitList } from './ready.ts'
+import { ReadyLanes } from './ready.ts'
+import { waitListKey } from './wait-list.ts'
+
+const forWorkers = waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })
 
 const position = { lane: 0, share: noShare }
 
@@ -31,16 +34,16 @@ test('what waits for a worker is no pause: counted as free, taken from its place
   const lanes = new ReadyLanes(1)
   for (const key of ['a', 'b', 'c']) lanes.add(key, 0)
   for (const key of ['a', 'b', 'c']) assert.equal(lanes.take(0), key)
-  lanes.hold('a', `${workerWaitList}n/q/`, position)
+  lanes.hold('a', forWorkers, position)
   lanes.hold('b', 'n/q', position)
-  lanes.hold('c', `${workerWaitList}n/q/`, position)
+  lanes.hold('c', forWorkers, position)
   const sample = lanes.sample(10)
   assert.deepEqual([sample.freeCount, sample.free], [2, ['a', 'c']])
   assert.deepEqual([sample.heldCount, sample.held], [1, ['b']])
-  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), 'a')
+  assert.equal(lanes.takeHeld(forWorkers, 0), 'a')
   lanes.checkInvariants()
-  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), 'c')
-  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), undefined)
+  assert.equal(lanes.takeHeld(forWorkers, 0), 'c')
+  assert.equal(lanes.takeHeld(forWorkers, 0), undefined)
   assert.equal(lanes.settle('c'), true, 'it was out')
   lanes.checkInvariants()
 })

@@ -15,6 +15,7 @@ import {
   noShare,
   type Share,
 } from './fair-queue.ts'
+import { isWaitList, releasedFrom, releasedGroupOf } from './wait-list.ts'
 
 /** A sample of the due keys, with their totals. */
 export interface DueSample {
@@ -36,15 +37,6 @@ export interface LongestWaiting {
 const queueKeysMax = 2
 /** The oldest keys that stand for a lane in which the tasks of all queues wait together. */
 const mixedKeysMax = 100
-
-/**
- * Prefix of the wait lists whose tasks are not held back, but wait for a worker to pull them. The
- * wait lists of pauses begin with a namespace, which cannot contain this character.
- */
-export const workerWaitList = 'work|/'
-
-/** Keys released from a wait list form their own group in the fair queue, under this prefix. */
-const backFrom = 'back|'
 
 export interface QueuePosition {
   readonly lane: number
@@ -102,7 +94,7 @@ export class ReadyLanes {
       let exhausted: Flow['group'] | undefined
       for (const [key, { group }] of flows) {
         if (group === exhausted) continue
-        const isQueue = group.name !== '' && !group.name.startsWith(backFrom)
+        const isQueue = group.name !== '' && releasedFrom(group.name) === ''
         // On a wait list, an unnamed group is that of a worker's queue.
         const isMixed = !isQueue && flows === this.#ready
         const name = isQueue ? group.name : group
@@ -171,10 +163,10 @@ export class ReadyLanes {
       waitList = this.#newLanes(name, this.#held)
       this.#waitLists.set(name, waitList)
     }
-    const atWork = name.startsWith(workerWaitList)
+    const atWork = isWaitList(name, 'work')
     if (atWork) this.#atWork += 1
     // Keep the origin, so that the key still counts as released when a worker pulls it.
-    const heldAs = atWork && origin !== '' ? { ...share, among: backFrom + origin } : share
+    const heldAs = atWork && origin !== '' ? { ...share, among: releasedGroupOf(origin) } : share
     // A key that returns to the same wait list has waited longest, so it goes first.
     this.#held.set(key, waitList.queue(lane).add(key, heldAs, origin === name))
     if (home !== lane) this.#homes.set(key, home)
@@ -205,7 +197,7 @@ export class ReadyLanes {
 
   /** Keys released from a wait list that are still in the ready lanes. */
   releasedCount(waitList: string): number {
-    return this.#lanes.sizeOf(backFrom + waitList)
+    return this.#lanes.sizeOf(releasedGroupOf(waitList))
   }
 
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */
@@ -217,7 +209,7 @@ export class ReadyLanes {
       const { name, weight } = this.#held.get(key) as Flow
       const home = this.#homes.get(key) ?? lane
       this.unhold(key)
-      this.add(key, home, { among: backFrom + waitList, key: name, weight })
+      this.add(key, home, { among: releasedGroupOf(waitList), key: name, weight })
     }
     return limit
   }
@@ -238,7 +230,7 @@ export class ReadyLanes {
     if (flow === undefined) return false
     this.#homes.delete(key)
     const { waitList } = flow.group.queue
-    if (waitList.startsWith(workerWaitList)) this.#atWork -= 1
+    if (isWaitList(waitList, 'work')) this.#atWork -= 1
     if (this.heldCount(waitList) === 0) this.#waitLists.delete(waitList)
     return true
   }
@@ -268,7 +260,7 @@ export class ReadyLanes {
     for (const [name, waitList] of this.#waitLists) {
       assert(waitList.size > 0, 'READY-4: an empty wait list is removed', () => name)
       held += waitList.size
-      if (name.startsWith(workerWaitList)) atWork += waitList.size
+      if (isWaitList(name, 'work')) atWork += waitList.size
     }
     for (const key of this.#held.keys()) {
       assert(!this.#taken.has(key), 'READY-1: held and nothing else', () => key)
@@ -291,7 +283,7 @@ export class ReadyLanes {
 
   *#keysAt(work: boolean): Iterable<string> {
     for (const [key, flow] of this.#held) {
-      if (flow.group.queue.waitList.startsWith(workerWaitList) === work) yield key
+      if (isWaitList(flow.group.queue.waitList, 'work') === work) yield key
     }
   }
 }
@@ -330,8 +322,7 @@ class Lanes {
 
 /** The wait list that this flow's keys were released from; '': none. */
 function originOf(flow: Flow | undefined): string {
-  const among = flow?.group.name ?? ''
-  return among.startsWith(backFrom) ? among.slice(backFrom.length) : ''
+  return releasedFrom(flow?.group.name ?? '')
 }
 
 function checkFlows(where: FlowsByKey): void {

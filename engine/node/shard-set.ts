@@ -20,7 +20,6 @@ import {
   type LimitedResource,
   ResourceQueues,
 } from '#engine/scheduler/limits/resource-queues'
-import { limitWaitList } from '#engine/scheduler/limits/wait-list-names'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { Proposer } from '#engine/scheduler/proposer'
 import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
@@ -30,7 +29,7 @@ import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
-import type { RevokedLease, TaskRecord } from '#machine'
+import { type RevokedLease, type TaskRecord, waitListKey } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
@@ -251,7 +250,7 @@ export class ShardSet {
       timeSources: sourcesOf(() => this.queues, options.environment.random),
       isSlowStart: () => this.slowStart.rate < Infinity,
       bounds: new RetentionCounts(this.queues),
-      reasons: this.reasonsOf(replica, grants, { hosts, keys }),
+      reasons: this.reasonsOf(replica, grants, hosts),
     })
     this.locals.set(group, local)
     this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
@@ -312,7 +311,7 @@ export class ShardSet {
       clock,
       homeOf: (scope) => shardOf('', scope, options.topology.shards) as GroupId,
       used: (scope) => replica.machine.leasesAt(scope),
-      waiting: (scope) => replica.machine.heldCount(limitWaitList(scope)),
+      waiting: (scope) => replica.machine.heldCount(waitListKey({ type: 'limit', scope })),
       setLeaseScope: (scopeOf) => replica.machine.setLeaseScope(scopeOf),
       request: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
@@ -433,17 +432,16 @@ export class ShardSet {
   private reasonsOf(
     replica: ShardReplica,
     limits: GrantLimits,
-    { hosts, keys }: { readonly hosts: ResourceQueues; readonly keys: ResourceQueues },
+    hosts: ResourceQueues,
   ): WaitReasons {
     return {
-      isThrottledKey: (scope) => keys.reasonAt(scope) !== undefined,
       throttledUntilMs: (key) => {
         const nowMs = this.options.clock.monotonicMs()
         const untilMs = this.keyBreakers.openUntilMs(key)
         return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (scope) => limits.waitReasonAt(scope),
-      hostReasonAt: (scope) => hosts.reasonAt(scope),
+      hostReasonAt: (host) => hosts.reasonAt(host),
       receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.options.clock.wallMs()),
       hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.options.clock.wallMs()),
     }

@@ -9,14 +9,13 @@ import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloGroup, soloNode, until } from '#engine/testing/solo-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import { plainDefinition } from '#machine'
+import { plainDefinition, waitListKey } from '#machine'
 import { ClockQuorum } from './clock-quorum.ts'
 import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
 import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
 import type { LimitView, ScopeLimit } from './limits/limit-view.ts'
 import { RateLimiterHome } from './limits/rate-limiter.ts'
-import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const ttlMs = 3_000
@@ -62,7 +61,7 @@ function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undef
     } as unknown as LimitView,
     clock,
     used: (place) => machine.leasesAt(place),
-    waiting: (place) => machine.heldCount(limitWaitList(place)),
+    waiting: (scope) => machine.heldCount(waitListKey({ type: 'limit', scope })),
     homeOf: () => soloGroup,
     request: async (shard, asks) => limiterHome.answer({ shard, asks }),
     onAllowance: () => {},

@@ -8,6 +8,7 @@ import type { AttemptReport, Executor } from '#engine/delivery/attempt'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { nextTurn, soloGroup, soloNode } from '#engine/testing/solo-group'
 import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import { waitListKey } from '#machine'
 import { apiCodec } from '#proto'
 import { ClockQuorum } from './clock-quorum.ts'
 import { ExecutorSession } from './executor-session.ts'
@@ -15,7 +16,6 @@ import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
 import { LimitView } from './limits/limit-view.ts'
 import { RateLimiterHome } from './limits/rate-limiter.ts'
-import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 import { playScopes, taskOfKey } from './testing/limit-simulation.ts'
 
@@ -121,7 +121,7 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
       view,
       clock,
       used: (place) => machine.leasesAt(place),
-      waiting: (place) => machine.heldCount(limitWaitList(place)),
+      waiting: (scope) => machine.heldCount(waitListKey({ type: 'limit', scope })),
       setLeaseScope: (pausedScopeOf) => machine.setLeaseScope(pausedScopeOf),
       homeOf: () => soloGroup,
       request: async (group, asks) => limiterHome.answer({ shard: group, asks }),

@@ -196,9 +196,8 @@ export interface EventsAnswer extends FoundEvents {
 
 const noReasons: WaitReasons = {
   limitKindAt: () => undefined,
-  isThrottledKey: () => false,
   throttledUntilMs: () => 0,
-  hostReasonAt: () => undefined,
+  hostReasonAt: () => 'BUSY',
   hostDelaysOf: () => [],
   receiversOf: () => [],
 }

@@ -6,8 +6,8 @@
 //       nobody would hear of it, and its schedule would skip later runs, until its turn came.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { ageBeginsMs, dueAtMs, isTooOld, missedStart, type TaskRecord, TimingWheel } from '#machine'
-import { isHostWaitList, type ResourceQueues } from './limits/resource-queues.ts'
+import { ageBeginsMs, dueAtMs, isTooOld, isWaitList, missedStart, type TaskRecord, TimingWheel } from '#machine'
+import type { ResourceQueues } from './limits/resource-queues.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Tasks that one entry ends. */
@@ -31,7 +31,7 @@ export class WaitTimeouts {
 
   /** Called when a task begins to wait in this list. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const endMs = isHostWaitList(waitList) ? endOfWait(task, asOfMs) : startDeadlineOf(task)
+    const endMs = isWaitList(waitList, 'host') ? endOfWait(task, asOfMs) : startDeadlineOf(task)
     if (endMs === Infinity) return
     this.set(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return

@@ -1,39 +1,27 @@
 // Wait lists of tasks for workers, one per queue, handler and priority, and their serving order.
 
-import { joinKey, siblingKey, type TaskRecord, workerWaitList } from '#machine'
+import { joinKey, siblingKey, type TaskRecord, waitListKey, type WorkerWaitList, workerWaitListsIn } from '#machine'
 import type { Interest } from './work-calls.ts'
 
-interface WaitList {
-  readonly name: string
-  readonly handler: string
-  readonly priority: number
-}
+type Keyed = WorkerWaitList & { readonly key: string }
 
-/** No part of the name can contain a slash. */
 export function workerWaitListOf({ key, definition }: TaskRecord): string {
-  const handler = definition.extra?.handler ?? ''
-  return `${workerWaitList}${siblingKey(key, definition.queue)}/${handler}/${definition.priority}`
+  const { queue, priority, extra } = definition
+  const handler = extra?.handler ?? ''
+  return waitListKey({ type: 'work', queue: siblingKey(key, queue), handler, priority })
 }
 
 /** The worker wait lists among a machine's wait lists, indexed by queue. */
 export class WorkerWaitLists {
-  private readonly byQueue = new Map<string, WaitList[]>()
+  private readonly byQueue: ReadonlyMap<string, Keyed[]>
 
-  constructor(names: Iterable<string>) {
-    for (const name of names) {
-      if (!name.startsWith(workerWaitList)) continue
-      const [, namespace = '', queue = '', handler = '', priority] = name.split('/')
-      const at = joinKey(namespace, queue)
-      const waitList = { name, handler, priority: Number(priority) }
-      const known = this.byQueue.get(at)
-      if (known === undefined) this.byQueue.set(at, [waitList])
-      else known.push(waitList)
-    }
+  constructor(keys: readonly string[]) {
+    this.byQueue = Map.groupBy(workerWaitListsIn(keys), ({ queue }) => queue)
   }
 
   /** The wait lists that any of the interests covers. */
   of(interests: readonly Interest[]): string[] {
-    return this.matching(interests).map(({ name }) => name)
+    return this.matching(interests).map(({ key }) => key)
   }
 
   /**
@@ -49,7 +37,7 @@ export class WorkerWaitLists {
     const found = this.matching(interests)
     const levels = [...Map.groupBy(found, ({ priority }) => priority)]
     const ranked = levels.map(([priority, waitLists]) => {
-      const names = waitLists.map(({ name }) => name)
+      const names = waitLists.map(({ key }) => key)
       const gained = levels.length === 1 ? 0 : Math.max(...names.map(gainedAt))
       const first = rotation % names.length
       const rotated = [...names.slice(first), ...names.slice(0, first)]
@@ -59,7 +47,7 @@ export class WorkerWaitLists {
     return ranked.flatMap(({ rotated }) => rotated)
   }
 
-  private matching(interests: readonly Interest[]): WaitList[] {
+  private matching(interests: readonly Interest[]): Keyed[] {
     return interests.flatMap(({ namespace, queue, handlers }) =>
       (this.byQueue.get(joinKey(namespace, queue)) ?? []).filter(
         ({ handler }) => handler === '' || handlers.length === 0 || handlers.includes(handler),

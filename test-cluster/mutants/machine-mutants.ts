@@ -306,7 +306,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'held-task-lost',
     rule: 'S-12',
     file: 'engine/machine/ready.ts',
-    find: 'this.add(key, home, { among: backFrom + waitList, key: name, weight })',
+    find: 'this.add(key, home, { among: releasedGroupOf(waitList), key: name, weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
   },

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { missedLimits } from '#engine/scheduler/stats/missed-tally'
-import { workerWaitList } from '#machine'
+import { waitListKey } from '#machine'
 import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
@@ -204,7 +204,7 @@ test('a handler that no worker has, and a worker whose handlers hang', async (t)
   const { machine } = p.f.cluster.shard.replica
   // As the leader's matcher does.
   for (const { key } of machine.takeWork(10))
-    machine.holdReady(key, `${workerWaitList}default/default/sned/5`)
+    machine.holdReady(key, waitListKey({ type: 'work', queue: 'default/default', handler: 'sned', priority: 5 }))
   assert.equal((await p.get('no-worker/default')).title, 'queue default has no worker')
   const worker = {
     namespace: 'default',

@@ -14,19 +14,7 @@ import type {
   HostWait,
 } from '#engine/delivery/circuit-breaker'
 import { hostOfTask, signalOf } from '#engine/delivery/host-of'
-import {
-  type AttemptRecord,
-  childKey,
-  dueExtraOf,
-  idOf,
-  isSnoozed,
-  joinKey,
-  keyPrefix,
-  type Machine,
-  missedStart,
-  siblingKey,
-  type TaskRecord,
-} from '#machine'
+import { type AttemptRecord, type BreakerWaitList, childKey, dueExtraOf, idOf, isSnoozed, isWaitList, joinKey, type Machine, missedStart, namespaceOf, parseWaitList, siblingKey, type TaskRecord, waitListKey } from '#machine'
 import {
   joinReceivers,
   quietReceiver,
@@ -38,20 +26,20 @@ import type { StartCondition } from './start-conditions.ts'
 
 /** A resource that attempts occupy, and how an attempt's result reflects its health. */
 export interface LimitedResource {
-  readonly kind: string
+  readonly type: BreakerWaitList['type']
   /** The name of the task's circuit breaker; '': the task uses no such resource. */
   readonly nameOf: (task: TaskRecord) => string
   readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
 }
 
-const hosts: LimitedResource = { kind: 'host', nameOf: hostOfTask, signalOf }
+const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf }
 
 /**
  * A concurrency key is limited like a host, except that a missing response counts only against the
  * host. It has no fixed bound here: only throttling responses lower its share.
  */
 export const concurrencyKeys: LimitedResource = {
-  kind: 'throttle',
+  type: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
     return concurrencyKey === '' ? '' : childKey(siblingKey(key, queue), concurrencyKey)
@@ -78,7 +66,6 @@ interface Permit {
 
 export class ResourceQueues {
   private readonly of: LimitedResource
-  private readonly prefix: string
   private readonly breakers: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
@@ -101,7 +88,6 @@ export class ResourceQueues {
     readonly of?: LimitedResource
   }) {
     this.of = options.of ?? hosts
-    this.prefix = `${this.of.kind}|`
     this.breakers = options.breakers
     this.monotonicMs = options.monotonicMs
     this.onRoom = options.onRoom
@@ -156,7 +142,7 @@ export class ResourceQueues {
   /** Holds back tasks whose host is full. A task that starts holds a permit during its lease. */
   condition(machine: () => Machine): StartCondition {
     return {
-      kinds: [this.of.kind],
+      types: [this.of.type],
       waitListFor: (task, asOfMs) => {
         // A task past its start deadline makes no attempt, so it need not wait.
         const host = missedStart(task, asOfMs) ? '' : this.hostOf(task)
@@ -177,7 +163,7 @@ export class ResourceQueues {
         if (!missedStart(task, asOfMs)) this.acquire(task)
       },
       roomAt: (waitList) =>
-        this.breakers.roomAt(hostAt(waitList), this.monotonicMs()) -
+        this.breakers.roomAt(this.parsed(waitList)?.breaker ?? '', this.monotonicMs()) -
         machine().releasedCount(waitList),
     }
   }
@@ -226,19 +212,18 @@ export class ResourceQueues {
 
   /** Some tasks wait for their hosts. */
   waits(machine: Machine): boolean {
-    return machine.waitLists().some((waitList) => waitList.startsWith(this.prefix))
+    return machine.waitLists().some((waitList) => isWaitList(waitList, this.of.type))
   }
 
-  /** Why a wait list is blocked; undefined: it is of another kind. */
-  reasonAt(waitList: string): HostWait['reason'] | undefined {
-    if (!waitList.startsWith(this.prefix)) return undefined
-    return this.breakers.waitAt(hostAt(waitList), this.monotonicMs())?.reason ?? 'BUSY'
+  /** Why tasks wait for a host. */
+  reasonAt(host: string): HostWait['reason'] {
+    return this.breakers.waitAt(host, this.monotonicMs())?.reason ?? 'BUSY'
   }
 
   /** Describes a host with an open breaker; '': it is closed; undefined: not a host's wait list. */
   troubleAt(waitList: string): string | undefined {
-    if (!waitList.startsWith(this.prefix)) return undefined
-    const host = hostAt(waitList)
+    const host = this.parsed(waitList)?.breaker
+    if (host === undefined) return undefined
     const reason = this.breakers.openReason(host)
     if (reason === undefined) return ''
     return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
@@ -248,8 +233,9 @@ export class ResourceQueues {
   delaysOf(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
     const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
-      if (!waitList.startsWith(`${this.prefix}${queue}/`)) return []
-      const host = hostAt(waitList)
+      const list = this.parsed(waitList)
+      if (list?.queue !== queue) return []
+      const host = list.breaker
       const wait = this.breakers.waitAt(host, nowMs)
       if (wait === undefined) return []
       const { reason, untilMs, sinceMs } = wait
@@ -263,13 +249,11 @@ export class ResourceQueues {
   /** The hosts of a namespace that had attempts lately, or that tasks wait for. */
   receiversOf(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
     const nowMs = this.monotonicMs()
-    const waitedFor = machine
-      .waitLists()
-      .filter((waitList) => waitList.startsWith(`${this.prefix}${keyPrefix(namespace)}`))
-      .map((waitList) => ({
-        ...quietReceiver(idOf(hostAt(waitList))),
-        waitingCount: machine.heldCount(waitList),
-      }))
+    const waitedFor = machine.waitLists().flatMap((waitList) => {
+      const list = this.parsed(waitList)
+      if (list === undefined || namespaceOf(list.queue) !== namespace) return []
+      return [{ ...quietReceiver(idOf(list.breaker)), waitingCount: machine.heldCount(waitList) }]
+    })
     const open = new Map(this.breakers.openHosts().map(({ host, wait }) => [host, wait]))
     const onWall = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
     return joinReceivers([...this.receivers.of(namespace, wallMs), ...waitedFor]).map((stats) => {
@@ -285,28 +269,27 @@ export class ResourceQueues {
     const nowMs = this.monotonicMs()
     let inMs = Number.POSITIVE_INFINITY
     for (const waitList of machine.waitLists()) {
-      if (!waitList.startsWith(this.prefix)) continue
-      const untilMs = this.breakers.waitAt(hostAt(waitList), nowMs)?.untilMs ?? 0
+      const list = this.parsed(waitList)
+      if (list === undefined) continue
+      const untilMs = this.breakers.waitAt(list.breaker, nowMs)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
     }
     return inMs
   }
 
-  /** `kind|namespace/queue/name`; neither of the first two holds a slash. */
+  /** Undefined: the wait list is of another type. */
+  private parsed(waitList: string): BreakerWaitList | undefined {
+    const list = isWaitList(waitList, this.of.type) ? parseWaitList(waitList) : undefined
+    return list && 'breaker' in list ? list : undefined
+  }
+
   private waitListOf({ key, definition }: TaskRecord, name: string): string {
     const { queue } = definition
     // The name begins with the namespace. One string for many tasks is hashed only once.
     if (this.lastList?.name !== name || this.lastList.queue !== queue) {
-      this.lastList = { name, queue, waitList: `${this.prefix}${siblingKey(key, queue)}/${name}` }
+      const list = { type: this.of.type, queue: siblingKey(key, queue), breaker: name }
+      this.lastList = { name, queue, waitList: waitListKey(list) }
     }
     return this.lastList.waitList
   }
-}
-
-export function isHostWaitList(waitList: string): boolean {
-  return waitList.startsWith('host|')
-}
-
-function hostAt(waitList: string): string {
-  return waitList.slice(waitList.indexOf('/', waitList.indexOf('/') + 1) + 1)
 }

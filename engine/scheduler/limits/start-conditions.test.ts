@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { type TaskRecord, workerWaitList } from '#machine'
+import { type TaskRecord, waitListKey } from '#machine'
 import {
   externalWaitLists,
   pauseCondition,
@@ -18,26 +18,26 @@ test('LEADER-9: a task held back by a later condition acquires nothing from an e
   let tokens = 1
   let isFull = true
   const rate: StartCondition = {
-    kinds: ['rate'],
-    waitListFor: () => (tokens === 0 ? 'rate|q' : undefined),
+    types: ['limit'],
+    waitListFor: () => (tokens === 0 ? 'limit|q' : undefined),
     acquire: () => {
       tokens -= 1
     },
     roomAt: () => tokens,
   }
   const host: StartCondition = {
-    kinds: ['host'],
+    types: ['host'],
     waitListFor: () => (isFull ? 'host|example.com' : undefined),
     roomAt: () => (isFull ? 0 : 1),
   }
   const conditions = new StartConditions([rate, host])
   assert.equal(conditions.admit(task, 0), 'host|example.com')
   assert.equal(tokens, 1)
-  assert.deepEqual([conditions.roomAt('host|example.com'), conditions.roomAt('rate|q')], [0, 1])
+  assert.deepEqual([conditions.roomAt('host|example.com'), conditions.roomAt('limit|q')], [0, 1])
   isFull = false
   assert.equal(conditions.admit(task, 0), undefined)
   assert.equal(tokens, 0)
-  assert.equal(conditions.admit(task, 0), 'rate|q')
+  assert.equal(conditions.admit(task, 0), 'limit|q')
 })
 
 test('a pause is over also for a namespace or a key whose name looks like another kind', () => {
@@ -53,5 +53,5 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
     paused.delete(waitList)
     assert.equal(conditions.roomAt(waitList), Number.POSITIVE_INFINITY, waitList)
   }
-  assert.equal(conditions.roomAt(`${workerWaitList}n/q//0`), 0)
+  assert.equal(conditions.roomAt(waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })), 0)
 })

@@ -1,16 +1,15 @@
 // Start conditions: the checks that a due task must pass, and the wait list for each failed check.
-// To add a reason to wait, add a condition to the list in leader-scheduler.ts. Its wait lists are
-// named `kind|…`; those of pauses have no kind.
+// To add a reason to wait, add a type to machine/wait-list.ts, and a condition to the list in
+// leader-scheduler.ts.
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
 import type { Holds } from '#engine/catalog/holds'
-import { type Machine, missedStart, orderWaitList, type TaskRecord, workerWaitList } from '#machine'
+import { type Machine, missedStart, parseWaitList, type TaskRecord, waitListKey, type WaitListType, waitListTypeOf } from '#machine'
 import type { GrantLimits } from './grant-limits.ts'
-import { limitedAt, limitKind, limitWaitList } from './wait-list-names.ts'
 
 export interface StartCondition {
-  /** The kinds of its wait lists. */
-  readonly kinds: readonly string[]
+  /** The types of its wait lists. */
+  readonly types: readonly WaitListType[]
   /** Where the task must wait; undefined: it may start. Acquires nothing. */
   readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
   /** Acquires what the task needs to start. */
@@ -21,13 +20,13 @@ export interface StartCondition {
 
 export class StartConditions {
   private readonly conditions: readonly StartCondition[]
-  private readonly byKind = new Map<string, StartCondition>()
+  private readonly byType = new Map<WaitListType, StartCondition>()
 
   /** The conditions are checked in this order. */
   constructor(conditions: readonly StartCondition[]) {
     this.conditions = conditions
     for (const condition of conditions)
-      for (const kind of condition.kinds) this.byKind.set(kind, condition)
+      for (const type of condition.types) this.byType.set(type, condition)
   }
 
   /** Where a task must wait; undefined: it may start, and has acquired what it needs. */
@@ -42,20 +41,14 @@ export class StartConditions {
 
   /** How many tasks may be released from a wait list now. */
   roomAt(waitList: string): number {
-    return this.byKind.get(kindOf(waitList))?.roomAt(waitList) ?? Number.POSITIVE_INFINITY
+    return this.byType.get(waitListTypeOf(waitList))?.roomAt(waitList) ?? Number.POSITIVE_INFINITY
   }
-}
-
-/** A namespace cannot contain `|`, but a concurrency key can. */
-function kindOf(waitList: string): string {
-  const end = waitList.indexOf('|')
-  return end === -1 || waitList.lastIndexOf('/', end) !== -1 ? '' : waitList.slice(0, end)
 }
 
 /** Namespaces, queues and keys that are paused. */
 export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): StartCondition {
   return {
-    kinds: [''],
+    types: ['pause'],
     waitListFor: ({ key, definition }) =>
       holds.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
     roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
@@ -64,9 +57,7 @@ export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): 
 
 /** Wait lists that others release: the worker matcher, and the machine for ordering keys. */
 export const externalWaitLists: StartCondition = {
-  kinds: [workerWaitList, orderWaitList].map((waitList) =>
-    waitList.slice(0, waitList.indexOf('|')),
-  ),
+  types: ['work', 'order'],
   waitListFor: () => undefined,
   roomAt: () => 0,
 }
@@ -89,11 +80,11 @@ export function limitCondition(
     return shard.heldCount(waiting) > 0 || shard.releasedCount(waiting) > 0
   }
   return {
-    kinds: [limitKind],
+    types: ['limit'],
     waitListFor: (task, asOfMs) => {
       if (missedStart(task, asOfMs)) return undefined
       for (const scope of scopesOf(task)) {
-        const waiting = limitWaitList(scope)
+        const waiting = waitListKey({ type: 'limit', scope })
         if (limits.blockedAt(scope) !== undefined || isBehind(task, waiting)) return waiting
       }
       return undefined
@@ -102,8 +93,8 @@ export function limitCondition(
       if (!missedStart(task, asOfMs)) limits.take(scopesOf(task))
     },
     roomAt: (waiting) => {
-      const scope = limitedAt(waiting)
-      return scope === undefined ? 0 : limits.roomAt(scope) - machine().releasedCount(waiting)
+      const list = parseWaitList(waiting)
+      return list.type === 'limit' ? limits.roomAt(list.scope) - machine().releasedCount(waiting) : 0
     },
   }
 }

@@ -3,7 +3,7 @@
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
-import { countedStates, joinKey, type Machine, type TaskState, workerWaitList } from '#machine'
+import { countedStates, isWaitList, joinKey, type Machine, type TaskState, workerWaitListsIn } from '#machine'
 import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
 
@@ -34,7 +34,7 @@ export function shardQueueStats(
   known: { readonly due: DueOfQueue; readonly rates: QueueRates; readonly reasons: WaitReasons },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = known.due
-  const waitLists = machine.waitLists()
+  const forWorkers = workerWaitListsIn(machine.waitLists()).filter((list) => list.queue === joinKey(namespace, queue))
   return {
     counts: machine.countsOf(namespace, queue) ?? [],
     duePending: pending,
@@ -42,24 +42,16 @@ export function shardQueueStats(
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
     limitedBy: limitedBy(machine, joinKey(namespace, queue), known.reasons),
-    handlersWaiting: handlersAt(waitLists, `${workerWaitList}${joinKey(namespace, queue)}/`),
+    handlersWaiting: [...new Set(forWorkers.map(({ handler }) => handler))],
     hostDelays: known.reasons.hostDelaysOf(joinKey(namespace, queue)),
   }
-}
-
-/** The name of a worker wait list ends with handler and priority. */
-function handlersAt(waitLists: readonly string[], prefix: string): string[] {
-  const found = waitLists.filter((waitList) => waitList.startsWith(prefix))
-  return [
-    ...new Set(found.map((waitList) => waitList.slice(prefix.length, waitList.lastIndexOf('/')))),
-  ]
 }
 
 /** Omits NO_WORKER: a shard does not know whether workers are connected. */
 export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
   const found = new Set<HoldReason>()
   for (const waitList of machine.waitLists()) {
-    if (waitList.startsWith(workerWaitList) || machine.heldCount(waitList, queue) === 0) continue
+    if (isWaitList(waitList, 'work') || machine.heldCount(waitList, queue) === 0) continue
     found.add(reasonAt(waitList, reasons))
   }
   return [...found]

@@ -8,17 +8,7 @@ import { scheduleKeyOf } from '#engine/shard/ended-runs'
 import type { DueTally } from '#engine/shard/query/due-tally'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
-import {
-  countedStates,
-  idOf,
-  joinKey,
-  keyPrefix,
-  type Machine,
-  type MachineEvent,
-  namespaceOf,
-  siblingKey,
-  workerWaitList,
-} from '#machine'
+import { countedStates, idOf, joinKey, keyPrefix, type Machine, type MachineEvent, namespaceOf, parseWaitList, siblingKey, workerWaitListsIn } from '#machine'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 import { FailureSamples, type QueueSamples } from './failure-samples.ts'
 import { type Missed, MissedTally } from './missed-tally.ts'
@@ -237,15 +227,13 @@ function follow({ schedules, missed }: Followed, machine: Machine, event: Machin
   } else if (event.state === undefined && type.startsWith('SCHEDULE_')) schedules.note(machine, key)
 }
 
-/** By `namespace/queue`. A wait list for workers is named `namespace/queue/handler/priority`. */
+/** By `namespace/queue`. */
 function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
-  for (const waitList of machine.waitLists()) {
-    if (!waitList.startsWith(workerWaitList)) continue
-    const [namespace = '', id = '', ...rest] = waitList.slice(workerWaitList.length).split('/')
-    const handlers = found.get(joinKey(namespace, id)) ?? []
-    found.set(joinKey(namespace, id), handlers)
-    handlers.push([rest.slice(0, -1).join('/'), machine.heldCount(waitList)])
+  for (const { key, queue, handler } of workerWaitListsIn(machine.waitLists())) {
+    const handlers = found.get(queue) ?? []
+    found.set(queue, handlers)
+    handlers.push([handler, machine.heldCount(key)])
   }
   return found
 }
@@ -267,7 +255,7 @@ function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
   return { byQueue, unseenFromMs: Math.min(...cutsMs) }
 }
 
-/** By `namespace/queue`. The wait list of a host is named `kind|namespace/queue/host`. */
+/** By `namespace/queue`. */
 function blockedHosts(
   { machine, reasons }: ConditionSource,
   isWatched: (queue: string) => boolean,
@@ -275,11 +263,9 @@ function blockedHosts(
   const found = new Map<string, string>()
   for (const waitList of machine.waitLists()) {
     if (found.size >= conditionLimits.blockedQueuesMax) break
-    if (reasons.hostReasonAt(waitList) !== 'SILENT') continue
-    const queue = waitList
-      .slice(waitList.indexOf('|') + 1)
-      .split('/', 2)
-      .join('/')
+    const list = parseWaitList(waitList)
+    if (list.type !== 'host' || reasons.hostReasonAt(list.breaker) !== 'SILENT') continue
+    const { queue } = list
     if (found.has(queue) || !isWatched(queue)) continue
     const delay = reasons.hostDelaysOf(queue).find(({ reason }) => reason === 'SILENT')
     if (delay !== undefined) found.set(queue, idOf(delay.host))

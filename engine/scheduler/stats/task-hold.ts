@@ -2,19 +2,11 @@
 
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
-import {
-  type Machine,
-  orderWaitList,
-  siblingKey,
-  type TaskRecord,
-  type VisibleTaskState,
-  workerWaitList,
-} from '#machine'
+import { type Machine, parseWaitList, type TaskRecord, type VisibleTaskState } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
 import type { LimitScope } from '../limits/limit-view.ts'
-import { limitedAt } from '../limits/wait-list-names.ts'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
@@ -27,12 +19,10 @@ export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVER
 export interface WaitReasons {
   /** The limit that a scope's wait list waits for. */
   readonly limitKindAt: (scope: LimitScope) => LimitKind | undefined
-  /** Whether the wait list belongs to a throttled concurrency key. */
-  readonly isThrottledKey: (waitList: string) => boolean
   /** Wall clock: until when `namespace/queue/key` is throttled; 0: it is not. */
   readonly throttledUntilMs: (key: string) => number
-  /** Why a host's wait list is blocked; undefined: the list is of another kind. */
-  readonly hostReasonAt: (waitList: string) => HostWait['reason'] | undefined
+  /** Why tasks wait for `namespace/host`. */
+  readonly hostReasonAt: (host: string) => HostWait['reason']
   /** Hosts that tasks of `namespace/queue` wait for. */
   readonly hostDelaysOf: (queue: string) => readonly HostDelay[]
   /** How the hosts of a namespace fare. */
@@ -46,18 +36,30 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
 }
 
 export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
-  if (waitList === clusterScope) return 'CLUSTER_PAUSED'
-  if (waitList === orderWaitList) return 'ORDERING'
-  if (waitList.startsWith(workerWaitList)) return 'NO_WORKER'
-  if (reasons.isThrottledKey(waitList)) return 'KEY_THROTTLED'
-  const host = reasons.hostReasonAt(waitList)
-  if (host !== undefined) return hostReasons[host]
-  const limited = limitedAt(waitList)
-  const what = scopeOf(limited ?? waitList)
-  if (what === 'NAMESPACE') return what
-  if (limited === undefined) return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
-  // If no limit blocks at this instant, the tasks are waiting for the next token.
-  return reasons.limitKindAt(limited) === 'concurrency' ? `${what}_CONCURRENCY` : `${what}_RATE`
+  const list = parseWaitList(waitList)
+  switch (list.type) {
+    case 'order':
+      return 'ORDERING'
+    case 'work':
+      return 'NO_WORKER'
+    case 'throttle':
+      return 'KEY_THROTTLED'
+    case 'host':
+      return hostReasons[reasons.hostReasonAt(list.breaker)]
+    case 'pause': {
+      if (list.scope === clusterScope) return 'CLUSTER_PAUSED'
+      const what = scopeOf(list.scope)
+      if (what === 'NAMESPACE') return what
+      return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
+    }
+    case 'limit': {
+      const what = scopeOf(list.scope)
+      if (what === 'NAMESPACE') return what
+      // If no limit blocks at this instant, the tasks are waiting for the next token.
+      const isFull = reasons.limitKindAt(list.scope) === 'concurrency'
+      return isFull ? `${what}_CONCURRENCY` : `${what}_RATE`
+    }
+  }
 }
 
 /** The number of waiting due tasks by reason. */
@@ -112,10 +114,9 @@ export function explainedHold(
 ): TaskHold | undefined {
   const hold = holdOf(machine, task, reasons)
   if (hold?.reason === 'ORDERING') return { ...hold, ahead: aheadOf(machine, task) }
-  const waitList = machine.heldAt(task.key) ?? ''
-  if (hold === undefined || reasons.hostReasonAt(waitList) === undefined) return hold
-  const delays = reasons.hostDelaysOf(siblingKey(task.key, task.definition.queue))
-  return { ...hold, host: delays.find(({ host }) => waitList.endsWith(`/${host}`)) }
+  const list = parseWaitList(machine.heldAt(task.key) ?? '')
+  if (hold === undefined || list.type !== 'host') return hold
+  return { ...hold, host: reasons.hostDelaysOf(list.queue).find(({ host }) => host === list.breaker) }
 }
 
 function aheadOf(machine: Machine, task: TaskRecord): TaskAhead | undefined {

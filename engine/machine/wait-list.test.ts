@@ -1,0 +1,22 @@
+// If this breaks: tasks wait in a list that is taken for another, and that nothing releases.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseWaitList, releasedFrom, releasedGroupOf, type WaitList, waitListKey } from './wait-list.ts'
+
+const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T })[] } = {
+  pause: ['/', 'work/', 'host/limit', 'n/q/work|a'].map((scope) => ({ type: 'pause', scope })),
+  limit: ['n/', 'n//a.example:80', 'n/q/order|'].map((scope) => ({ type: 'limit', scope })),
+  host: [{ type: 'host', queue: 'n/q', breaker: 'n/a.example:80' }],
+  throttle: [{ type: 'throttle', queue: 'n/q', breaker: 'n/q/a/b|c' }],
+  work: ['', 'send'].map((handler) => ({ type: 'work', queue: 'n/q', handler, priority: 9 })),
+  order: [{ type: 'order' }],
+}
+
+test('a wait list is read back from its key, also if its names look like other types', () => {
+  for (const list of Object.values(lists).flat()) {
+    const key = waitListKey(list)
+    assert.deepEqual(parseWaitList(key), list)
+    assert.deepEqual([releasedFrom(releasedGroupOf(key)), releasedFrom(key)], [key, ''])
+  }
+})
