@@ -10,18 +10,10 @@
 //       set), at once or gradually, the sessions are extended (clock-jumps.ts).
 
 import { type NodeId, nodeOf } from '#base/brand'
-import type { SchedulerError } from '#engine/kernel/errors'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import {
-  type Machine,
-  missedStart,
-  namespaceOf,
-  type Outcome,
-  type ScheduleRecord,
-  type TaskRecord,
-} from '#machine'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { type Command, type Machine, missedStart, namespaceOf, type TaskRecord } from '#machine'
 import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
-import { clockLagMaxMs, type SessionReport } from './executor-session.ts'
+import { clockLagMaxMs } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
@@ -35,7 +27,7 @@ import {
 import { ScheduleDriver } from './schedules/schedule-driver.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
-import { joined, type WorkPlan } from './work-plan.ts'
+import { joined, planOf, type WorkPlan } from './work-plan.ts'
 
 /** Grants in one entry. */
 export const grantsPerEntryMax = 256
@@ -50,23 +42,9 @@ const firstBatchSize = 16
 /** The delay before the leader retries a refused entry. */
 const afterRefusalMs = 20
 
-interface Plan {
-  readonly commands: CommandFields[]
-  bytes: number
-  report: SessionReport | undefined
-  /** Where the report's commands begin. */
-  reportAt: number
-  granted: readonly TaskRecord[]
-  grantAt: number
-  /** Tasks to expire. They return to the lanes if the entry is dropped. */
-  expired: readonly string[]
-  schedules: readonly ScheduleRecord[]
-  work: WorkPlan | undefined
-  workAt: number
-  /** The tracker once the entry is applied; undefined: unchanged. */
-  jumps: ClockJumpTracker | undefined
-  readonly startedMs: number
-}
+/** Rough bytes of an entry without its parts, and of one grant. */
+const entryBytes = 64
+const grantBytes = 48
 
 export class LeaderScheduler {
   private readonly options: LeaderSchedulerOptions
@@ -74,7 +52,7 @@ export class LeaderScheduler {
   grantedAtMs = 0
   private leading = false
   private term = 0
-  private inFlight: Plan | undefined
+  private inFlight: WorkPlan | undefined
   private advancedAtMs = Number.NEGATIVE_INFINITY
   private reconcile = false
   /** The longest TTL among the sessions found in the machine in this term. */
@@ -156,55 +134,60 @@ export class LeaderScheduler {
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
     for (const queues of this.resources) queues.begin(this.options.replica.machine)
-    const plan: Plan = {
-      commands: [],
-      bytes: 64,
-      report: undefined,
-      reportAt: 0,
-      granted: [],
-      grantAt: -1,
-      expired: [],
-      schedules: [],
-      work: undefined,
-      workAt: 0,
-      jumps: undefined,
-      startedMs: this.options.clock.monotonicMs(),
-    }
-    if (this.reconcile) this.settleOldSessions(plan)
+    const startedMs = this.options.clock.monotonicMs()
+    const oldSessions = this.reconcile ? this.planOldSessions() : undefined
     const nowMs = this.options.clocks.approvedMs(this.options.handle.voters.map(nodeOf))
-    this.planReport(plan, nowMs)
-    if (nowMs !== undefined) {
-      // Grants need an approved time: a session opened against the clock from before an outage
-      // would expire as soon as the clock advances.
-      const asOfMs = Math.max(nowMs, this.options.replica.machine.clockMs)
-      this.planGrants(plan, asOfMs)
-      this.planOccurrences(plan, asOfMs)
-      this.planWork(plan, asOfMs)
-    }
+    const report = this.planReport(nowMs)
+    // Grants need an approved time: a session opened against the clock from before an outage would
+    // expire as soon as the clock advances.
+    const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
     this.requestAllowances()
-    this.planClock(plan, nowMs)
-    if (plan.commands.length === 0) {
+    const plan = this.withClock(joined([oldSessions, report, due]), nowMs, startedMs)
+    if (plan === undefined || plan.commands.length === 0) {
       // Callers that requested work still get an empty answer.
-      plan.work?.settle(undefined, [])
+      plan?.settle(undefined, [])
       return
     }
     this.inFlight = plan
-    const { commands, bytes } = plan
-    const options = { bytes, deadlineMs: plan.startedMs + entryTimeoutMs, isLeaderCommand: true }
-    this.options.proposer.propose(commands, options, (error, outcomes) => {
+    const bytes = entryBytes + plan.bytes
+    const options = { bytes, deadlineMs: startedMs + entryTimeoutMs, isLeaderCommand: true }
+    this.options.proposer.propose(plan.commands, options, (error, outcomes) => {
       this.inFlight = undefined
-      this.settle(plan, error, outcomes)
+      // The entry may have been applied anyway, leaving this node leases without attempts.
+      if (error !== undefined) this.reconcile = true
+      plan.settle(error, outcomes)
       for (const queues of this.resources) queues.settled(this.options.replica.machine)
       // An applied entry triggers the next step itself. An immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
   }
 
+  private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
+    const { replica, hosts, stealing, work, allowsLatestLevel } = this.options
+    const asOfMs = Math.max(nowMs, replica.machine.clockMs)
+    const grants = this.planGrants(asOfMs, startedMs)
+    const occurrences = this.schedules.plan(asOfMs)
+    const elsewhere = stealing?.plan(asOfMs, (count) => {
+      const taken = this.takeUnheld(count, asOfMs)
+      hosts?.moveAway(taken)
+      return taken
+    })
+    return joined([
+      grants,
+      occurrences,
+      planLevel(replica.machine, allowsLatestLevel),
+      elsewhere,
+      work?.plan(asOfMs),
+      this.waitTimeouts?.plan(asOfMs),
+    ])
+  }
+
   /** Closes the sessions of dead processes, and releases this node's leases without an attempt. */
-  private settleOldSessions(plan: Plan): void {
+  private planOldSessions(): WorkPlan {
     const { machine } = this.options.replica
     const { session } = this.options
     this.reconcile = false
+    const closings: Command[] = []
     const sessions = [...machine.sessions.values()].sort((a, b) => a.id - b.id)
     for (const { id, nodeId, ttlMs } of sessions) {
       this.inheritedTtlMs = Math.max(this.inheritedTtlMs, ttlMs)
@@ -213,12 +196,13 @@ export class LeaderScheduler {
       const current = this.options.currentSession(nodeId as NodeId)
       // A node's session ids grow: an id above the known one belongs to a newer process.
       if (current === undefined || id >= current) continue
-      plan.commands.push(commandToFields({ type: 'CloseSession', sessionId: id }))
+      closings.push({ type: 'CloseSession', sessionId: id })
     }
     for (const lease of machine.leasesOf(session.sessionId)) {
       if (session.isRunning(lease.number, lease.token)) continue
       session.releaseLease(lease.number, lease.token)
     }
+    return planOf(closings)
   }
 
   /** A node has restarted: the leases of its old process must be released. */
@@ -233,57 +217,67 @@ export class LeaderScheduler {
     this.pump()
   }
 
-  private planReport(plan: Plan, nowMs: number | undefined): void {
-    const report = this.options.session.takeReport(nowMs !== undefined)
-    if (report === undefined) return
-    plan.report = report
-    plan.reportAt = plan.commands.length
-    plan.commands.push(...report.commands)
-    plan.bytes += report.bytes
+  private planReport(nowMs: number | undefined): WorkPlan | undefined {
+    const { session } = this.options
+    const report = session.takeReport(nowMs !== undefined)
+    if (report === undefined) return undefined
+    return {
+      commands: report.commands,
+      bytes: report.bytes,
+      settle: (error, outcomes) => session.reported(report, error ? undefined : outcomes),
+    }
   }
 
   /**
    * Advances the clock when something is due, and ahead of any other command: a session's TTL
    * counts from the shard clock, which must therefore be current (LEADER-4).
    */
-  private planClock(plan: Plan, nowMs: number | undefined): void {
+  private withClock(
+    others: WorkPlan | undefined,
+    nowMs: number | undefined,
+    startedMs: number,
+  ): WorkPlan | undefined {
     const { machine } = this.options.replica
     const dueMs = this.nextDueMs()
     const earliestMs = this.advancedAtMs + advanceIntervalMs
+    const hasOthers = others !== undefined && others.commands.length > 0
     const moves = nowMs !== undefined && nowMs > machine.clockMs
+    let plan = others
     if (moves) {
-      const due = dueMs !== undefined && dueMs <= nowMs && plan.startedMs >= earliestMs
+      const due = dueMs !== undefined && dueMs <= nowMs && startedMs >= earliestMs
       const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
-      if (due || stale || machine.isLostPeriodOpen || plan.commands.length > 0) {
-        this.advancedAtMs = plan.startedMs
+      if (due || stale || machine.isLostPeriodOpen || hasOthers) {
+        this.advancedAtMs = startedMs
         const { spares, jumps } = afterAdvance(this.jumps, {
           from: machine.clockMs,
-          to: { clockMs: nowMs, atMs: plan.startedMs },
+          to: { clockMs: nowMs, atMs: startedMs },
           ttlMs: this.ttlMs,
           lossMaxMs: clockLagMaxMs,
         })
-        plan.jumps = jumps
         const advance = { type: 'AdvanceClock', clockMs: nowMs, sparesSessions: spares } as const
-        plan.commands.unshift(commandToFields(advance))
-        plan.reportAt += 1
-        if (plan.grantAt >= 0) plan.grantAt += 1
-        plan.workAt += 1
-        return
+        return joined([planOf([advance], this.tracking(jumps)), others])
       }
-    } else if (plan.commands.length > 0 && this.jumps !== undefined) {
+    } else if (hasOthers && this.jumps !== undefined) {
       // A session renewed now counts from a clock that has not moved.
-      const reading = { clockMs: machine.clockMs, atMs: plan.startedMs }
-      plan.jumps = withReading(this.jumps, reading, this.ttlMs)
+      const reading = { clockMs: machine.clockMs, atMs: startedMs }
+      plan = joined([planOf([], this.tracking(withReading(this.jumps, reading, this.ttlMs))), plan])
     }
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
       // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
-      const again = { type: 'AdvanceClock', clockMs: machine.clockMs } as const
-      plan.commands.push(commandToFields({ ...again, sparesSessions: false }))
-      return
+      const { clockMs } = machine
+      return joined([plan, planOf([{ type: 'AdvanceClock', clockMs, sparesSessions: false }])])
     }
-    if (dueMs === undefined) return
-    const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - plan.startedMs, 1)
+    if (dueMs === undefined) return plan
+    const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
     this.options.wakeAt(this.options.clock.wallMs() + waitMs)
+    return plan
+  }
+
+  /** Only after success: if the outcome is unknown, sparing the sessions again is harmless. */
+  private tracking(jumps: ClockJumpTracker): WorkPlan['settle'] {
+    return (error) => {
+      if (error === undefined) this.jumps = jumps
+    }
   }
 
   /** When the clock must advance. A due task becomes READY then, even in a wait list. */
@@ -301,20 +295,20 @@ export class LeaderScheduler {
     return Math.max(session.ttlMs, this.inheritedTtlMs, openedMs)
   }
 
-  private planGrants(plan: Plan, asOfMs: number): void {
+  private planGrants(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { machine } = this.options.replica
-    if (asOfMs > machine.clockMs && plan.startedMs < this.advancedAtMs + advanceIntervalMs) {
+    if (asOfMs > machine.clockMs && startedMs < this.advancedAtMs + advanceIntervalMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.lanes.fill(machine.clockMs)
-      if (machine.readyCount === 0 && !this.waitsForResources) return
+      if (machine.readyCount === 0 && !this.waitsForResources) return undefined
     }
     this.options.limits.begin()
     this.releaseHeld()
     this.lanes.fill(asOfMs)
-    if (machine.readyCount === 0) return
+    if (machine.readyCount === 0) return undefined
     this.routeWorkerTasks(asOfMs)
     const slots = this.options.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
-    if (slots === 0) return
+    if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []
     for (const task of this.takeUnheld(slots, asOfMs)) {
@@ -325,18 +319,39 @@ export class LeaderScheduler {
     // Due rows stored before the worker lane existed arrive through the webhook lanes.
     this.routeWorkerTasks(asOfMs)
     this.options.slots.release(slots - granted.length)
-    plan.expired = expired
-    if (expired.length > 0)
-      plan.commands.push(commandToFields({ type: 'ExpireTasks', keys: expired }))
-    if (granted.length === 0) return
-    plan.commands.push(this.options.session.open())
-    plan.grantAt = plan.commands.length
-    plan.granted = granted
-    this.grantedAtMs = plan.startedMs
-    plan.bytes += granted.length * 48
-    const { sessionId } = this.options.session
-    const keys = granted.map((task) => task.key)
-    plan.commands.push(commandToFields({ type: 'GrantLeases', sessionId, start: true, keys }))
+    return joined([this.planExpiry(expired), this.planLeases(granted, startedMs)])
+  }
+
+  private planExpiry(keys: readonly string[]): WorkPlan | undefined {
+    if (keys.length === 0) return undefined
+    return planOf([{ type: 'ExpireTasks', keys }], (error) => {
+      if (error === undefined) return
+      for (const key of keys) this.options.replica.machine.putBackReady(key)
+    })
+  }
+
+  private planLeases(tasks: readonly TaskRecord[], startedMs: number): WorkPlan | undefined {
+    if (tasks.length === 0) return undefined
+    const { session, slots, replica } = this.options
+    const { sessionId } = session
+    const keys = tasks.map((task) => task.key)
+    this.grantedAtMs = startedMs
+    const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
+    const settle: WorkPlan['settle'] = (error, [, outcome]) => {
+      const { machine } = replica
+      slots.release(keys.length)
+      if (error !== undefined || outcome?.ok !== true) {
+        for (const key of keys) machine.putBackReady(key)
+        return
+      }
+      // Only now: a refused grant means that the session has expired.
+      session.renewed(startedMs)
+      for (const position of outcome.granted ?? []) {
+        const task = machine.readTask(keys[position] ?? '')
+        if (task !== undefined) session.start(task, machine.clockMs)
+      }
+    }
+    return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
   }
 
   private hold(task: TaskRecord, waitList: string): void {
@@ -419,73 +434,5 @@ export class LeaderScheduler {
     const againMs = limits.requestAllowances()
     if (againMs === Number.POSITIVE_INFINITY) return
     wakeAt(clock.wallMs() + Math.max(1, againMs - clock.monotonicMs()))
-  }
-
-  private planWork(plan: Plan, asOfMs: number): void {
-    const take = (count: number): readonly TaskRecord[] => {
-      const taken = this.takeUnheld(count, asOfMs)
-      this.options.hosts?.moveAway(taken)
-      return taken
-    }
-    const elsewhere = this.options.stealing?.plan(asOfMs, take)
-    const level = planLevel(this.options.replica.machine, this.options.allowsLatestLevel)
-    const work = joined([
-      level,
-      elsewhere,
-      this.options.work?.plan(asOfMs),
-      this.waitTimeouts?.plan(asOfMs),
-    ])
-    if (work === undefined) return
-    plan.work = work
-    plan.workAt = plan.commands.length
-    plan.commands.push(...work.commands)
-    plan.bytes += work.bytes
-  }
-
-  private planOccurrences(plan: Plan, asOfMs: number): void {
-    const { commands, bytes, schedules } = this.schedules.plan(asOfMs)
-    plan.commands.push(...commands)
-    plan.bytes += bytes
-    plan.schedules = schedules
-  }
-
-  private settle(
-    plan: Plan,
-    error: SchedulerError | undefined,
-    outcomes: readonly Outcome[],
-  ): void {
-    const { machine } = this.options.replica
-    const { session } = this.options
-    if (plan.report !== undefined) {
-      const until = plan.reportAt + plan.report.commands.length
-      const answers = outcomes.slice(plan.reportAt, until)
-      session.reported(plan.report, error === undefined ? answers : undefined)
-    }
-    this.options.slots.release(plan.granted.length)
-    const { work, workAt } = plan
-    work?.settle(error, outcomes.slice(workAt, workAt + work.commands.length))
-    if (error !== undefined) {
-      for (const task of plan.granted) machine.putBackReady(task.key)
-      for (const key of plan.expired) machine.putBackReady(key)
-      for (const schedule of plan.schedules) machine.putBackSchedule(schedule.key)
-      // The entry may have been applied anyway, leaving this node leases without attempts.
-      this.reconcile = true
-      return
-    }
-    // Only after success: if the outcome is unknown, sparing the sessions again is harmless.
-    if (plan.jumps !== undefined) this.jumps = plan.jumps
-    if (plan.grantAt < 0) return
-    const outcome = outcomes[plan.grantAt]
-    if (outcome === undefined || !outcome.ok) {
-      for (const task of plan.granted) machine.putBackReady(task.key)
-      return
-    }
-    // Only now: a refused grant means that the session has expired.
-    session.renewed(plan.startedMs)
-    for (const position of outcome.granted ?? []) {
-      const key = plan.granted[position]?.key
-      const task = key === undefined ? undefined : machine.readTask(key)
-      if (task !== undefined) session.start(task, machine.clockMs)
-    }
   }
 }

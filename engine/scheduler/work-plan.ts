@@ -3,8 +3,8 @@
 
 import type { Clock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'
-import type { CommandFields } from '#engine/shard/codec/command-codec'
-import type { Machine, Outcome, TaskRecord } from '#machine'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import type { Command, Machine, Outcome, TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
 
 export interface LeaderContext {
@@ -26,6 +26,11 @@ export interface WorkPlan {
   readonly bytes: number
   /** Receives one outcome per command, or the reason why the entry may not have been applied. */
   readonly settle: (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
+}
+
+/** A plan of a few small commands. */
+export function planOf(commands: readonly Command[], settle?: WorkPlan['settle']): WorkPlan {
+  return { commands: commands.map(commandToFields), bytes: 0, settle: settle ?? (() => {}) }
 }
 
 /** Several plans as one; undefined: there are none. */

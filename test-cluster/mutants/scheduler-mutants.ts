@@ -171,15 +171,15 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'standing-clock-forgotten',
     rule: 'LEADER-5',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'plan.jumps = withReading(this.jumps, reading, this.ttlMs)',
-    replace: '',
+    find: 'withReading(this.jumps, reading, this.ttlMs)',
+    replace: 'this.jumps',
     effect: 'sessions that were renewed while the clock stood end when it catches up',
   },
   {
     id: 'sparing-lost-with-entry',
     rule: 'LEADER-5',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'plan.jumps = jumps',
+    find: 'if (error === undefined) this.jumps = jumps',
     replace: 'this.jumps = jumps',
     effect: 'a new leader whose first entry is dropped sends again everything that runs',
   },
@@ -234,17 +234,16 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'dropped-grant-forgotten',
     rule: 'S-17',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: `      for (const task of plan.granted) machine.putBackReady(task.key)
-      for (const key of plan.expired)`,
-    replace: '      for (const key of plan.expired)',
+    find: 'for (const key of keys) machine.putBackReady(key)',
+    replace: 'if (error === undefined) for (const key of keys) machine.putBackReady(key)',
     effect: 'a task whose grant was dropped never fires',
   },
   {
     id: 'lost-grant-not-reconciled',
     rule: 'S-17',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: '      this.reconcile = true\n      return\n',
-    replace: '      return\n',
+    find: 'if (error !== undefined) this.reconcile = true',
+    replace: '',
     effect: 'a task whose grant was confirmed too late waits for a sweep',
   },
   {
@@ -259,11 +258,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'slots-released-twice',
     rule: 'S-14',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: `    this.options.slots.release(plan.granted.length)
-`,
-    replace: `    this.options.slots.release(plan.granted.length)
-    this.options.slots.release(plan.granted.length)
-`,
+    find: 'slots.release(keys.length)',
+    replace: 'slots.release(2 * keys.length)',
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',
   },
   {

@@ -7,6 +7,7 @@ import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
+import type { WorkPlan } from '../work-plan.ts'
 import { type PlannedStep, planStep, type StepBounds, stepLimits } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
@@ -26,12 +27,6 @@ export const scheduleDriverLimits = {
 const stepBytes = 96
 const itemBytes = 24
 
-export interface PlannedSchedules {
-  readonly commands: CommandFields[]
-  readonly bytes: number
-  readonly schedules: readonly ScheduleRecord[]
-}
-
 export interface ScheduleDriverOptions {
   readonly machine: () => Machine
   readonly clock: Clock
@@ -49,8 +44,8 @@ export class ScheduleDriver {
     this.options = options
   }
 
-  /** The returned schedules stay out of the due lane until their entry is settled. */
-  plan(asOfMs: number): PlannedSchedules {
+  /** The planned schedules stay out of the due lane until their entry is settled. */
+  plan(asOfMs: number): WorkPlan {
     const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
     const machine = this.options.machine()
     const commands: CommandFields[] = []
@@ -82,7 +77,11 @@ export class ScheduleDriver {
       runs += step.items.filter((item) => item.type === 'run').length
       looks += planned.looks
     }
-    return { commands, bytes, schedules }
+    const settle: WorkPlan['settle'] = (error) => {
+      if (error === undefined) return
+      for (const { key } of schedules) this.options.machine().putBackSchedule(key)
+    }
+    return { commands, bytes, settle }
   }
 
   /** SCHEDULE-8. */
