@@ -1,6 +1,6 @@
 // Maps a task to its circuit breaker, and an attempt's outcome to a health signal for it.
 
-import { addressOf } from '#engine/shard/spec-part'
+import { addressOf } from '#engine/shard/codec/spec-parts'
 import { type AttemptRecord, type FailureKind, joinKey, namespaceOf } from '#machine'
 import type { HostSignal } from './circuit-breaker.ts'
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
-import { splitSpec } from '#engine/shard/codec/webhook-spec'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { plainDefinition, type TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
 

@@ -9,7 +9,7 @@ import {
   type TaskState,
   terminalStates,
 } from '#machine'
-import { connectionOf, searchedPart } from './spec-part.ts'
+import { connectionOf, searchedPart } from './codec/spec-parts.ts'
 
 type IndexedPart = Pick<TaskRecord, 'state' | 'definition'>
 

@@ -2,7 +2,7 @@
 //   PAYLOAD-1. The sums always match the records on disk: both are written in one batch.
 
 import { namespaceOf, type RecordChange } from '#machine'
-import { payloadLengthOf } from './spec-part.ts'
+import { payloadLengthOf } from './codec/spec-parts.ts'
 
 export type NamespaceBytes = readonly (readonly [namespace: string, bytes: number])[]
 

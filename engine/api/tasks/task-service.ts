@@ -10,7 +10,7 @@ import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/local-shard'
-import { payloadLengthOf } from '#engine/shard/spec-part'
+import { payloadLengthOf } from '#engine/shard/codec/spec-parts'
 import { taskToWire } from '#engine/shard/task-output'
 import {
   type Command,

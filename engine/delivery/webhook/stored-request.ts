@@ -1,6 +1,6 @@
 // Makes a webhook's request from its stored target, with the defaults filled in.
 
-import { httpMethods, type WebhookTarget } from '#engine/shard/codec/webhook-spec'
+import { httpMethods, type WebhookTarget } from '#engine/shard/codec/spec-parts'
 import { apiLimits } from '#proto/limits'
 import type { Content, StoredWebhookRequest } from '../attempt.ts'
 

@@ -4,7 +4,7 @@
 
 import { Packr } from 'msgpackr'
 import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
-import { readWebhookTarget } from '#engine/shard/codec/webhook-spec'
+import { readWebhookTarget } from '#engine/shard/codec/spec-parts'
 import type { FailureKind } from '#machine'
 import type {
   AttemptReport,

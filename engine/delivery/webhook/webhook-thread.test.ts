@@ -9,7 +9,7 @@ import { type Clock, systemClock } from '#base/clock'
 import type { OpenCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signing-key'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { splitSpec } from '#engine/shard/codec/webhook-spec'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
 import { SessionDeadline } from '../lease-deadline.ts'
 import {

@@ -5,7 +5,7 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, type Codec, fieldsExcept, internalCodec, type MessageOutputs } from '#proto'
 
-export { httpMethods } from './webhook-spec.ts'
+export { httpMethods } from './spec-parts.ts'
 
 /** Exactly one is set. */
 export interface SpecTarget {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
-import { readWebhookTarget, splitSpec } from './webhook-spec.ts'
+import { addressOf, payloadLengthOf, readWebhookTarget, searchedPart, splitSpec } from './spec-parts.ts'
 
 const seed = 55
 const text = fc.string({ unit: 'grapheme', maxLength: 150 })
@@ -52,6 +52,9 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     const bytes = Buffer.from(encodeSpec(drawn))
     bytes[at % bytes.length] = byte
     const cut = bytes.subarray(0, bytes.length - (byte % 3))
+    // For indexes and limits, nothing throws.
+    assert.ok(payloadLengthOf(cut) <= cut.length)
+    assert.equal(typeof (searchedPart(cut).target + addressOf(cut).url), 'string')
     let views: Uint8Array[]
     try {
       const { webhook: target, payload } = splitSpec(cut)
@@ -70,4 +73,18 @@ test('a target is read anew when its bytes were changed in place', () => {
   assert.equal(readWebhookTarget(bytes).url, 'a')
   bytes[2] = 0x62
   assert.equal(readWebhookTarget(bytes).url, 'b')
+})
+
+function specTo(url: string): Buffer {
+  const webhook = { url, method: 0, headers: {} }
+  const spec = { target: { webhook }, payload: new Uint8Array(3), contentType: '' }
+  return Buffer.from(encodeSpec({ ...spec, labels: {}, metadata: {} }))
+}
+
+test('the target is that of the bytes as they are now, also where others lay before', () => {
+  const [first, second] = [specTo('http://one.example/a'), specTo('http://two.example/a')]
+  assert.equal(searchedPart(first).target, 'one.example')
+  first.set(second)
+  assert.equal(searchedPart(first).target, 'two.example')
+  assert.equal(searchedPart(specTo('http://one.example/a')).target, 'one.example')
 })
