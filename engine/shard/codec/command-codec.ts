@@ -34,7 +34,7 @@ export type CommandFields = readonly [number, ...unknown[]]
 export const result = layout<AttemptResult>({
   task: number,
   token: number,
-  outcome: oneOf(namesByCode(attemptOutcomes, 'command'), 'outcome'),
+  outcome: oneOf(namesByCode(attemptOutcomes, 'command'), 'reported outcome'),
   status: number,
   error: text,
   response: bytes,

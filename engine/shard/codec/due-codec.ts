@@ -7,7 +7,7 @@ import { flag, number, oneOf, optional, packr, recordLayout, text } from './layo
 
 const timerKind = oneOf(timerKinds, 'timer kind')
 
-const dueExtra = recordLayout<DueExtra>(4, {
+export const dueExtra = recordLayout<DueExtra>(4, {
   queue: text,
   fairnessKey: text,
   weight: number,

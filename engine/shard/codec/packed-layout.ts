@@ -18,7 +18,7 @@ type Path<T, Depth extends unknown[] = []> = Depth['length'] extends 3
  * A method of `PackedWriter`, or a list of texts or of packed values. A `repeatedText` is mostly
  * the one that was read last, an `expectedText` the context of `read`: that saves a string.
  */
-type Form = 'byte' | 'number' | 'compact' | 'bytes' | TextForm | 'texts' | { packing: object }
+type Form = 'byte' | 'number' | 'compact' | 'bytes' | TextForm | 'texts' | { packing: Declared }
 type TextForm = 'text' | 'repeatedText' | 'expectedText'
 
 export interface Packing<T, Context = never, Rest = unknown> {

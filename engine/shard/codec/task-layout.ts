@@ -94,7 +94,7 @@ const cause = recordLayout<CallbackCause>(4, {
 
 const released = recordLayout<ReleasedAttempt>(2, {
   token: number,
-  outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'outcome'),
+  outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'released outcome'),
 })
 
 const extra = recordLayout<TaskExtra>(9, {

@@ -1,0 +1,145 @@
+// Writes docs/internals/storage-layout-fields.md from the layouts in engine/shard/codec.
+
+import { commandLayouts } from '#engine/shard/codec/command-codec'
+import { dueExtra } from '#engine/shard/codec/due-codec'
+import { type Field, positionsOf, type RecordShape, type Shape } from '#engine/shard/codec/layout'
+import { forms, packedParts } from '#engine/shard/codec/packed-entry'
+import type { Declared } from '#engine/shard/codec/packed-layout'
+import { packedTask } from '#engine/shard/codec/packed-task'
+import { meta, reservationRecord, schedule } from '#engine/shard/codec/record-codec'
+import { rareParts, task } from '#engine/shard/codec/task-layout'
+import { code, type GeneratedPage, type Row, table, writePage } from './generated-page.ts'
+
+export const layoutsPage: GeneratedPage = {
+  path: 'internals/storage-layout-fields.md',
+  generator: 'list-layouts.ts',
+  render,
+}
+
+const records = { task, schedule, reservationRecord, meta, dueExtra, rareParts }
+
+function render(): string {
+  const parts = new Parts()
+  for (const [name, { shape }] of Object.entries(records)) parts.nameOf(shape, name)
+  const commands = Object.entries(commandLayouts).map(([name, { code: number, since, shape }]) => {
+    return [number, name + levelOf(since), parts.fieldsOf(shape as RecordShape, name)]
+  })
+  const arrays = parts.rows()
+  const entryParts = Object.entries(packedParts).flatMap(([name, { packing }]) =>
+    packedRows(`${forms[name as keyof typeof forms]}: ${name}`, packing),
+  )
+  const head = Object.entries(packedTask.headOffsets).map(([path, at]) => [at, code(path)])
+  return `
+# Stored fields
+
+The fields of [log entries and state records](storage-layout.md) in their stored order. The types in
+\`engine/machine/command.ts\`, \`records.ts\` and \`schedule-records.ts\` say what each one means.
+
+| notation | meaning |
+|---|---|
+| \`name: kind\` | the field is one of the arrays or codes below, a list \`[…]\` or a \`flag\` (0, 1) |
+| \`name?\` | optional: left off the end of the array, or else stored as the value after "or" (default: nil) |
+| level 10 | exists since that feature level; below it, a command with it is refused |
+| level 10, dropped | below that level, the command is proposed without it |
+
+## Commands
+
+${table(['code', 'command', 'fields'], commands)}
+
+## Arrays
+
+${table(['array', 'fields'], arrays)}
+
+## Codes
+
+${table(['code', 'values'], [...parts.codes])}
+
+## Parts of a packed entry
+
+A bit of \`flags\` says that its field is true, or is present. A list follows its length.
+
+${table(['form', 'fields'], entryParts)}
+
+## A packed task
+
+${table(['offset', 'field of the head'], head)}
+
+After the head, which has the lengths of the two lists:
+
+${table(['part', 'fields'], packedRows('task', packedTask.packing))}
+`
+}
+
+const levelOf = (since: number, more = ''): string => (since === 0 ? '' : ` (level ${since}${more})`)
+
+/** Collects the arrays and codes that fields refer to. An array is named after its first field. */
+class Parts {
+  readonly codes = new Map<string, string>()
+  readonly #names = new Map<RecordShape, string>()
+
+  /** The loop also visits the arrays that it finds. */
+  rows(): Row[] {
+    const rows: Row[] = []
+    for (const [shape, name] of this.#names) rows.push([code(name), this.fieldsOf(shape, name)])
+    return rows
+  }
+
+  nameOf(shape: RecordShape, wanted: string, owner = ''): string {
+    const isTaken = [...this.#names.values()].includes(wanted)
+    if (!this.#names.has(shape)) this.#names.set(shape, isTaken ? `${owner}.${wanted}` : wanted)
+    return this.#names.get(shape) ?? wanted
+  }
+
+  fieldsOf({ fields, note }: RecordShape, owner: string): string {
+    const one = (name: string): string => this.#fieldOf(fields[name] as Field, name, owner)
+    const stored = positionsOf(fields).filter(([name]) => name !== 'type')
+    const texts = stored.map((names) => names.map(one).join(' + '))
+    return texts.join(', ') + (note === undefined ? '' : `; ${note}`)
+  }
+
+  #fieldOf({ shape, optional }: Field, name: string, owner: string): string {
+    const kind = optional?.bit ? `bit ${optional.bit}` : this.#kindOf(shape, name, owner)
+    const none = optional?.none === undefined ? '' : ` or ${JSON.stringify(optional.none)}`
+    const level = levelOf(optional?.since ?? 0, optional?.isDroppable ? ', dropped' : '')
+    return code(`${name}${optional ? '?' : ''}${kind && `: ${kind}`}${none}`) + level
+  }
+
+  #kindOf(shape: Shape, name: string, owner: string): string {
+    switch (shape.type) {
+      case 'plain':
+      case 'constant':
+        return ''
+      case 'flag':
+        return 'flag'
+      case 'oneOf':
+        this.codes.set(code(shape.what), shape.names.map((one, at) => `${at} ${one}`).join(', '))
+        return shape.what
+      case 'list':
+        return `[${this.#kindOf(shape.item.shape, name.replace(/s$/, ''), owner) || '…'}]`
+      case 'orNone':
+        return `${this.#kindOf(shape.item.shape, name, owner) || 'number'} or ${shape.none}`
+      case 'union':
+        return Object.entries(shape.byType)
+          .map(([type, member]) => this.#kindOf(member.shape, `${type} ${name}`, owner))
+          .join(' or ')
+      case 'record':
+        return this.nameOf(shape, name, owner)
+    }
+  }
+}
+
+/** The row of a packing, and those of the items of its lists. */
+function packedRows(name: string, { flags, body }: Declared): Row[] {
+  const bits = flags.map((path, at) => `${1 << at} ${code(path)}`)
+  const items: Row[] = []
+  const fields = Object.entries(body).map(([path, form]) => {
+    if (typeof form === 'string') return code(`${path}: ${form.replace(/.+Text$/, 'text')}`)
+    const item = path.replace(/s$/, '')
+    items.push(...packedRows(code(item), form.packing))
+    return code(`${path}: [${item}]`)
+  })
+  if (bits.length > 0) fields.unshift(`\`flags: byte\` (${bits.join(', ')})`)
+  return [[name, fields.join(', ')], ...items]
+}
+
+if (import.meta.main) writePage(layoutsPage)
