@@ -2,7 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseWaitList, releasedFrom, releasedGroupOf, type WaitList, waitListKey } from './wait-list.ts'
+import {
+  parseWaitList,
+  releasedFrom,
+  releasedGroupOf,
+  type WaitList,
+  waitListKey,
+} from './wait-list.ts'
 
 const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T })[] } = {
   pause: ['/', 'work/', 'host/limit', 'n/q/work|a'].map((scope) => ({ type: 'pause', scope })),

@@ -6,7 +6,15 @@
 //       nobody would hear of it, and its schedule would skip later runs, until its turn came.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { ageBeginsMs, dueAtMs, isTooOld, isWaitList, missedStart, type TaskRecord, TimingWheel } from '#machine'
+import {
+  ageBeginsMs,
+  dueAtMs,
+  isTooOld,
+  isWaitList,
+  missedStart,
+  type TaskRecord,
+  TimingWheel,
+} from '#machine'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 

@@ -1,6 +1,13 @@
 // Wait lists of tasks for workers, one per queue, handler and priority, and their serving order.
 
-import { joinKey, siblingKey, type TaskRecord, waitListKey, type WorkerWaitList, workerWaitListsIn } from '#machine'
+import {
+  joinKey,
+  siblingKey,
+  type TaskRecord,
+  waitListKey,
+  type WorkerWaitList,
+  workerWaitListsIn,
+} from '#machine'
 import type { Interest } from './work-calls.ts'
 
 type Keyed = WorkerWaitList & { readonly key: string }

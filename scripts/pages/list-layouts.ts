@@ -37,8 +37,8 @@ The fields of [log entries and state records](storage-layout.md) in their stored
 
 | notation | meaning |
 |---|---|
-| \`name: kind\` | the field is one of the arrays or codes below, a list \`[…]\` or a \`flag\` (0, 1) |
-| \`name?\` | optional: left off the end of the array, or else stored as the value after "or" (default: nil) |
+| \`name: kind\` | one of the arrays or codes below, a list \`[…]\` or a \`flag\` (0, 1) |
+| \`name?\` | if absent, left off the end of the array; elsewhere nil, or the value after "or" |
 | level 10 | exists since that feature level; below it, a command with it is refused |
 | level 10, dropped | below that level, the command is proposed without it |
 
@@ -70,7 +70,8 @@ ${table(['part', 'fields'], packedRows('task', packedTask.packing))}
 `
 }
 
-const levelOf = (since: number, more = ''): string => (since === 0 ? '' : ` (level ${since}${more})`)
+const levelOf = (since: number, more = ''): string =>
+  since === 0 ? '' : ` (level ${since}${more})`
 
 /** Collects the arrays and codes that fields refer to. An array is named after its first field. */
 class Parts {
@@ -85,8 +86,9 @@ class Parts {
   }
 
   nameOf(shape: RecordShape, wanted: string, owner = ''): string {
-    const isTaken = [...this.#names.values()].includes(wanted)
-    if (!this.#names.has(shape)) this.#names.set(shape, isTaken ? `${owner}.${wanted}` : wanted)
+    const taken = [...this.#names.values()]
+    const free = [wanted, `${owner}.${wanted}`].find((name) => !taken.includes(name))
+    if (!this.#names.has(shape)) this.#names.set(shape, free ?? `${owner}.${wanted}s`)
     return this.#names.get(shape) ?? wanted
   }
 

@@ -204,7 +204,10 @@ test('a handler that no worker has, and a worker whose handlers hang', async (t)
   const { machine } = p.f.cluster.shard.replica
   // As the leader's matcher does.
   for (const { key } of machine.takeWork(10))
-    machine.holdReady(key, waitListKey({ type: 'work', queue: 'default/default', handler: 'sned', priority: 5 }))
+    machine.holdReady(
+      key,
+      waitListKey({ type: 'work', queue: 'default/default', handler: 'sned', priority: 5 }),
+    )
   assert.equal((await p.get('no-worker/default')).title, 'queue default has no worker')
   const worker = {
     namespace: 'default',

@@ -14,7 +14,23 @@ import type {
   HostWait,
 } from '#engine/delivery/circuit-breaker'
 import { hostOfTask, signalOf } from '#engine/delivery/host-of'
-import { type AttemptRecord, type BreakerWaitList, childKey, dueExtraOf, idOf, isSnoozed, isWaitList, joinKey, type Machine, missedStart, namespaceOf, parseWaitList, siblingKey, type TaskRecord, waitListKey } from '#machine'
+import {
+  type AttemptRecord,
+  type BreakerWaitList,
+  childKey,
+  dueExtraOf,
+  idOf,
+  isSnoozed,
+  isWaitList,
+  joinKey,
+  type Machine,
+  missedStart,
+  namespaceOf,
+  parseWaitList,
+  siblingKey,
+  type TaskRecord,
+  waitListKey,
+} from '#machine'
 import {
   joinReceivers,
   quietReceiver,

@@ -53,5 +53,8 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
     paused.delete(waitList)
     assert.equal(conditions.roomAt(waitList), Number.POSITIVE_INFINITY, waitList)
   }
-  assert.equal(conditions.roomAt(waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })), 0)
+  assert.equal(
+    conditions.roomAt(waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })),
+    0,
+  )
 })

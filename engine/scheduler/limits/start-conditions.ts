@@ -4,7 +4,15 @@
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
 import type { Holds } from '#engine/catalog/holds'
-import { type Machine, missedStart, parseWaitList, type TaskRecord, waitListKey, type WaitListType, waitListTypeOf } from '#machine'
+import {
+  type Machine,
+  missedStart,
+  parseWaitList,
+  type TaskRecord,
+  waitListKey,
+  type WaitListType,
+  waitListTypeOf,
+} from '#machine'
 import type { GrantLimits } from './grant-limits.ts'
 
 export interface StartCondition {
@@ -94,7 +102,9 @@ export function limitCondition(
     },
     roomAt: (waiting) => {
       const list = parseWaitList(waiting)
-      return list.type === 'limit' ? limits.roomAt(list.scope) - machine().releasedCount(waiting) : 0
+      return list.type === 'limit'
+        ? limits.roomAt(list.scope) - machine().releasedCount(waiting)
+        : 0
     },
   }
 }

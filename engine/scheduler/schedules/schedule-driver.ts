@@ -7,7 +7,6 @@ import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
-import type { WorkPlan } from '../work-plan.ts'
 import { type PlannedStep, planStep, type StepBounds, stepLimits } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
@@ -27,6 +26,13 @@ export const scheduleDriverLimits = {
 const stepBytes = 96
 const itemBytes = 24
 
+/** A `WorkPlan`. */
+export interface PlannedSchedules {
+  readonly commands: readonly CommandFields[]
+  readonly bytes: number
+  readonly settle: (error: Error | undefined) => void
+}
+
 export interface ScheduleDriverOptions {
   readonly machine: () => Machine
   readonly clock: Clock
@@ -45,7 +51,7 @@ export class ScheduleDriver {
   }
 
   /** The planned schedules stay out of the due lane until their entry is settled. */
-  plan(asOfMs: number): WorkPlan {
+  plan(asOfMs: number): PlannedSchedules {
     const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
     const machine = this.options.machine()
     const commands: CommandFields[] = []
@@ -77,7 +83,7 @@ export class ScheduleDriver {
       runs += step.items.filter((item) => item.type === 'run').length
       looks += planned.looks
     }
-    const settle: WorkPlan['settle'] = (error) => {
+    const settle = (error: Error | undefined): void => {
       if (error === undefined) return
       for (const { key } of schedules) this.options.machine().putBackSchedule(key)
     }

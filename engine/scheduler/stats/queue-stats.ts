@@ -3,7 +3,14 @@
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
-import { countedStates, isWaitList, joinKey, type Machine, type TaskState, workerWaitListsIn } from '#machine'
+import {
+  countedStates,
+  isWaitList,
+  joinKey,
+  type Machine,
+  type TaskState,
+  workerWaitListsIn,
+} from '#machine'
 import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
 
@@ -34,7 +41,9 @@ export function shardQueueStats(
   known: { readonly due: DueOfQueue; readonly rates: QueueRates; readonly reasons: WaitReasons },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = known.due
-  const forWorkers = workerWaitListsIn(machine.waitLists()).filter((list) => list.queue === joinKey(namespace, queue))
+  const forWorkers = workerWaitListsIn(machine.waitLists()).filter(
+    (list) => list.queue === joinKey(namespace, queue),
+  )
   return {
     counts: machine.countsOf(namespace, queue) ?? [],
     duePending: pending,

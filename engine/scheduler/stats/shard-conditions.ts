@@ -8,7 +8,18 @@ import { scheduleKeyOf } from '#engine/shard/ended-runs'
 import type { DueTally } from '#engine/shard/query/due-tally'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
-import { countedStates, idOf, joinKey, keyPrefix, type Machine, type MachineEvent, namespaceOf, parseWaitList, siblingKey, workerWaitListsIn } from '#machine'
+import {
+  countedStates,
+  idOf,
+  joinKey,
+  keyPrefix,
+  type Machine,
+  type MachineEvent,
+  namespaceOf,
+  parseWaitList,
+  siblingKey,
+  workerWaitListsIn,
+} from '#machine'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 import { FailureSamples, type QueueSamples } from './failure-samples.ts'
 import { type Missed, MissedTally } from './missed-tally.ts'

@@ -116,7 +116,10 @@ export function explainedHold(
   if (hold?.reason === 'ORDERING') return { ...hold, ahead: aheadOf(machine, task) }
   const list = parseWaitList(machine.heldAt(task.key) ?? '')
   if (hold === undefined || list.type !== 'host') return hold
-  return { ...hold, host: reasons.hostDelaysOf(list.queue).find(({ host }) => host === list.breaker) }
+  return {
+    ...hold,
+    host: reasons.hostDelaysOf(list.queue).find(({ host }) => host === list.breaker),
+  }
 }
 
 function aheadOf(machine: Machine, task: TaskRecord): TaskAhead | undefined {

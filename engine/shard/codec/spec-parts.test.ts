@@ -4,7 +4,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
-import { addressOf, payloadLengthOf, readWebhookTarget, searchedPart, splitSpec } from './spec-parts.ts'
+import {
+  addressOf,
+  payloadLengthOf,
+  readWebhookTarget,
+  searchedPart,
+  splitSpec,
+} from './spec-parts.ts'
 
 const seed = 55
 const text = fc.string({ unit: 'grapheme', maxLength: 150 })
