@@ -11,13 +11,11 @@ import {
   type ResultDetails,
 } from '#machine'
 import { attemptOutput, definition, reservation, resultDetailFields } from './definition-codec.ts'
-import { filterFields } from './field-levels.ts'
 import {
   bytes,
   type Codec,
   type Fields,
   flag,
-  type Introduction,
   layout,
   listOf,
   number,
@@ -181,9 +179,13 @@ type CommandLayout = Codec<Command, CommandFields> & Numbered
 const byType = new Map<string, CommandLayout>()
 const byCode: CommandLayout[] = []
 for (const [name, { code, since, ...fields }] of Object.entries(declared)) {
-  const type = { encode: () => code, decode: () => name, shape: { type: 'constant', value: name } }
-  const { encode, decode, shape } = layout<object>({ type, ...fields })
-  byCode[code] = { encode, decode, shape, code, since } as unknown as CommandLayout
+  const type = {
+    encode: () => code,
+    decode: () => name,
+    levelsIn: () => 1 << since,
+    shape: { type: 'constant', value: name },
+  }
+  byCode[code] = { ...layout<object>({ type, ...fields }), code, since } as unknown as CommandLayout
   byType.set(name, byCode[code])
 }
 export const commandLayouts = Object.fromEntries(byType) as Record<Command['type'], CommandLayout>
@@ -206,7 +208,7 @@ export function commandFromFields(fields: CommandFields): Command {
   )
 }
 
-const { CompleteAttempts, RenewSession, TouchLeases } = declared
+const { CreateTask, CompleteAttempts, RenewSession, TouchLeases } = declared
 const reportCodes = new Set([RenewSession.code, CompleteAttempts.code, TouchLeases.code])
 
 /** Whether all commands are reports of executors, for which no client waits. */
@@ -226,30 +228,30 @@ export function isWaitBegun(commands: readonly CommandFields[]): boolean {
 }
 
 const latestFormat = 3
-/** The format for the fields of a level. From level 9 on, entries are packed instead. */
-const formatByLevel: Readonly<Record<number, number>> = { 6: 2, 7: latestFormat }
 
-/** The lowest format that covers the commands: an older build stops there rather than diverge. */
-function formatOf(commands: readonly CommandFields[]): number {
-  let format = 1
-  const note = ({ since }: Pick<Introduction, 'since'>): boolean => {
-    format = Math.max(format, formatByLevel[since] ?? 1)
-    return true
-  }
-  for (const fields of commands) {
-    const known = byCode[fields[0]]
-    if (known === undefined) continue
-    const command = known.decode(fields)
-    filterFields(known.shape, command, note)
-    if (remembersHolder(command)) note({ since: 6 })
-  }
-  return format
+/** The feature levels of these commands and of their fields: level n is bit n. */
+export function levelsIn(commands: readonly CommandFields[]): number {
+  let levels = 0
+  for (const fields of commands) levels |= byCode[fields[0]]?.levelsIn(fields) ?? 0
+  return levels
 }
 
-/** No new field, but a new use of `memoryMs`. */
-function remembersHolder(command: Command): boolean {
-  if (command.type !== 'CreateTask' || command.memoryMs === undefined) return false
-  return command.reservation?.onConflict === 'RETURN_EXISTING'
+/**
+ * The lowest format that covers the commands: an older build stops there rather than diverge. Later
+ * levels need none, because their entries are packed.
+ */
+function formatOf(commands: readonly CommandFields[]): number {
+  const levels = levelsIn(commands)
+  if (levels & (1 << 7)) return latestFormat
+  return levels & (1 << 6) || commands.some(remembersHolder) ? 2 : 1
+}
+
+/** No field of level 6, but a use of `memoryMs` that came with it. */
+function remembersHolder(command: CommandFields): boolean {
+  if (command[0] !== CreateTask.code || command.length <= 5) return false
+  return (
+    Array.isArray(command[4]) && reservation.decode(command[4]).onConflict === 'RETURN_EXISTING'
+  )
 }
 
 export function encodeBatch(atMs: number, commands: readonly CommandFields[]): Uint8Array {

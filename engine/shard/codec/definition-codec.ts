@@ -78,6 +78,7 @@ const isSamePolicy = sameIn<RetryPolicy>(Object.keys(retryFields.shape.fields))
 const retry: Codec<RetryPolicy> = {
   encode: (policy) => (isSamePolicy(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
   decode: (stored) => (stored === 0 ? firstRetryPolicy : sharedPolicy(retryFields.decode(stored))),
+  levelsIn: (stored) => (stored === 0 ? 0 : retryFields.levelsIn(stored)),
   shape: {
     ...retryFields.shape,
     intern: sharedPolicy,

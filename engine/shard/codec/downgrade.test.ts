@@ -3,10 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { defined } from '#base/assert'
 import { SchedulerError } from '#engine/kernel/errors'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
+import { command as anyCommand } from '../testing/random-records.ts'
 import { type CommandFields, commandFromFields, commandToFields } from './command-codec.ts'
 import { downgrade } from './downgrade.ts'
 
@@ -61,4 +63,16 @@ test('TOPOLOGY-17: a later command, or a field that must not be dropped, is refu
   const owed = { type: 'StepSchedule', key: 'default/s', step } as const
   assert.match(older(owed, 9) as string, /^UPGRADE_NOT_FINALIZED: isOwed in StepSchedule is new/)
   for (const command of [raise, owed]) assert.deepEqual(older(command, 10), command)
+})
+
+test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares its call', () => {
+  // With it, all commands are decoded and searched. Without, the stored fields decide that.
+  const newer = commandToFields({ ...create, reservation: { ...reservation, maxWaitMs: 1 } })
+  const property = fc.property(anyCommand, (drawn) => {
+    const fields = commandToFields(drawn)
+    const [alone, together] = [downgrade([fields], 6), downgrade([fields, newer], 6)]
+    if (together instanceof SchedulerError) assert.deepEqual(alone, together)
+    else assert.deepEqual(alone, together.slice(0, 1))
+  })
+  fc.assert(property, { numRuns: 400, seed: 1 })
 })

@@ -8,10 +8,9 @@ import {
   commandFromFields,
   commandLayouts,
   commandToFields,
+  levelsIn,
 } from './command-codec.ts'
-import { filterFields, newestLevelIn } from './field-levels.ts'
-
-const newestLevel = newestLevelIn(Object.values(commandLayouts))
+import type { Field, Introduction, Shape } from './layout.ts'
 
 /**
  * The commands without the fields that came after `level`. If one of those must not be dropped, or
@@ -21,7 +20,8 @@ export function downgrade(
   commands: readonly CommandFields[],
   level: number,
 ): readonly CommandFields[] | SchedulerError {
-  if (level >= newestLevel) return commands
+  const highest = 31 - Math.clz32(levelsIn(commands))
+  if (highest <= level) return commands
   let tooNew: string | undefined
   const known = commands.map((fields) => {
     const command = commandFromFields(fields)
@@ -36,4 +36,33 @@ export function downgrade(
   if (tooNew === undefined) return known
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
   return new SchedulerError('UPGRADE_NOT_FINALIZED', `${tooNew} is new in this version: ${remedy}`)
+}
+
+type Keeps = (field: Introduction, name: string) => boolean
+type Properties = Readonly<Record<string, unknown>>
+
+/** A copy without the optional fields that are not kept, at any depth; or the value itself. */
+function filterFields<T>(shape: Shape, value: T, keeps: Keeps): T {
+  if (value === undefined) return value
+  if (shape.type === 'orNone') return filterFields(shape.item.shape, value, keeps)
+  if (shape.type === 'union') {
+    const member = shape.byType[(value as Properties)['type'] as string] as Field
+    return filterFields(member.shape, value, keeps)
+  }
+  if (shape.type === 'list') {
+    const items = value as readonly unknown[]
+    const kept = items.map((item) => filterFields(shape.item.shape, item, keeps))
+    return kept.every((item, at) => Object.is(item, items[at])) ? value : (kept as T)
+  }
+  if (shape.type !== 'record') return value
+  let result = value
+  for (const name in shape.fields) {
+    const field = shape.fields[name] as Field
+    const own = (value as Properties)[name]
+    if (own === undefined) continue
+    const isKept = field.optional === undefined || keeps(field.optional, name)
+    const kept = isKept ? filterFields(field.shape, own, keeps) : undefined
+    if (!Object.is(kept, own)) result = { ...result, [name]: kept }
+  }
+  return result
 }

@@ -15,6 +15,8 @@ export const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 export interface Codec<T, Stored = unknown> {
   readonly encode: (value: T) => Stored
   readonly decode: (stored: unknown) => T
+  /** The feature levels of the optional fields anywhere in a stored value: level n is bit n. */
+  readonly levelsIn: (stored: unknown) => number
   readonly shape: Shape
 }
 
@@ -69,10 +71,11 @@ export type Fields<T> = {
 }
 
 const same = <T>(value: unknown): T => value as T
+const noLevels = (): number => 0
 
 /** For values that msgpack stores as they are. */
 export const verbatim = <T>(shape: Shape = { type: 'plain' }): Codec<T> => {
-  return { encode: same, decode: same, shape }
+  return { encode: same, decode: same, levelsIn: noLevels, shape }
 }
 export const number = verbatim<number>()
 export const text = verbatim<string>()
@@ -80,6 +83,7 @@ export const bytes = verbatim<Uint8Array>()
 export const flag: Codec<boolean> = {
   encode: (on) => (on ? 1 : 0),
   decode: (stored) => stored === 1,
+  levelsIn: noLevels,
   shape: { type: 'flag' },
 }
 
@@ -92,6 +96,7 @@ export function oneOf<T extends string>(names: readonly T[], what: string): Code
       if (name !== undefined) return name
       throw new AssertionFailure(`a stored ${what} is known: ${code as number}`)
     },
+    levelsIn: noLevels,
     shape: { type: 'oneOf', names, what },
   }
 }
@@ -99,9 +104,11 @@ export function oneOf<T extends string>(names: readonly T[], what: string): Code
 export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
   const shape = { type: 'list', item } as const
   if (item.encode === same) return verbatim(shape)
+  const addLevels = (levels: number, one: unknown): number => levels | item.levelsIn(one)
   return {
     encode: (values) => values.map(item.encode),
     decode: (stored) => (stored as unknown[]).map(item.decode),
+    levelsIn: (stored) => (stored as unknown[]).reduce(addLevels, 0),
     shape,
   }
 }
@@ -111,6 +118,7 @@ export function orNone<T>(item: Codec<T>, none = 0): Codec<T | undefined> {
   return {
     encode: (value) => (value === undefined ? none : item.encode(value)),
     decode: (stored) => (stored === none ? undefined : item.decode(stored)),
+    levelsIn: (stored) => (stored === none ? 0 : item.levelsIn(stored)),
     shape: { type: 'orNone', item, none },
   }
 }
@@ -120,6 +128,7 @@ export function declaredBelow<T>(codec: () => Codec<T>): Codec<T> {
   return {
     encode: (value) => codec().encode(value),
     decode: (stored) => codec().decode(stored),
+    levelsIn: (stored) => codec().levelsIn(stored),
     get shape() {
       return codec().shape
     },
@@ -128,8 +137,9 @@ export function declaredBelow<T>(codec: () => Codec<T>): Codec<T> {
 
 /** An optional property. If it and all later ones are absent, it is left off the array. */
 export function optional<T>(codec: Codec<T>, presence: Presence): Optional<T> {
-  const { encode, decode, shape } = codec
-  return { encodePresent: encode, decode, shape, optional: presence }
+  assert(presence.since < 31, 'a feature level is a bit of an integer')
+  const { encode, ...rest } = codec
+  return { ...rest, encodePresent: encode, optional: presence }
 }
 
 /**
@@ -163,10 +173,10 @@ export function layout<T>(declared: NoInfer<Fields<T>>): Layout<T> {
   const source = `return {
     encode(value) { const stored = [${head.join()}]; ${tail.join(';')}; return stored },
     decode(stored) { const value = { ${required.join()} }; ${optionals.join(';')}; return value },
+    levelsIn: (stored) => ${parts.map((part) => part.levels).join(' | ')},
   }`
   const scope = Object.fromEntries(Object.entries(fields).map(([name, one]) => [`$${name}`, one]))
-  const { encode, decode } = compile<Layout<T>>(source, scope)
-  return { encode, decode, shape: { type: 'record', fields } }
+  return { ...compile<Layout<T>>(source, scope), shape: { type: 'record', fields } }
 }
 
 /** Runs source code that is built from declared names only, never from data. */
@@ -185,32 +195,40 @@ export function positionsOf(fields: RecordShape['fields']): string[][] {
   return positions
 }
 
-/** The source code that writes and reads one position. */
+/** The source code that writes, reads and examines one position. */
 function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: number) {
   const [name = ''] = names
   const declared = fields[name] as Field & Partial<Codec<unknown>>
   const [field, value, stored] = [`$${name}`, `value.${name}`, `stored[${at}]`]
   const isVerbatim = declared.decode === same
   const decoded = isVerbatim ? stored : `${field}.decode(${stored})`
+  const within = declared.levelsIn === noLevels ? '0' : `${field}.levelsIn(${stored})`
   if (declared.optional === undefined) {
-    return { write: isVerbatim ? value : `${field}.encode(${value})`, read: `${name}: ${decoded}` }
+    const write = isVerbatim ? value : `${field}.encode(${value})`
+    return { write, read: `${name}: ${decoded}`, levels: within }
   }
   if (declared.optional.bit !== undefined) {
-    const bits = names.map((one) => [`value.${one}`, fields[one]?.optional?.bit] as const)
+    const bits = names.map((one) => ({
+      of: `value.${one}`,
+      ...(fields[one]?.optional as Presence),
+    }))
     return {
-      isPresent: bits.map(([one]) => `${one} === true`).join(' || '),
-      write: bits.map(([one, bit]) => `(${one} === true ? ${bit} : 0)`).join(' | '),
-      read: bits.map(([one, bit]) => `if (${stored} & ${bit}) ${one} = true`).join(';'),
+      isPresent: bits.map(({ of }) => `${of} === true`).join(' || '),
+      write: bits.map(({ of, bit }) => `(${of} === true ? ${bit} : 0)`).join(' | '),
+      read: bits.map(({ of, bit }) => `if (${stored} & ${bit}) ${of} = true`).join(';'),
+      levels: bits.map(({ bit, since }) => `(${stored} & ${bit} ? ${1 << since} : 0)`).join(' | '),
     }
   }
   const none = JSON.stringify(declared.optional.none ?? null)
   const isNone = declared.optional.isNone
     ? `${field}.optional.isNone(${stored}, stored)`
     : `${stored} === ${none}`
+  const isStored = `${stored} !== undefined && !(${isNone})`
   return {
     isPresent: `${value} !== undefined`,
     write: `${value} === undefined ? ${none} : ${field}.encodePresent(${value})`,
-    read: `if (${stored} !== undefined && !(${isNone})) ${value} = ${decoded}`,
+    read: `if (${isStored}) ${value} = ${decoded}`,
+    levels: `(${isStored} ? ${1 << declared.optional.since} | ${within} : 0)`,
   }
 }
 
@@ -218,11 +236,4 @@ function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: n
 export function sameIn<T>(paths: readonly string[]): (a: T, b: T) => boolean {
   const tests = paths.map((path) => `a.${path} === b.${path}`)
   return compile(`return (a, b) => a === b || (${tests.join(' && ')})`, {})
-}
-
-/** The codecs and fields directly within a shape. */
-export function partsOf(shape: Shape): Field[] {
-  if (shape.type === 'record') return Object.values(shape.fields)
-  if (shape.type === 'union') return Object.values(shape.byType)
-  return 'item' in shape ? [shape.item] : []
 }

@@ -57,6 +57,7 @@ const scheduleCallback: Codec<ScheduleCallback> = {
     const [failures, rest] = stored as [number, unknown]
     return { ...callback.decode(rest), failures }
   },
+  levelsIn: (stored) => callback.levelsIn((stored as unknown[])[1]),
   shape: {
     type: 'record',
     fields: { failures: number, ...callbackFields } satisfies Fields<ScheduleCallback>,
@@ -153,6 +154,7 @@ const item: Codec<StepItem> = {
     (stored as unknown[]).length < 5
       ? { type: 'run', ...runItem.decode(stored) }
       : { type: 'skip', ...skipItem.decode(stored) },
+  levelsIn: (stored) => ((stored as unknown[]).length < 5 ? runItem : skipItem).levelsIn(stored),
   shape: { type: 'union', byType: { run: runItem, skip: skipItem } },
 }
 
