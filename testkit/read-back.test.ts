@@ -41,6 +41,17 @@ test('the SDK reads back progress, errors and templates, and knows the admin por
   const read = [worker?.handler, Buffer.from(payload).toString(), retry?.maxAttempts]
   assert.deepEqual(read, ['bill', 'gold', 4])
 
+  const callback = {
+    events: ['CONSECUTIVE_FAILURES'],
+    consecutiveFailures: 2,
+    worker: { handler: 'tell' },
+  } as const
+  const changes = { retentionMaxCount: 7, retentionMsByState: { FAILED: 3_600_000 } }
+  const changed = await client.schedules.update('s', { ...changes, callbacks: [callback] })
+  const { retentionMaxCount, retentionMsByState, callbacks } = changed
+  assert.deepEqual({ retentionMaxCount, retentionMsByState }, changes)
+  assert.deepEqual(callbacks[0]?.worker, callback.worker)
+
   const warned: string[] = []
   const onWarning = ({ code }: { code: string }): number => warned.push(code)
   using watchful = new SchedulerClient({ endpoints: [schedd.endpoint], onWarning })
