@@ -2,9 +2,34 @@
 //   OUTBOX-4. A task's payload has the bytes that its row has. Parsing it and writing it again
 //       would round a 64-bit id.
 
+import { apiLimits, namePatterns } from '../proto/limits.ts'
 import { invalidArgument, SchedulerError } from './errors.ts'
 import { payloadOf } from './field-codecs.ts'
 import type { TaskInput } from './generated/types.ts'
+
+/** The usual mistakes that `createTask` leaves to the server, whose refusal would come too late. */
+export function checkLimits(task: TaskInput): void {
+  const names = [
+    ['taskId', task.taskId, namePatterns.taskId],
+    ['queue', task.queue, namePatterns.queueId],
+    ['worker.handler', task.worker?.handler, namePatterns.handler],
+  ] as const
+  for (const [field, name, pattern] of names) {
+    if (name && !pattern.test(name)) throw invalidArgument(field, `must match ${pattern.source}`)
+  }
+  const { priority = 0, ifExists = 'FAIL' } = task
+  if (ifExists !== 'FAIL' && !task.taskId) throw invalidArgument('ifExists', 'needs a taskId')
+  if (priority < 0 || priority > apiLimits.priorityMax) {
+    throw invalidArgument('priority', `must be 0 to ${apiLimits.priorityMax}`)
+  }
+  if (task.at !== undefined && task.delayMs !== undefined) {
+    throw invalidArgument('delayMs', 'and at are two times: give one')
+  }
+  if (payloadOf(task).payload.length > apiLimits.payloadBytesMax) {
+    const fix = 'store it elsewhere, and send a reference'
+    throw invalidArgument('payload', `is longer than 1 MiB: ${fix}`)
+  }
+}
 
 export function storedTask(task: TaskInput): string {
   const { payload, at, ...others } = task

@@ -122,6 +122,39 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.countTasks()).count, before + 155)
   },
 
+  'a row keeps or replaces a task, and has its retry waits and callbacks': async (outbox) => {
+    const { client, connect } = outbox
+    const worker = { handler: 'later' }
+    const task = { taskId: 'natural', worker, delayMs, retry: { waitsMs: [1_000, 60_000] } }
+    const callbacks = [{ events: ['DEAD_LETTER'], worker }] as const
+    await transaction(outbox, [
+      { ...task, priority: 1 },
+      { ...task, priority: 2, ifExists: 'REPLACE', callbacks },
+      { ...task, priority: 3, ifExists: 'KEEP' },
+    ])
+    assert.equal((await createOutboxRelay({ connect, client }).forward()).doneCount, 3)
+    const stored = await client.getTask('natural')
+    assert.equal(stored.priority, 2)
+    assert.deepEqual(stored.retry?.waitsMs, task.retry.waitsMs)
+    assert.deepEqual(stored.callbacks[0]?.worker, worker)
+    await client.deleteTask('natural', { force: true })
+  },
+
+  'the usual mistakes are refused at the write': async (outbox) => {
+    const wrong: Readonly<Record<string, TaskInput>> = {
+      taskId: { taskId: 'a b' },
+      queue: { queue: 'a/b' },
+      ifExists: { ifExists: 'KEEP' },
+      priority: { priority: 10 },
+      delayMs: { at: new Date(), delayMs },
+      payload: { payload: new Uint8Array(2 ** 20 + 1) },
+    }
+    for (const [field, task] of Object.entries(wrong)) {
+      const written = enqueueTasks(outbox.pool, [{ ...task, webhook: outbox.webhook }])
+      await assert.rejects(written, new RegExp(`${field}: `))
+    }
+  },
+
   // If it broke, one task that nobody can take would hold up all behind it (OUTBOX-3).
   'what is refused stays with its reason, and stops nobody': async (outbox) => {
     const { client, webhook, connect } = outbox

@@ -5,6 +5,7 @@
 """
 
 from schedd._async.client import AsyncClient
+from schedd._dedupe import dedupe
 from schedd._errors import FieldViolation, SchedulerError, TryAgain
 from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
@@ -53,4 +54,5 @@ __all__ = [
     "WorkerOptions",
     "WorkerTask",
     "__version__",
+    "dedupe",
 ]

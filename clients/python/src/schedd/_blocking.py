@@ -29,10 +29,14 @@ Interruption = KeyboardInterrupt
 
 def run_handler(handler: Callable[[], T], seconds: float) -> T:
     """Nothing can interrupt a thread, so the handler has to keep to its time by itself."""
-    returned = handler()
+    return returned_by(handler())
+
+
+def returned_by(returned: T) -> T:
+    """The result of a handler's call. A coroutine's work has not even begun."""
     if inspect.iscoroutine(returned):
         returned.close()
-        raise TypeError("the handler is a coroutine function: use AsyncReceiver")
+        raise TypeError("the handler is a coroutine function: use AsyncReceiver, or an async store")
     return returned
 
 

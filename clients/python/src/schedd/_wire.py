@@ -145,6 +145,13 @@ def parse_time(text: str) -> datetime:
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
+def ms_of(value: Union[datetime, timedelta]) -> int:
+    """Milliseconds, of a time since 1970. Rounded up, so that a task is never early."""
+    epoch = datetime(1970, 1, 1, tzinfo=timezone.utc)
+    span = value - epoch if isinstance(value, datetime) else value
+    return -(-span // timedelta(milliseconds=1))
+
+
 def without_unset(json: Any) -> Any:
     """Drops the members that are None, at every depth."""
     if isinstance(json, list):

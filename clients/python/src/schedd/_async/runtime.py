@@ -37,6 +37,11 @@ async def run_handler(handler: Callable[[], Awaitable[T]], seconds: float) -> T:
     return await asyncio.wait_for(awaited(returned), seconds)
 
 
+async def returned_by(returned: Awaitable[T]) -> T:
+    """The result of a handler's call, also of a plain function."""
+    return await awaited(returned) if inspect.isawaitable(returned) else returned
+
+
 async def awaited(work: Awaitable[T]) -> T:
     """A handler that forgets an `await` returns a coroutine, whose work has not even begun."""
     result = await work

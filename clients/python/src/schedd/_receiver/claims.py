@@ -104,7 +104,7 @@ class Statements(NamedTuple):
 
 def postgres_statements(table: str, keep: timedelta) -> Statements:
     """The table and the locks are those of the TypeScript store, so that both can share them."""
-    _check_table(table)
+    check_table(table)
     expiry = f"now() + interval '{keep.total_seconds():f} seconds'"
     return Statements(
         schema=[
@@ -128,7 +128,7 @@ def postgres_statements(table: str, keep: timedelta) -> Statements:
 
 def sqlite_statements(table: str, keep: timedelta) -> Statements:
     """SQLite has one writer at a time, so the claim needs no lock of its own."""
-    _check_table(table)
+    check_table(table)
     now = "julianday('now')"
     return Statements(
         schema=_schema(table, "real"),
@@ -162,7 +162,7 @@ def _on_conflict(now: str) -> str:
             or (known.answer is null and known.token <= excluded.token)"""
 
 
-def _check_table(table: str) -> None:
+def check_table(table: str) -> None:
     """The name is interpolated into SQL."""
     if not re.fullmatch(r"[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?", table):
         raise ValueError(f"table: {table!r} is not a plain name in lower case")

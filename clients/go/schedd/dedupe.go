@@ -1,0 +1,134 @@
+package schedd
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"schedd.invalid/schedd.git/clients/go/webhook"
+)
+
+// DedupeOptions are the options of [DedupeHandler].
+type DedupeOptions struct {
+	// Scope is a prefix for the keys, for when namespaces or clusters share a store.
+	Scope string
+	// Wait is how long an attempt waits for another that is still running. Default 10 seconds.
+	Wait time.Duration
+}
+
+// DedupeHandler makes a handler succeed at most once per task; later attempts get its result.
+//
+// With a [webhook.PostgresStore], tx is the transaction that records the result: write through it,
+// and do not commit it. It rolls back if the handler fails or ctx ends. Workers in Go, Python and
+// TypeScript can share a store.
+func DedupeHandler(
+	store webhook.Store,
+	options DedupeOptions,
+	handle func(ctx context.Context, job *Job, tx *sql.Tx) (result any, err error),
+) Handler {
+	return func(ctx context.Context, job *Job) (any, error) {
+		// The first task of an id is stored under the id. One that gets the id later, when it is
+		// free again, has a key of its own. A retry looks there first, since the id may be forgotten
+		// by now. The keys are those of sdk/worker-dedupe.ts.
+		idKey := options.Scope + job.IdempotencyKey
+		ownKey, createdMs := idKey+"/undefined", int64(0)
+		// An occurrence has its time in its id, and stays the same if a restore makes it again.
+		if job.Task.ScheduleID == "" && !job.Task.CreateTime.IsZero() {
+			createdMs = job.Task.CreateTime.UnixMilli()
+			ownKey = fmt.Sprint(idKey, "/", createdMs)
+		}
+		work := func(tx *sql.Tx) (string, bool, error) {
+			result, err := handle(ctx, job, tx)
+			// After the end of ctx, another attempt may have the task.
+			if err = cmp.Or(err, context.Cause(ctx)); err != nil {
+				return "", false, err
+			}
+			return storedResultOf(result, createdMs), true, nil
+		}
+		doNothing := func(*sql.Tx) (string, bool, error) { return "", false, nil }
+		once := func(key string, work webhook.Work) (*storedResult, error) {
+			return awaitTurn(ctx, cmp.Or(options.Wait, 10*time.Second), func() (string, error) {
+				return store.Once(ctx, key, job.FencingToken, work)
+			})
+		}
+
+		var stored *storedResult
+		var err error
+		if job.Attempt > 1 && createdMs != 0 {
+			stored, err = once(ownKey, doNothing)
+		}
+		if err == nil && stored == nil {
+			stored, err = once(idKey, work)
+		}
+		if err == nil && stored.CreatedMs != 0 && stored.CreatedMs != createdMs {
+			stored, err = once(ownKey, work)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return stored.result(), nil
+	}
+}
+
+// awaitTurn asks a store again while another attempt holds the key. An empty answer gives nil.
+func awaitTurn(ctx context.Context, wait time.Duration, ask func() (string, error)) (stored *storedResult, _ error) {
+	giveUpAt := time.Now().Add(wait)
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
+		answer, err := ask()
+		if !errors.Is(err, webhook.ErrBusy) {
+			if err == nil && answer != "" {
+				err = json.Unmarshal([]byte(answer), &stored)
+			}
+			return stored, err
+		}
+		if time.Until(giveUpAt) < pause {
+			return nil, RetryAfter(time.Second, err)
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// storedResult is a handler's result as the stores of all languages hold it.
+type storedResult struct {
+	// CreatedMs tells tasks with the same id apart. An answer without it counts for all of them.
+	CreatedMs int64           `json:"createdMs,omitempty"`
+	Value     json.RawMessage `json:"value,omitempty"`
+	Bytes     *[]byte         `json:"base64,omitempty"`
+}
+
+// storedResultOf cannot fail, because that would roll back completed work.
+func storedResultOf(result any, createdMs int64) string {
+	stored := storedResult{CreatedMs: createdMs}
+	if data, isBytes := result.([]byte); isBytes {
+		data = append([]byte{}, data...) // Nil would be null.
+		stored.Bytes = &data
+	} else if result != nil {
+		var err error
+		if stored.Value, err = marshalSafely(result); err != nil {
+			stored.Value, _ = json.Marshal("the result was left out: " + err.Error())
+		}
+	}
+	answer, _ := json.Marshal(stored)
+	return string(answer)
+}
+
+func (s *storedResult) result() any {
+	var text string
+	switch {
+	case s.Bytes != nil:
+		return *s.Bytes
+	case len(s.Value) == 0:
+		return nil
+	case s.Value[0] == '"' && json.Unmarshal(s.Value, &text) == nil:
+		return text
+	}
+	return s.Value
+}

@@ -1,0 +1,38 @@
+"""Idempotent worker handlers, built on the stores of the webhook receiver."""
+
+import inspect
+from collections.abc import Callable
+from datetime import timedelta
+from typing import Any, TypeVar, Union, cast
+
+from schedd._async.once import AsyncOnce
+from schedd._async.stores import AsyncStore
+from schedd._sync.once import Once
+from schedd._sync.stores import Store
+from schedd._worker.task import WorkerTask
+
+Context = TypeVar("Context")
+
+
+def dedupe(
+    handler: Callable[[WorkerTask, Context], object],
+    store: Union[Store[Context], AsyncStore[Context]],
+    *,
+    scope: str = "",
+    wait_timeout: timedelta = timedelta(seconds=10),
+) -> Callable[[WorkerTask], Any]:
+    """Wraps a handler so that it succeeds at most once per task; later attempts get its result.
+
+    Args:
+        handler: Gets the task and the store's context. With PostgreSQL that is the transaction
+            which records the result: write through it, and leave the commit to the store. It rolls
+            back if the handler raises or is told to stop.
+        store: From `schedd.receiver`. A coroutine function needs an async one.
+        scope: A prefix for the keys, for when namespaces or clusters share a store.
+        wait_timeout: How long an attempt waits for another that is still running.
+    """
+    if inspect.iscoroutinefunction(store.once):
+        return AsyncOnce(cast(Any, handler), cast(Any, store), scope, wait_timeout).run
+    if inspect.iscoroutinefunction(handler):
+        raise TypeError("the handler is a coroutine function: give it an async store")
+    return Once(handler, cast(Store[Context], store), scope, wait_timeout).run

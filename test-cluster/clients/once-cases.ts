@@ -1,0 +1,202 @@
+// What the outbox's writer and the worker's dedupe of each language have to do, with PostgreSQL, a
+// real node, and TypeScript's relay and dedupe as their partners.
+// A program finds them by DATABASE_URL and ENDPOINT, and has one of these as its last argument:
+//   write             makes the outbox, rolls a task back, tries wrong ones, commits the three of
+//                     `expected`, and prints their ids
+//   work              runs the handler `charge` once per task, in the scope `shop/`: it inserts the
+//                     payload into `effects`, and returns `{ by: ARGUMENT }`
+//   die-in-handler    the same, with a SIGKILL after the insert
+//   die-after-commit  the same, with a SIGKILL before the report
+
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import type { TestContext } from 'node:test'
+import { promisify } from 'node:util'
+import { Pool, type PoolClient } from 'pg'
+import {
+  createOutboxRelay,
+  dedupe,
+  RetryAfter,
+  type SchedulerClient,
+  type TaskInput,
+  Worker,
+} from '#sdk'
+import { postgresStore, postgresStoreSchema } from '../../sdk/receiver/index.ts'
+import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
+import { startPostgres } from '../servers/postgresql.ts'
+import { serverFor } from '../servers/server-for.ts'
+
+export interface Program {
+  readonly command: string
+  readonly args: readonly string[]
+  readonly env: NodeJS.ProcessEnv
+}
+
+interface Setting extends Program {
+  readonly client: SchedulerClient
+  readonly pool: Pool
+}
+
+const timeoutMs = 90_000
+const url = 'http://127.0.0.1:9/'
+
+const expected: readonly TaskInput[] = [
+  {
+    webhook: { url, method: 'PUT', headers: { x_one: '1' }, unsigned: true },
+    payload: Buffer.from(String.raw`{"id":1234567890123456789,"text":"é\u0000%s"}`),
+    contentType: 'application/json',
+    // The programs give a part of a millisecond.
+    at: Date.UTC(new Date().getUTCFullYear() + 2, 0, 1) + 1,
+    priority: 3,
+    labels: { snake_case: 'kept' },
+    metadata: { target: 'kept' },
+    retry: {
+      maxAttempts: 4,
+      waitsMs: [1_000, 86_400_000],
+      jitter: 0,
+      rules: [{ statuses: [[500, 503]], kinds: ['HTTP_STATUS'], action: 'FAIL' }],
+    },
+    startDeadlineMs: 60_000,
+    attemptTimeoutMs: 1_500,
+    deliveryGuarantee: 'AT_LEAST_ONCE',
+    retentionMs: 3_600_000,
+    callbacks: [
+      {
+        events: ['DEAD_LETTER', 'MISSED'],
+        worker: { handler: 'full:failure' },
+        includePayload: true,
+      },
+    ],
+    concurrencyKey: 'customer',
+    fairness: { key: 'tenant', weight: 2 },
+  },
+  {
+    worker: { handler: 'keyed' },
+    payload: Buffer.of(0, 255),
+    contentType: 'application/octet-stream',
+    delayMs: 3_600_000,
+    dedupe: { key: 'key', windowMs: 60_000, onConflict: 'RETURN_EXISTING' },
+    jitter: { maxMs: 1_000, mode: 'RANDOM' },
+  },
+  { worker: { handler: 'a' }, payload: '42' },
+]
+
+export async function checkOnce(t: TestContext, program: Program): Promise<void> {
+  const postgres = await serverFor(t, startPostgres)
+  if (postgres === undefined) return
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  await cluster.start()
+  const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}/?sslmode=disable`
+  const env = { ...program.env, DATABASE_URL, ENDPOINT: cluster.nodes[0]?.admin }
+  const pool = new Pool({ connectionString: DATABASE_URL })
+  const setting = { ...program, env, pool, client: clientFor(t, cluster) }
+  try {
+    await pool.query(`${postgresStoreSchema()} create table effects (name text)`)
+    await t.test('committed rows become tasks, and no others', () => checkOutbox(setting))
+    await t.test('a killed worker leaves one row for each task', (t) => checkDedupe(t, setting))
+  } finally {
+    await pool.end()
+  }
+}
+
+async function checkOutbox({ command, args, env, client, pool }: Setting): Promise<void> {
+  // The row replaces it.
+  await client.createTask({ taskId: 'full', worker: { handler: 'earlier' } })
+  const { stdout } = await promisify(execFile)(command, [...args, 'write'], { env })
+  const [fullId = '', keyedId, textId = ''] = stdout.trim().split(',')
+  assert.deepEqual([fullId, keyedId], ['full', ''])
+  const relay = createOutboxRelay({ client, connect: () => pool.connect() })
+  assert.deepEqual(await relay.forward(), { doneCount: expected.length, left: [] })
+  assert.equal((await pool.query('select * from schedd_outbox')).rowCount, 0)
+  await assert.rejects(client.getTask('undone'), { code: 'TASK_NOT_FOUND' })
+
+  const { tasks } = await client.call('ListTasks', {})
+  const keyed = tasks.find(({ taskId }) => taskId !== fullId && taskId !== textId)
+  for (const [at, taskId] of [fullId, keyed?.taskId ?? '', textId].entries()) {
+    const input = expected[at] as TaskInput
+    const definitionOf = async (id: string): Promise<object> => {
+      const fields = Object.entries(await client.getTask(id))
+      const varies = /^(taskId|etag|version|state|blockedBy)$|Time$/
+      const isKept = (name: string) => (name === 'scheduleTime' ? input.at : !varies.test(name))
+      return Object.fromEntries(fields.filter(([name]) => isKept(name)))
+    }
+    const forwarded = await definitionOf(taskId)
+    // This frees its dedupe key.
+    await client.deleteTask(taskId, { force: true })
+    assert.deepEqual(forwarded, await definitionOf((await client.createTask(input)).taskId))
+  }
+}
+
+async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
+  const { command, args, env, client, pool } = setting
+  const start = (role: string) => {
+    const program = spawn(command, [...args, role], { env, stdio: ['ignore', 'ignore', 'inherit'] })
+    t.after(() => program.kill('SIGKILL'))
+    return program
+  }
+  const dies = async (role: string): Promise<void> =>
+    assert.deepEqual(await within(timeoutMs, role, once(start(role), 'exit')), [null, 'SIGKILL'])
+  const create = (taskId: string, payload = taskId) =>
+    client.createTask({ taskId, payload, worker: { handler: 'charge' }, retry: quickly })
+  const authorOf = async (taskId: string): Promise<unknown> => {
+    assert.equal((await client.waitTask(taskId, { timeoutMs })).state, 'COMPLETED')
+    const { result } = await client.getTask(taskId)
+    return (JSON.parse(Buffer.from(result?.data ?? []).toString()) as { by: string }).by
+  }
+  const effects = async (): Promise<string[]> =>
+    (await pool.query<{ name: string }>('select * from effects order by 1')).rows.map((r) => r.name)
+
+  await create('killed')
+  await dies('die-in-handler')
+  assert.deepEqual(await effects(), [])
+  await dies('die-after-commit')
+  assert.deepEqual(await effects(), ['killed'])
+  await whileNodeWorks(setting, async () => {
+    assert.equal(await authorOf('killed'), 'die-after-commit')
+    // The second task of an id has a key of its own. Node commits it, and does not complete it.
+    await client.deleteTask('killed')
+    await create('killed', 'reused by Node')
+    await client.waitTask('killed', { timeoutMs, states: ['RETRYING'] })
+  })
+
+  start('work')
+  await client.runTask('killed')
+  assert.equal(await authorOf('killed'), 'Node')
+  await client.deleteTask('killed')
+  await create('killed', 'reused again')
+  assert.equal(await authorOf('killed'), 'work')
+
+  await pool.query(`insert into schedd_done values ('shop/stale', 1e15, null, 'infinity')`)
+  const retry = { maxAttempts: 1 }
+  await client.createTask({ taskId: 'stale', payload: '-', worker: { handler: 'charge' }, retry })
+  const { lastError } = await client.waitTask('stale', { timeoutMs })
+  assert.match(lastError?.message ?? '', /a later attempt has come/)
+  assert.deepEqual(await effects(), ['killed', 'reused again', 'reused by Node'])
+}
+
+const quickly = { minBackoffMs: 100, maxBackoffMs: 100 }
+
+/** The worker fails a task that it has done itself, and puts its retry off. */
+async function whileNodeWorks({ client, pool }: Setting, body: () => Promise<void>): Promise<void> {
+  const charge = dedupe<PoolClient, string, { by: string }>(
+    async ({ payload }, _, transaction) => {
+      await transaction.query('insert into effects values ($1)', [payload])
+      return { by: 'Node' }
+    },
+    postgresStore({ connect: () => pool.connect() }),
+    { scope: 'shop/' },
+  )
+  const failing: typeof charge = async (task, context) => {
+    const result = await charge(task, context)
+    if (result.by === 'Node') throw new RetryAfter(timeoutMs, 'the report is lost')
+    return result
+  }
+  const worker = new Worker({ client, handlers: { charge: failing } })
+  await worker.start()
+  try {
+    await body()
+  } finally {
+    await worker.stop()
+  }
+}
