@@ -12,6 +12,8 @@ export interface BenchArguments {
   readonly repeat: number
   readonly batch: boolean
   readonly archive: boolean
+  /** Each repetition is a pair of runs, with and without the archive. */
+  readonly paired: boolean
   readonly json: string | undefined
   readonly profile: string | undefined
   readonly directory: string
@@ -42,6 +44,7 @@ export const usage = `npm run bench -- [name…] [options]
   --against VERSION  queries: fills a cluster of this release too, and asks both in turn
   --no-batch         single: every createTask travels alone
   --archive          with continuous, encrypted backup to a local S3 server
+  --paired           with --archive: alternates with runs without it, and prints the ratios
   --json FILE        writes everything that was measured
   --profile DIR      nodes write CPU profiles into DIR; a summary is printed
   --node-argument A  for the nodes' JavaScript engine, e.g. --max-semi-space-size=64; repeatable
@@ -62,6 +65,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
       `--peer: there is no ${unknown.join(', ')}; there are ${peerIds.join(', ')}`,
     )
   }
+  if (values.paired && !values.archive) throw new UsageError('--paired: goes with --archive')
   const peers = values.peers ? peerIds : values.peer
   return {
     peers,
@@ -73,6 +77,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     repeat: positive('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
     batch: values.batch,
     archive: values.archive,
+    paired: values.paired,
     json: values.json,
     profile: values.profile,
     directory: values.directory,
@@ -96,6 +101,7 @@ function parsed(args: readonly string[]) {
         against: { type: 'string' },
         batch: { type: 'boolean', default: true },
         archive: { type: 'boolean', default: false },
+        paired: { type: 'boolean', default: false },
         json: { type: 'string' },
         profile: { type: 'string' },
         'node-argument': { type: 'string', multiple: true, default: [] },

@@ -66,10 +66,14 @@ async function main(): Promise<number> {
     measured.push({ name: micro.name, rows, repetitions })
   }
   for (const scenario of scenarios.filter(({ name }) => wanted.includes(name))) {
-    const repetitions: Repetition[] = []
-    for (let i = 0; i < options.repeat; i += 1) repetitions.push(await repeat(scenario, options, i))
-    isInvalid ||= repetitions.some(({ result }) => result.faults.length > 0)
+    const { repetitions, baselines } = await repeatAll(scenario, options)
+    isInvalid ||= [...repetitions, ...baselines].some(({ result }) => result.faults.length > 0)
     measured.push(reportScenario(scenario, repetitions, options))
+    if (options.paired) {
+      const plain = { ...scenario, name: `${scenario.name} without the archive` }
+      measured.push(reportScenario(plain, baselines, options))
+      measured.push(reportRatios(scenario, repetitions, baselines))
+    }
     for (const { result, profile } of repetitions.slice(0, 1)) {
       if (profile === undefined) continue
       const { costsAtRest: costs, tasks } = result
@@ -100,6 +104,39 @@ async function comparePeers(names: readonly string[], options: BenchArguments) {
     measured.push({ name: scenario.name, runs })
   }
   return { measured, isInvalid }
+}
+
+/** Pairs swap their order, so that a machine that drifts favours neither. */
+async function repeatAll(scenario: Scenario, options: BenchArguments) {
+  const repetitions: Repetition[] = []
+  const baselines: Repetition[] = []
+  const plain = { ...options, archive: false }
+  for (let i = 0; i < options.repeat; i += 1) {
+    const baseline = async () => baselines.push(await repeat(scenario, plain, options.repeat + i))
+    if (options.paired && i % 2 === 0) await baseline()
+    repetitions.push(await repeat(scenario, options, i))
+    if (options.paired && i % 2 === 1) await baseline()
+  }
+  return { repetitions, baselines }
+}
+
+/** Of rates and CPU times, pair by pair. */
+function reportRatios(
+  { name }: Scenario,
+  repetitions: readonly Repetition[],
+  baselines: readonly Repetition[],
+): Measured {
+  const ratios = repetitions.map(({ figures }, pair) =>
+    figures.flatMap((figure, at): Figure[] => {
+      if (figure.unit !== 'tasks/s' && !/^CPU (nodes|of it)/.test(figure.name)) return []
+      const without = baselines[pair]?.figures[at]?.value ?? Number.NaN
+      return [{ name: figure.name, value: (100 * figure.value) / without, unit: '%' }]
+    }),
+  )
+  const title = `${name}: with the archive, of the same without`
+  const rows = rowsOf(ratios)
+  printRows(title, rows, ratios.length)
+  return { name: title, rows, repetitions: ratios }
 }
 
 async function repeat(

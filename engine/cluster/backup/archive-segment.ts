@@ -100,7 +100,7 @@ export function encodeSegment(
 
 function encodeEntries(entries: readonly Entry[]): Buffer {
   const size = entries.reduce((sum, { payload }) => sum + entryHeadBytes + payload.length, 0)
-  const bytes = Buffer.alloc(size)
+  const bytes = Buffer.allocUnsafe(size)
   let at = 0
   for (const { term, kind, payload } of entries) {
     at = bytes.writeDoubleBE(term, at)

@@ -23,6 +23,9 @@ export const answerBytesMax: number = 8 << 20
 /** Hashed in one turn of the event loop. */
 const hashedBytesMax = 256 << 10
 const reasonCharsMax = 300
+/** By secret and day. Deriving one takes four of the five HMACs of a request. */
+const signingKeys = new Map<string, ArrayBuffer>()
+const signingKeysMax = 16
 
 export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
@@ -124,7 +127,9 @@ export class S3Client {
     const url = `${base}/${path}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
     const region = config.region ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1')
     const credentials = await this.credentials()
-    const signer = new AwsV4Signer({ method, url, headers, service: 's3', region, ...credentials })
+    if (signingKeys.size >= signingKeysMax) signingKeys.clear()
+    const scope = { service: 's3', region, cache: signingKeys }
+    const signer = new AwsV4Signer({ method, url, headers, ...scope, ...credentials })
     const { authorityFile } = config
     const ca = authorityFile && (await readSetting('authorityFile', authorityFile))
     return { url, headers: Object.fromEntries((await signer.sign()).headers), ca }

@@ -160,7 +160,9 @@ export class S3Store implements BackupStore {
 
 /** Each piece is valid until the next is asked for. There is always a last one. */
 async function* piecesOf(chunks: Chunks): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
-  const piece = Buffer.alloc(uploadPieceBytes)
+  // A whole piece for each small segment of the archive cost more than its encryption and hashes.
+  const bytes = Array.isArray(chunks) ? lengthOf(chunks) : Infinity
+  const piece = Buffer.allocUnsafe(Math.min(bytes, uploadPieceBytes))
   let filled = 0
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; ) {
@@ -175,6 +177,10 @@ async function* piecesOf(chunks: Chunks): AsyncGenerator<{ body: Uint8Array; isL
     }
   }
   yield { body: piece.subarray(0, filled), isLast: true }
+}
+
+function lengthOf(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0)
 }
 
 function ignoring(code: string): (error: unknown) => undefined {
