@@ -265,7 +265,8 @@ function assertSameNode(path: string, found: StoredIdentity, request: DataIdenti
 function assertNothingInside(path: string): void {
   const folders: readonly string[] = [names.wal, names.state]
   for (const name of fs.readdirSync(path)) {
-    if (name === names.pid || temporaryForm.test(name)) continue
+    // The root of an ext4 file system always has a lost+found.
+    if (name === names.pid || name === 'lost+found' || temporaryForm.test(name)) continue
     if (folders.includes(name) && fs.readdirSync(join(path, name)).length === 0) continue
     const reason = folders.includes(name)
       ? `${path} has data in ${name}/ but no ${names.node}, so it is unknown whose data this is. ` +

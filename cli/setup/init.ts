@@ -7,7 +7,7 @@ import type { InitOptions } from '../commands/setup.ts'
 import { UsageError } from '../failure.ts'
 import type { Output } from '../output.ts'
 import { bringUp, storeContext } from './bring-up.ts'
-import { assertNoData, checked, MachineFiles } from './machine-files.ts'
+import { assertNoData, checked, claimName, MachineFiles } from './machine-files.ts'
 import {
   assertAgrees,
   assertCanListen,
@@ -50,6 +50,14 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
 
 async function found(files: MachineFiles, options: InitOptions): Promise<void> {
   const { name = 'prod', shards = '16', allowNetwork: allowNetworks = [], forRestore } = options
+  // Two clusters with one CA and one root key would take each other's nodes for their own.
+  if (files.has(claimName) && files.has(keyFileNames.authority)) {
+    throw new UsageError(
+      'this machine has begun to join a cluster',
+      `the keys in ${files.directory} are those of that cluster`,
+      `run "schedd join" again, or move ${files.directory} away to found another cluster`,
+    )
+  }
   const place = firstPlace(options, options.address ?? onlyAddress())
   const dataDirectory = dataDirectoryOf(options)
   const settings = () => ({

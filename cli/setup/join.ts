@@ -9,15 +9,12 @@ import type { MachineOptions } from '../commands/setup.ts'
 import { UsageError } from '../failure.ts'
 import type { Output } from '../output.ts'
 import { bringUp } from './bring-up.ts'
-import { assertNoData, MachineFiles } from './machine-files.ts'
+import { assertNoData, claimName, MachineFiles } from './machine-files.ts'
 import { assertAgrees, assertCanListen, dataDirectoryOf, firstPlace } from './own-node.ts'
 import { findPinnedNode, pinnedIn } from './redeem.ts'
 import { Registry } from './registry.ts'
 
 const { decodeJoinToken, keyFileNames, oldSecretsKeyForm } = setupTools
-
-/** Makes a token this machine's own, until the machine has joined (TLS-4). */
-const claimName = 'join.claim'
 
 export async function join(out: Output, options: MachineOptions, given: string): Promise<void> {
   const text = (given === '-' ? await readAll(process.stdin) : given).trim()

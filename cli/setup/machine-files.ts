@@ -16,6 +16,9 @@ const { keyFileNames } = setupTools
 const exampleFile = join(import.meta.dirname, '..', '..', 'deploy', 'schedd.yaml')
 const heading = ' Yours to edit. "schedd --check-config" checks it and shows every setting.'
 
+/** Makes a token this machine's own, until the machine has joined (TLS-4). */
+export const claimName = 'join.claim'
+
 /** A machine's nodes are counted from 1, whatever their ids are. */
 export const suffixOf = (ordinal: number): string => (ordinal === 1 ? '' : `-${ordinal}`)
 
@@ -144,7 +147,8 @@ export class MachineFiles {
 }
 
 export function assertNoData(path: string): void {
-  const [found] = fs.existsSync(path) ? fs.readdirSync(path) : []
+  const names = fs.existsSync(path) ? fs.readdirSync(path) : []
+  const found = names.find((name) => name !== 'lost+found')
   if (found === undefined) return
   throw new UsageError(
     `${path} is not empty`,

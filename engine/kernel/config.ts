@@ -150,7 +150,9 @@ export function readConfigFile(path: string): unknown {
   try {
     return parseYaml(text)
   } catch (error) {
-    throw new ConfigError(path, [error instanceof Error ? error.message : String(error)])
+    // The rest quotes the file, which may hold a token or a password, and this goes to the log.
+    const [where = ''] = (error instanceof Error ? error.message : String(error)).split(':\n')
+    throw new ConfigError(path, [where])
   }
 }
 

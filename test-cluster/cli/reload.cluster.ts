@@ -55,6 +55,14 @@ test('SIGHUP applies what can be reloaded, and names the rest', async (t) => {
     assert.equal((await client.call('GetNode', { nodeId: 1 })).node?.attemptSlots, 7)
   })
 
+  await t.test('a file that is no YAML is not quoted in the log', async () => {
+    writeFileSync(node.configPath, 'node:\n  joinToken: very-secret\n   id: 1\n')
+    node.signal('SIGHUP')
+    const { error } = await next('reloadFailed')
+    assert.match(String(error), /line \d/)
+    assert.doesNotMatch(String(error), /very-secret/)
+  })
+
   await t.test('a wrong file changes nothing', async () => {
     const { error } = await reload({ webhook: { concurency: 1 } }, 'reloadFailed')
     assert.match(String(error), /there is no setting concurency/)

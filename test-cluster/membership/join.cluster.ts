@@ -76,6 +76,8 @@ async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<voi
 }
 
 async function founds(a: Machine): Promise<string[]> {
+  // As on a disk of its own.
+  fs.mkdirSync(join(a.data, 'lost+found'), { recursive: true })
   const printed = await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
   for (const file of [...keyFiles, 'schedd.yaml'].filter((name) => name !== 'authority.pem')) {
     assert.equal(fs.statSync(join(a.etc, file)).mode & 0o037, 0, file)
@@ -150,6 +152,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     fs.writeFileSync(join(c.etc, 'secrets.key'), 'of another cluster')
     await assert.rejects(c.setUp(`join ${second}`), /secrets\.key is in the way/)
     fs.rmSync(join(c.etc, 'secrets.key'))
+    await assert.rejects(c.setUp('init --address 127.0.0.1'), /has begun to join a cluster/)
     await c.setUp(`join ${second}`)
     await c.start().event('ready')
   })
