@@ -48,3 +48,11 @@ test('four nodes on three machines', async (t) => {
     })
   })
 })
+
+test('the only node refuses a drain, and goes on delivering', async (t) => {
+  const { client, receiver } = await startFixture(t, { cluster: { nodes: 1, shards: 1 } })
+  await assert.rejects(client.call('DrainNode', { nodeId: 1 }), /is the only one.*just stop it/)
+  assert.equal((await client.call('GetNode', { nodeId: 1 })).node?.state, 'NODE_STATE_ACTIVE')
+  const { taskId } = await client.createTask({ webhook: receiver.url })
+  assert.equal((await client.waitTask(taskId, { timeoutMs: 60_000 })).state, 'COMPLETED')
+})
