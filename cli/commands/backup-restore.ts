@@ -1,6 +1,7 @@
 // `schedctl backup restore`. It runs without a session: the new cluster does not exist yet.
 
 import { tmpdir, userInfo } from 'node:os'
+import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import type { restoreBackup } from '#engine'
 import { readTime } from '#proto/read'
@@ -8,6 +9,7 @@ import { UsageError } from '../failure.ts'
 import { failingAs, openSource, type SourceOptions, withScratch } from './backup-offline.ts'
 
 type Restored = Awaited<ReturnType<typeof restoreBackup>>
+type Outlook = Pick<Restored, 'point' | 'groups' | 'tasks' | 'lackedKeys'>
 
 interface RestoreOptions extends SourceOptions {
   readonly config: string
@@ -17,6 +19,7 @@ interface RestoreOptions extends SourceOptions {
   readonly archive: boolean
   readonly paused?: boolean
   readonly dryRun?: boolean
+  readonly confirm?: boolean
   readonly scratch?: string
   readonly ifEmpty?: boolean
   readonly withoutSecrets?: boolean
@@ -39,6 +42,7 @@ export function registerRestore(backup: Command): void {
     .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
     .option('--without-secrets', 'restore although the key of the secrets is lost')
     .option('--if-empty', 'succeed without restoring if the data directory has data')
+    .option('--confirm', 'say what is lost, overdue and may repeat, and ask before going on')
     .option('--dry-run', 'restore into a scratch node, and only report')
     .option('--scratch <directory>', 'where that node goes (default: the temporary directory)')
     .addHelpText(
@@ -74,6 +78,10 @@ function restore(backupId: string | undefined, options: RestoreOptions): Promise
       allowsLackedKeys: options.withoutSecrets,
       actor: localUser(),
       onPoint: printPoint,
+      onOutlook: async (outlook: Outlook) => {
+        printOutlook(outlook, options)
+        if (options.confirm && !options.dryRun) await confirm()
+      },
       say: (message: string) => void process.stderr.write(`${message}\n`),
     }
     if (!options.dryRun) return printResult(await restoreBackup({ ...request, config }), options)
@@ -105,9 +113,9 @@ function printPoint(point: Restored['point']): void {
   for (const problem of passedOver.archive?.problems ?? []) print(`  warning:    ${problem}`)
 }
 
-function printResult(restored: Restored, { dryRun, paused, expireOverdue }: RestoreOptions): void {
-  const { clusterName, point, groups, rows, entries, tasks, lackedKeys } = restored
-  const { backupId, shards } = point.manifest
+function printOutlook(outlook: Outlook, { expireOverdue }: RestoreOptions): void {
+  const { point, groups, tasks, lackedKeys } = outlook
+  const { shards } = point.manifest
   const own = groups.length - 1
   const where = own === shards ? '' : ` in this node's ${own} of ${shards} shards`
   const fate = expireOverdue === undefined ? '' : ', before --expire-overdue'
@@ -116,6 +124,21 @@ function printResult(restored: Restored, { dryRun, paused, expireOverdue }: Rest
   print(`  in doubt:   ${tasks.inDoubt} at-most-once tasks${where}; they fail as OUTCOME_UNKNOWN`)
   print('              (not counted: tasks due from now on, and runs yet to be created)')
   for (const id of lackedKeys) print(`  warning:    secrets under the key ${id} can not be opened`)
+}
+
+/** The end of the input is a no. */
+async function confirm(): Promise<void> {
+  process.stdout.write('Restore so? [y/N] ')
+  const lines = createInterface({ input: process.stdin })
+  const answer = await lines[Symbol.asyncIterator]().next()
+  lines.close()
+  if (/^y(es)?$/i.test(String(answer.value).trim())) return
+  throw new Error('the answer was not "y"; no node starts here until a restore is repeated')
+}
+
+function printResult(restored: Restored, { dryRun, paused }: RestoreOptions): void {
+  const { clusterName, point, groups, rows, entries } = restored
+  const { backupId } = point.manifest
   if (dryRun) return print('dry run: nothing was restored')
   const start = paused ? 'paused' : 'delivering at once'
   print(

@@ -72,6 +72,8 @@ export interface RestoreRequest extends PointRequest {
   readonly actor?: string
   /** Called before anything is written. */
   readonly onPoint?: (point: RestorePoint) => void
+  /** Called before the restore takes effect. If it rejects, no node starts from the directory. */
+  readonly onOutlook?: (outlook: Outlook) => Promise<void>
   /** Sees each batch of rows as the backup has them. */
   readonly onRows?: (group: GroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
@@ -79,18 +81,21 @@ export interface RestoreRequest extends PointRequest {
   readonly clock?: Clock
 }
 
-export interface Restored {
-  readonly clusterName: string
+export interface Outlook {
   readonly point: RestorePoint
   /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
-  readonly rows: number
-  /** Applied from the archive. */
-  readonly entries: number
   /** Of this node's shards. */
   readonly tasks: TaskOutlook
   /** Ids of the keys of secrets that the configuration lacks. */
   readonly lackedKeys: readonly string[]
+}
+
+export interface Restored extends Outlook {
+  readonly clusterName: string
+  readonly rows: number
+  /** Applied from the archive. */
+  readonly entries: number
 }
 
 interface Restore extends RestoreRequest {
@@ -162,7 +167,7 @@ function nameOf(request: RestoreRequest, point: RestorePoint, topology: Topology
   const { manifest, archive, toMs, completeMs } = point
   const reach = archive?.groups.map(({ last, highest }) => [last, highest])
   const members = [topology.placement, metadataMembers(topology.nodes)]
-  const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, members]
+  const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, archive?.endMs, members]
   const digest = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
   return `backup ${manifest.backupId} to ${timeText(completeMs)} (fingerprint ${digest})`
 }
@@ -188,9 +193,10 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
   const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
   for (const shard of shards) await passOverTasks(shard, pass)
+  const found = { point, groups, tasks: outlook, lackedKeys }
+  await restore.onOutlook?.(found)
   for (const group of groups) await foundGroup(restore, group, { store, log })
-  const clusterName = config.cluster.name
-  return { clusterName, point, groups, rows, entries, tasks: outlook, lackedKeys }
+  return { ...found, clusterName: config.cluster.name, rows, entries }
 }
 
 function auditOf({ config, point, nowMs, actor = '', location, isPaused }: Restore): string {

@@ -19,12 +19,20 @@ export function schedctl(
   t: TestContext,
   ...args: string[]
 ): Promise<{ code: unknown; text: string }> {
+  return schedctlWith(t, '', args)
+}
+
+export function schedctlWith(
+  t: TestContext,
+  input: string,
+  args: readonly string[],
+): Promise<{ code: unknown; text: string }> {
   const home = temporaryDirectory(t)
   const env = { ...compileCache, XDG_CONFIG_HOME: home }
   return new Promise((resolve) => {
     execFile(process.execPath, [main, ...args], { env }, (error, stdout, stderr) =>
       resolve({ code: error?.code ?? 0, text: stderr + stdout }),
-    )
+    ).stdin?.end(input)
   })
 }
 

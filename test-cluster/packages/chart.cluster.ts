@@ -136,6 +136,14 @@ test('a new release restores a backup, once, and starts paused', async (t) => {
   await old.cluster.killAll()
 
   const values = `${secure},cluster.shards=1,restore.enabled=true,restore.location=${location}`
+  const dry = await helm('template', 'prod', chart, '--set', `${values},restore.dryRun=true`)
+  const [trial] = (await podsFor(t, dry)).pods
+  trial.startInitializing()
+  await eventually('the report', async () => /no node starts/.test(trial.output) || 'no', patient)
+  assert.match(trial.output, /overdue: +1 tasks\n[^]*nothing was restored/)
+  assert.equal(await trial.exec('ls', '-A', '/var/lib/schedd'), '')
+  assert.equal(await trial.terminate(), 1)
+
   const { pods, client } = await podsFor(t, await helm('template', 'prod', chart, '--set', values))
   for (const printed of await Promise.all(pods.map((pod) => pod.initialize()))) {
     assert.match(printed, /restored for cluster prod/)
@@ -152,6 +160,22 @@ test('a new release restores a backup, once, and starts paused', async (t) => {
   assert.match(await third.initialize(), /the cluster runs: nothing is restored/)
 })
 
+test('only the restore gets the key of an encrypted backup', async (t) => {
+  const helm = await toolFor(t, 'helm')
+  if (helm === undefined) return
+  const values = `${secure},restore.enabled=true,restore.identitySecret=age`
+  const rendered = await helm('template', 'prod', chart, '--set', values)
+  const restore = {
+    command: ['--identity=/etc/schedd/identity/identity.txt'],
+    volumeMounts: [{ name: 'identity', mountPath: '/etc/schedd/identity' }],
+  }
+  const volumes = [{ name: 'identity', secret: { secretName: 'age' } }]
+  assert.partialDeepStrictEqual(objectsOf(rendered, 'StatefulSet'), [
+    { spec: { template: { spec: { initContainers: [restore], volumes } } } },
+  ])
+  assert.equal(rendered.match(/mountPath: \/etc\/schedd\/identity/g)?.length, 1)
+})
+
 test('the chart refuses values that make no safe cluster', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
@@ -161,6 +185,7 @@ test('the chart refuses values that make no safe cluster', async (t) => {
   await assert.rejects(render(`${secure},replicas=2`), /replicas.*1, 3, 5/)
   await assert.rejects(render(`${secure},replica=3`), /replica\b.* not allowed/)
   await assert.rejects(render(`${secure},restore.backupId=a`), /set restore.enabled=true/)
+  await assert.rejects(render(`${secure},restore.dryRun=true`), /an empty cluster would start/)
   assert.doesNotMatch(await render('image.repository=schedd,insecure=true'), /HTTPS|secretName/)
 })
 

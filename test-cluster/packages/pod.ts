@@ -114,9 +114,18 @@ export class Pod {
   }
 
   start(): void {
-    const [file = '', ...args] = this.#container.command.map((word) => this.#local(word))
+    this.#spawn(this.#container)
+  }
+
+  /** For an init container that is not to end. */
+  startInitializing(): void {
+    for (const each of this.#set.spec.template.spec.initContainers) this.#spawn(each)
+  }
+
+  #spawn(of: Pick<z.infer<typeof container>, 'command' | 'env'>): void {
+    const [file = '', ...args] = of.command.map((word) => this.#local(word))
     // In a group of its own, which ends as a container does.
-    this.#child = spawn(file, args, { env: this.#environment(), detached: true })
+    this.#child = spawn(file, args, { env: this.#environment(of.env), detached: true })
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => (this.output += chunk.toString()))
     }
@@ -176,7 +185,7 @@ export class Pod {
     })
   }
 
-  #environment(declared = this.#container.env): Record<string, string> {
+  #environment(declared: z.infer<typeof env>): Record<string, string> {
     const podName = `${this.#set.metadata.name}-${this.#options.ordinal}`
     const { resources } = this.#container
     const ofPod: Readonly<Record<string, string>> = {

@@ -65,6 +65,8 @@ restore:
   identitySecret: ""
   # Nothing is delivered until `schedctl cluster resume`.
   paused: true
+  # The first pod's log says what a restore would lose and repeat, and no node starts.
+  dryRun: false
   # Further options of `schedctl backup restore`, such as --to=2026-11-27T13:20:00Z.
   args: []
 

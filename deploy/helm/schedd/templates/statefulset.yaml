@@ -65,6 +65,9 @@ spec:
             {{- if .paused }}
             - --paused
             {{- end }}
+            {{- if .dryRun }}
+            - --dry-run
+            {{- end }}
             {{- range .args }}
             - {{ . | quote }}
             {{- end }}
@@ -87,6 +90,8 @@ spec:
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       {{- else if or .Values.restore.backupId .Values.restore.location }}
       {{- fail "restore: a backup is named, but would not be restored; set restore.enabled=true, or remove the name" }}
+      {{- else if .Values.restore.dryRun }}
+      {{- fail "restore.dryRun: without restore.enabled=true an empty cluster would start" }}
       {{- end }}
       containers:
         - name: schedd
