@@ -1,6 +1,7 @@
 // The first start of a restored node: compares what it holds with its peers, and puts the restore
 // on record.
 //   BACKUP-18. A restored node takes part only after every other node has shown the same point.
+//       Until then it remembers no data directory that holds something else: that one is emptied.
 
 import type { NodeId } from '#base/brand'
 import { readValue, writeValues } from '#engine/cluster/membership/node-identity'
@@ -20,7 +21,7 @@ export function restoredPointOf({ startedMetadata, store }: NodeContext): string
 
 /** Introduces this node to a peer, unless that holds something else (BACKUP-18). */
 export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise<Introduction> {
-  const own = readValue(node.store, 'admitted') === undefined ? restoredPointOf(node) : ''
+  const own = pointToCompare(node)
   if (own === '') return await node.transport.introduce(peer)
   const theirs = (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point
   if (theirs === undefined) return undefined
@@ -28,10 +29,21 @@ export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise
   throw new DataLossError(
     `this node was restored from ${own}, but node ${peer} ` +
       `${theirs === '' ? 'was not restored' : `from ${theirs}`}. Empty the data directory of the ` +
-      'one that is wrong, and restore it with the same arguments and the same list of nodes. If ' +
-      'a node has started unrestored, see docs/operate/backup.md, "Restore", step 5',
+      'one that is wrong, and restore it with the same arguments and the same list of nodes',
     { isFinal: true },
   )
+}
+
+/** Rejects unless the peer's incarnation may be remembered (BACKUP-18). */
+export async function assertAlike(node: NodeContext, peer: NodeId): Promise<void> {
+  const own = pointToCompare(node)
+  if (own === '' || (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point === own) return
+  throw new Error(`node ${node.self} was restored from ${own}, and node ${peer} must be too`)
+}
+
+/** '' once the node is admitted, or if it was not restored. */
+function pointToCompare(node: NodeContext): string {
+  return readValue(node.store, 'admitted') === undefined ? restoredPointOf(node) : ''
 }
 
 /** Returns a function to call periodically; it writes the audit record that a restore has left. */

@@ -9,6 +9,7 @@ import { serveCall } from '#engine/cluster/peer-calls'
 import type { PeerNetwork, RemovalTombstone } from '#engine/cluster/transport/peer-transport'
 import { version } from '#engine/kernel/version'
 import { peersOf } from './node-addresses.ts'
+import { assertAlike } from './restored-start.ts'
 import type { NodeParts } from './shard-set.ts'
 
 export function connectPeers(
@@ -40,7 +41,10 @@ export function connectPeers(
       ...unlistedPeers(store).filter((peer) => !listed.some(({ id }) => id === peer.node)),
     ],
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
-    admit: (peer, theirs) => incarnations.admit(peer, theirs),
+    admit: async (peer, theirs) => {
+      if (!incarnations.knows(peer)) await assertAlike(node, peer)
+      return await incarnations.admit(peer, theirs)
+    },
     onCall: (call) => {
       if (node.stopping) return serveCall(call, { node: node.cluster })
       const metadata = node.startedMetadata?.client

@@ -11,7 +11,7 @@ import { startEndpoint } from '#engine/api/testing/notification-fixture'
 import { closedPort } from '#engine/delivery/testing/test-servers'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
-import { backUp, finished, patiently, schedctl, startWith } from './operator.ts'
+import { backUp, finished, patiently, schedctl, schedctlWith, startWith } from './operator.ts'
 
 const single = { nodes: 1, shards: 2 }
 
@@ -120,6 +120,34 @@ test('nodes that hold different points do not form a cluster', { timeout: 300_00
   rmSync(dataOf(restored, 2), { recursive: true })
   await restore(2, ids[0])
   await restored.start()
+})
+
+// If it broke, one mistake on one node would cost the restore of all, or "no" would restore.
+test('a node that started unrestored is restored alone', { timeout: 300_000 }, async (t) => {
+  const location = temporaryDirectory(t)
+  const { cluster, client } = await startWith(t, single, {})
+  await client.createTask({ taskId: 'due', worker: {} })
+  await backUp(client, location)
+  await cluster.killAll()
+  const restored = await clusterFor(t, { nodes: 2, shards: 2, replicationFactor: 1, name: 'new' })
+  const [first, second] = [restored.process(1), restored.process(2)]
+  const restore = (configPath: string, answer: string) =>
+    schedctlWith(t, answer, ['backup', 'restore', '-d', location, '-c', configPath, '--confirm'])
+  const declined = await restore(first.configPath, 'n\n')
+  assert.match(declined.text, /overdue: +\d[^]*may repeat: \d[^]*Restore so/)
+  assert.ok(declined.code !== 0 && !declined.text.includes('restored for cluster'), declined.text)
+  assert.equal((await restore(first.configPath, 'y\n')).code, 0)
+
+  second.start()
+  await second.event('warning', (line) => JSON.stringify(line).includes('waits for node 1'))
+  first.start()
+  assert.equal(await first.ended(), 78)
+  assert.match(first.lastLines(), /node 2 was not restored/)
+  await restored.killAll()
+  rmSync(dataOf(restored, 2), { recursive: true })
+  assert.equal((await restore(second.configPath, 'y\n')).code, 0)
+  await restored.start()
+  assert.equal((await clientFor(t, restored, { deadlineMs: 60_000 }).getTask('due')).taskId, 'due')
 })
 
 // If it broke, the only copy of a backup would lie on a disk of the cluster (BACKUP-19).

@@ -39,6 +39,10 @@ export class PeerIncarnations {
     this.onFatal = onFatal
   }
 
+  knows(peer: NodeId): boolean {
+    return this.known.has(peer)
+  }
+
   /** Stores a peer's first incarnation. Returns the reason for refusing any other. */
   async admit(peer: NodeId, incarnation: number): Promise<string | undefined> {
     let remembered = this.known.get(peer)
