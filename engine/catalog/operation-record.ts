@@ -2,7 +2,6 @@
 
 import { Packr } from 'msgpackr'
 import { apiCodec, type MessageOutputs } from '#proto'
-import type { StoredResources } from './resource-table.ts'
 
 export type OperationMessage = MessageOutputs['Operation']
 export type OperationKind = OperationMessage['kind']
@@ -68,14 +67,4 @@ const ended = ['OPERATION_STATE_SUCCEEDED', 'OPERATION_STATE_FAILED', 'OPERATION
 
 export function hasEnded({ state }: Pick<OperationMessage, 'state'>): boolean {
   return ended.includes(state)
-}
-
-/** Omits the backup operations that are still running, and the schedule that owns backups. */
-export function withoutBackups(resources: StoredResources): StoredResources {
-  const records = resources.records.filter(({ kind, value }) => {
-    if (kind !== 'operation') return kind !== 'backupSchedule'
-    const { operation, request } = decodeOperation(value)
-    return request.kind !== 'OPERATION_KIND_BACKUP' || hasEnded(operation)
-  })
-  return { ...resources, records }
 }

@@ -177,6 +177,28 @@ test('an edit does not clear the doubt', () => {
   assert.deepEqual(granted(machine, 'n/d2', 'n/sure'), ['runs', 'runs'])
 })
 
+test('a time in the lost period that an edit or a redrive gives raises no doubt', () => {
+  const machine = restoredAfter([
+    ...backfilled(),
+    create('n/moved', { fireAtMs: 50_000 }),
+    create('n/updated', { fireAtMs: 50_000 }),
+    create('n/redriven', { fireAtMs: 2_000 }),
+  ])
+  granted(machine, 'n/redriven')
+  grantedRuns(machine, 100, 200, 300)
+  const run = occurrenceKey('n/s', 400)
+  apply(
+    machine,
+    backfill([400], 9_000),
+    { type: 'RescheduleTask', key: run, fireAtMs: 2_000, ...asked },
+    { type: 'RescheduleTask', key: 'n/moved', fireAtMs: 2_000, ...asked },
+    { type: 'UpdateTask', key: 'n/updated', definition: { ...once, fireAtMs: 2_000 }, ...asked },
+    { type: 'RetryTask', key: 'n/redriven', fireAtMs: 2_000, ...asked },
+  )
+  const found = granted(machine, run, 'n/moved', 'n/updated', 'n/redriven')
+  assert.deepEqual(found, ['runs', 'runs', 'runs', 'runs'])
+})
+
 test("an edit before the clock's first move spares a task whose time has not come", () => {
   const records = new MemoryRecords()
   const old = opened(records)

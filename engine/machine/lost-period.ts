@@ -6,7 +6,7 @@
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
 import { addExtra, changeTask, markEnded, nowMs, type State } from './state.ts'
-import { isWaiting } from './tasks.ts'
+import { dueAtMs, isWaiting } from './tasks.ts'
 
 const endNote = 'it may have run in the cluster that this one was restored from'
 
@@ -24,6 +24,16 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
     addExtra(t, { endNote })
   })
   return true
+}
+
+/**
+ * When a task that is not in doubt is due after an edit or a redrive. A time in the lost period
+ * would raise a doubt, and the moment after that period has passed as well.
+ */
+export function editedDueMs({ lostPeriod }: State, definition: TaskDefinition): number {
+  const dueMs = dueAtMs(definition)
+  if (lostPeriod === undefined || definition.guarantee !== 'AT_MOST_ONCE') return dueMs
+  return Math.max(dueMs, lostPeriod.untilMs + 1)
 }
 
 /** Whether it failed only because its outcome was lost with the old cluster. */
@@ -51,7 +61,9 @@ function isInDoubt(state: State, task: TaskRecord): boolean {
   // A restored schedule makes the runs of the lost period once more.
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
   if ((task.extra?.redriveCount ?? 0) > 0) return false
-  return isLost(state, origin.run.source === 'BACKFILL' ? definition.fireAtMs : origin.nominalMs)
+  if (origin.run.source !== 'BACKFILL') return isLost(state, origin.nominalMs)
+  // An edit into the lost period leaves it due later than its definition says.
+  return isLost(state, definition.fireAtMs) && task.nextAttemptAtMs <= dueAtMs(definition)
 }
 
 function isRestored({ lostPeriod }: State, number: number): boolean {

@@ -27,7 +27,7 @@ import {
   withRequest,
 } from './idempotency.ts'
 import { follows } from './level.ts'
-import { failIfInDoubt } from './lost-period.ts'
+import { editedDueMs, failIfInDoubt } from './lost-period.ts'
 import type {
   EndReason,
   Reservation,
@@ -202,7 +202,7 @@ function redefine(
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
-    if (isWaiting(t)) t.nextAttemptAtMs = dueAtMs(definition)
+    if (isWaiting(t)) t.nextAttemptAtMs = editedDueMs(state, definition)
   })
 }
 
@@ -221,7 +221,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
     // A retry keeps its time unless the client names a new one. While an attempt runs the new time
     // counts for the next.
     if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {
-      t.nextAttemptAtMs = dueAtMs(definition)
+      t.nextAttemptAtMs = editedDueMs(state, definition)
     }
   })
   return inFlight(ok(task.version), attempt)
@@ -320,7 +320,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   assertDefinition(definition)
   changeTask(state, task, 'PENDING', (t) => {
     t.definition = definition
-    t.nextAttemptAtMs = dueAtMs(definition)
+    t.nextAttemptAtMs = editedDueMs(state, definition)
     t.endedAtMs = 0
     t.endReason = 'NONE'
     const redriveCount = (t.extra?.redriveCount ?? 0) + 1

@@ -17,6 +17,7 @@ const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T 
   throttle: [{ type: 'throttle', queue: 'n/q', breaker: 'n/q/a/b|c' }],
   work: ['', 'send'].map((handler) => ({ type: 'work', queue: 'n/q', handler, priority: 9 })),
   order: [{ type: 'order' }],
+  archive: [{ type: 'archive', untilMs: 1_800_000_000_250 }],
 }
 
 test('a wait list is read back from its key, also if its names look like other types', () => {

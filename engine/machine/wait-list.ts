@@ -11,6 +11,8 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
+  /** The archive lacks a change of the task (ARCHIVE-11). */
+  | { readonly type: 'archive'; readonly untilMs: number }
 
 /** The circuit breaker of a host, or of a throttled concurrency key, has no room. */
 export interface BreakerWaitList {
@@ -35,6 +37,7 @@ const prefixes: Readonly<Record<Exclude<WaitListType, 'pause'>, string>> = {
   throttle: 'throttle|',
   work: 'work|',
   order: 'order|',
+  archive: 'archive|',
 }
 const prefixedTypes = Object.keys(prefixes) as (keyof typeof prefixes)[]
 
@@ -51,6 +54,8 @@ export function waitListKey(list: WaitList): string {
       return `${prefixes.work}${list.queue}/${list.handler}/${list.priority}`
     case 'order':
       return prefixes.order
+    case 'archive':
+      return prefixes.archive + list.untilMs
   }
 }
 
@@ -73,6 +78,8 @@ export function parseWaitList(key: string): WaitList {
     }
     case 'order':
       return { type }
+    case 'archive':
+      return { type, untilMs: Number(rest) }
   }
 }
 

@@ -228,6 +228,7 @@ export class ShardSet {
       limits: grants,
       hosts,
       keys,
+      archive: options.archiver.ofGroup(group),
       agingMsOf: this.agingMsOf,
       allowsLatestLevel: () => options.allows('latestRules'),
       schedules: this.schedules,

@@ -7,6 +7,7 @@ import type { ShardReplica } from '#engine/shard/replica'
 import type { GroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
+import type { ShardArchive } from './limits/archive-wait.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import type { Proposer } from './proposer.ts'
@@ -47,6 +48,8 @@ export interface LeaderSchedulerOptions {
   readonly hosts?: ResourceQueues
   /** Throttling of concurrency keys; absent: responses never throttle a key. */
   readonly keys?: ResourceQueues
+  /** Absent: nothing is archived. */
+  readonly archive?: ShardArchive
   /** How long a task of a queue waits until its priority counts one higher. */
   readonly agingMsOf: (namespace: string, queue: string) => number
   /** Whether every node knows the machine's newest rules. Absent: no. */

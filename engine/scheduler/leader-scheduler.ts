@@ -17,6 +17,7 @@ import { clockLagMaxMs } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
+import { ArchiveWait } from './limits/archive-wait.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import {
   externalWaitLists,
@@ -65,6 +66,7 @@ export class LeaderScheduler {
   private readonly lanes: LaneFiller
   private readonly schedules: ScheduleDriver
   private readonly conditions: StartConditions
+  private readonly archiveWait: ArchiveWait | undefined
   private readonly waitTimeouts: WaitTimeouts | undefined
   /** The resources that attempts occupy: hosts and concurrency keys. */
   private readonly resources: readonly ResourceQueues[]
@@ -75,11 +77,15 @@ export class LeaderScheduler {
     const machine = (): Machine => options.replica.machine
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns })
-    const { holds, limits, hosts, keys } = options
+    const { holds, limits, hosts, keys, archive } = options
     this.resources = [hosts, keys].filter((queues) => queues !== undefined)
     this.waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)
+    const appliedIndex = (): number => machine().appliedIndex
+    const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
+    this.archiveWait = archive && new ArchiveWait({ archive, appliedIndex, wakeIn })
     this.conditions = new StartConditions([
       pauseCondition(holds),
+      ...(this.archiveWait ? [this.archiveWait] : []),
       externalWaitLists,
       ...this.resources.map((queues) => queues.condition(machine)),
       limitCondition(limits, machine),
@@ -300,9 +306,11 @@ export class LeaderScheduler {
     if (asOfMs > machine.clockMs && startedMs < this.advancedAtMs + advanceIntervalMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.lanes.fill(machine.clockMs)
-      if (machine.readyCount === 0 && !this.waitsForResources) return undefined
+      const mayRelease = this.waitsForResources || this.archiveWait?.isInUse === true
+      if (machine.readyCount === 0 && !mayRelease) return undefined
     }
     this.options.limits.begin()
+    this.archiveWait?.expire(asOfMs)
     this.releaseHeld()
     this.lanes.fill(asOfMs)
     if (machine.readyCount === 0) return undefined
@@ -402,7 +410,9 @@ export class LeaderScheduler {
     const tasks = machine.takeWork(holdsPerStepMax, asOfMs)
     for (const task of tasks) {
       const { queue, extra } = task.definition
-      const held = holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey)
+      const held =
+        holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
+        this.archiveWait?.waitListFor(task, asOfMs)
       this.hold(task, held ?? work.waitListFor(task))
       if (held !== undefined) this.waitTimeouts?.note(task, held, asOfMs)
     }

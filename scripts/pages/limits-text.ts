@@ -201,6 +201,7 @@ A task that reaches the age of its retention is forgotten with all its ids.
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
 | the same, of one shard | {cluster/backup/archiver#groupBytesMax} |
+| wait of a changed at-most-once task for it | {scheduler/limits/archive-wait#archiveWaitMsMax} |
 `
 
 /** API limits that users hardly meet, or that the text takes from where they are enforced. */

@@ -40,6 +40,8 @@ interface Details {
   readonly untilMs: number
   readonly overlap: Overlap | ''
   readonly newestFirst: boolean
+  /** Set by a restore: a time in the lost period, in which the old cluster went on with it. */
+  readonly lostMs?: number
 }
 
 export const backfillMethods: ScheduleMethods = {
@@ -109,8 +111,10 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     if (options.onlyCounts || times.length === 0) {
       return { succeeded: times.length, unchanged: 0, failures: [], cursor: next }
     }
-    const fireAtMs = context.clock.wallMs()
     const definition = withStoredOverrides(schedule.template, request)
+    // A run that is due in the lost period is in doubt (RESTORED-1).
+    const isOnce = (definition ?? schedule.template).guarantee === 'AT_MOST_ONCE'
+    const fireAtMs = (isOnce ? details.lostMs : undefined) ?? context.clock.wallMs()
     const command: Command = {
       type: 'TriggerSchedule',
       key,

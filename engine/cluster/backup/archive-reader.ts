@@ -115,7 +115,7 @@ export interface ArchivedRun extends RunWithEntries {
 
 export class ArchiveReader {
   private readonly store: BackupStore
-  private readonly survey: ArchiveSurvey
+  readonly survey: ArchiveSurvey
   private readonly identities: readonly string[] | undefined
   private readonly keys = new Map<string, Promise<Buffer>>()
 

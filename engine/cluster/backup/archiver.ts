@@ -1,5 +1,5 @@
 // Continuous backup: copies the applied entries of this node's groups to the backup location.
-// Nothing waits for it. A group's leader writes; any other replica stands in if that makes no
+// No write waits for it. A group's leader writes; any other replica stands in if that makes no
 // progress. Committed entries never differ, so two writers only cause an overlap.
 //   ARCHIVE-4. Every replica keeps its log from the end of the archive on, up to a bound.
 //   ARCHIVE-5. A gap after the last successful backup ends the chain, and the schedule is told.
@@ -9,6 +9,7 @@ import { type Clock, pause } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
 import type { BackupConfig } from '#engine/kernel/backup-config'
+import type { ShardArchive } from '#engine/scheduler/limits/archive-wait'
 import type { DigestRing } from '#engine/shard/digest-ring'
 import type { Entry } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
@@ -22,6 +23,8 @@ import type { OpenStore } from './open-store.ts'
 
 export const archiveLimits = {
   roundMs: 4_000,
+  /** Between rounds while a task waits for the archive (ARCHIVE-11). */
+  hurriedRoundMs: 400,
   /** Without progress by others for this long, a follower writes. */
   standInAfterMs: 6_000,
   /** For this long a leader that lacks the next entry leaves it to the others. */
@@ -76,6 +79,7 @@ export class Archiver {
   private writing: Promise<void> | undefined
   private hasAsked = false
   private failedMs = -Infinity
+  private roundBegunMs = -Infinity
   private nextRoundMs = 0
   private nextBoundMs = 0
   private nextSaveMs = 0
@@ -90,6 +94,18 @@ export class Archiver {
   readonly keptAfter = (group: GroupId): number => {
     if (!this.options.config().continuous) return Infinity
     return Math.max(this.progress.savedIndexOf(group), this.givenUp.get(group) ?? 0)
+  }
+
+  ofGroup(group: GroupId): ShardArchive {
+    return {
+      isOn: () => this.options.config().continuous,
+      demand: (index) => {
+        if ((this.progress.spanOf(group)?.last ?? 0) >= index) return true
+        const hurriedMs = this.roundBegunMs + archiveLimits.hurriedRoundMs
+        this.nextRoundMs = Math.min(this.nextRoundMs, hurriedMs)
+        return false
+      },
+    }
   }
 
   /** Takes a peer's knowledge, and returns this node's. */
@@ -137,6 +153,7 @@ export class Archiver {
       this.saving.run(() => this.progress.save().catch(onFatal))
     }
     if (nowMs < this.nextRoundMs || this.writing !== undefined) return
+    this.roundBegunMs = nowMs
     this.nextRoundMs = nowMs + archiveLimits.roundMs
     this.writing = this.round({ isLast: false }).finally(() => (this.writing = undefined))
   }

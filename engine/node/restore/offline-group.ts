@@ -1,6 +1,7 @@
 // A group's state machine without Raft, for a restore to apply entries to.
 //   ARCHIVE-9. What the archive shows after the restored point is not undone where that would do
-//       harm: a revoked API key stays revoked, and a started AT_MOST_ONCE task is in doubt.
+//       harm: a revoked API key stays revoked, and an AT_MOST_ONCE task that was started, or
+//       moved to a time at which the old cluster ran, is in doubt.
 
 import { unpack } from 'msgpackr'
 import type { GroupId, LogIndex, Term } from '#base/brand'
@@ -20,6 +21,7 @@ import { flushBytesMax, flushRecordsMax, ShardReplica } from '#engine/shard/repl
 import type { Entry, SnapshotMeta } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
+import { EarlyStarts, type LostTimes } from './early-starts.ts'
 
 export interface OfflineGroup {
   appliedIndex(): LogIndex
@@ -30,7 +32,7 @@ export interface OfflineGroup {
   /** Looks at an entry that is not restored. */
   noteLater(entry: Entry): void
   /** Applies what `noteLater` has found (ARCHIVE-9). */
-  keepIrreversible(atMs: number): Promise<void>
+  keepIrreversible(lost: LostTimes): Promise<void>
   /** Flushes. */
   close(): Promise<void>
 }
@@ -76,7 +78,7 @@ async function openMetadata(store: StateStore): Promise<OfflineGroup> {
         if (kind === 'apiKey' && value === undefined) revoked.add(key)
       }
     },
-    async keepIrreversible(atMs) {
+    async keepIrreversible({ fromMs: atMs }) {
       for (const key of [...revoked].sort(compareText)) {
         const records = (['apiKey', 'apiKeyUse'] as const).flatMap(
           (kind) => machine.resources.get(kind, key) ?? [],
@@ -108,26 +110,18 @@ async function openShard(store: StateStore, group: GroupId): Promise<OfflineGrou
     const isFull = machine.dirtyCount >= flushRecordsMax || machine.dirtyBytes >= flushBytesMax
     if (isFull) await replica.flush()
   }
-  const started = new Set<string>()
+  const early = new EarlyStarts(machine)
   return {
     appliedIndex: () => replica.appliedIndex,
     apply,
     timeOf: (entry) => coder.decode(entry).atMs,
     digestAt: (index) => replica.digests.at(index),
     noteLater(entry) {
-      for (const command of coder.decode(entry).commands) {
-        if (command.type !== 'GrantLeases') continue
-        for (const key of command.keys) {
-          if (machine.peekTask(key)?.definition.guarantee === 'AT_MOST_ONCE') started.add(key)
-        }
-      }
+      for (const command of coder.decode(entry).commands) early.note(command)
     },
-    // A client may have run it ahead of its time. Due in the lost period, it is not started again.
-    async keepIrreversible(atMs) {
-      for (const key of [...started].sort(compareText)) {
-        if ((machine.peekTask(key)?.nextAttemptAtMs ?? 0) <= atMs) continue
-        const run = { type: 'RunTask', key, atMs, expectedVersion: 0, requestHash: 0 } as const
-        await apply(entryAfter(position(), encodeBatch(atMs, [commandToFields(run)])))
+    async keepIrreversible(lost) {
+      for (const command of early.commands(lost)) {
+        await apply(entryAfter(position(), encodeBatch(lost.fromMs, [commandToFields(command)])))
       }
     },
     close: () => Promise.race([failure.promise, replica.stop()]),

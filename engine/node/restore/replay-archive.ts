@@ -8,6 +8,7 @@ import { defined } from '#base/assert'
 import type { GroupId, LogIndex } from '#base/brand'
 import type { ArchivedRun, ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { flaw } from '#engine/cluster/backup/part-file'
+import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
 import type { Entry } from '#raft/core'
 import type { StateStore } from '#storage'
 import { type OfflineGroup, openOfflineGroup } from './offline-group.ts'
@@ -49,7 +50,8 @@ export async function replayArchive(order: ReplayOrder): Promise<number> {
       const later = run.entries.filter(({ index }) => index > appliedOf(run.group))
       for (const entry of later) replayOf(run.group).group.noteLater(entry)
     }
-    for (const { group } of replays.values()) await group.keepIrreversible(completeMs)
+    const lost = { fromMs: completeMs, untilMs: reader.survey.endMs + archiveWaitMsMax }
+    for (const { group } of replays.values()) await group.keepIrreversible(lost)
   } finally {
     for (const { group } of replays.values()) await group.close()
   }

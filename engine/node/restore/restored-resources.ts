@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs'
 import { clusterPauseOf, putClusterPause } from '#engine/catalog/cluster-pause'
 import { stateChanges, stateOf } from '#engine/catalog/notification-records'
-import { withoutBackups } from '#engine/catalog/operation-record'
 import {
   removalsOf,
   type ResourceChange,
@@ -17,6 +16,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec } from '#proto'
 import type { StateStore } from '#storage'
 import { openMetadataMachine } from './offline-group.ts'
+import { restoredOperations } from './restored-operations.ts'
 import { RestoreError, type RestorePoint } from './restore-point.ts'
 
 export function restoredResources(
@@ -24,7 +24,7 @@ export function restoredResources(
   { manifest, completeMs: atMs }: RestorePoint,
   { isPaused }: { readonly isPaused: boolean },
 ): StoredResources {
-  const table = new ResourceTable(withoutBackups(stored))
+  const table = new ResourceTable(restoredOperations(stored, atMs))
   const change = (changes: readonly ResourceChange[]): void =>
     void table.apply({ changes, requestHash: 0, atMs })
   // The restoring build founds the cluster, and its features are in force (version-in-force.ts).

@@ -61,7 +61,8 @@ export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons)
   const found = new Set<HoldReason>()
   for (const waitList of machine.waitLists()) {
     if (isWaitList(waitList, 'work') || machine.heldCount(waitList, queue) === 0) continue
-    found.add(reasonAt(waitList, reasons))
+    const reason = reasonAt(waitList, reasons)
+    if (reason !== undefined) found.add(reason)
   }
   return [...found]
 }

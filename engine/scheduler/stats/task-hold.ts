@@ -35,13 +35,16 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
+/** Undefined: the wait for the archive, which is short and has no reason in the API. */
+export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason | undefined {
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
       return 'ORDERING'
     case 'work':
       return 'NO_WORKER'
+    case 'archive':
+      return undefined
     case 'throttle':
       return 'KEY_THROTTLED'
     case 'host':
@@ -67,6 +70,7 @@ export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldRe
   const found = new Map<HoldReason, number>()
   for (const waitList of machine.waitLists()) {
     const reason = reasonAt(waitList, reasons)
+    if (reason === undefined) continue
     found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(waitList))
   }
   return found
@@ -96,14 +100,15 @@ export interface TaskAhead {
   readonly atMs: number
 }
 
-/** Undefined: the task is not due, or waits only for an executor slot. */
+/** Undefined: the task is not due, or waits only for an executor slot or the archive. */
 export function holdOf(
   machine: Machine,
   task: TaskRecord,
   reasons: WaitReasons,
 ): TaskHold | undefined {
   const waitList = machine.stateOf(task) === 'READY' ? machine.heldAt(task.key) : undefined
-  return waitList === undefined ? undefined : { reason: reasonAt(waitList, reasons) }
+  const reason = waitList === undefined ? undefined : reasonAt(waitList, reasons)
+  return reason && { reason }
 }
 
 /** As `holdOf`, with details that cost further reads. */

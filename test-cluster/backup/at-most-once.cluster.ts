@@ -1,0 +1,118 @@
+// If this broke: a restore would repeat an at-most-once task that ran ahead of its time, or an
+// unreachable location would hold such a task back for good (ARCHIVE-11, RESTORED-1).
+// Covers: engine/scheduler/limits/archive-wait.ts engine/cluster/backup/archiver.ts
+// Covers: engine/node/restore/ engine/api/schedules/schedule-backfill.ts
+
+import assert from 'node:assert/strict'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type TestContext } from 'node:test'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import type { SchedulerClient, Task } from '#sdk'
+import { startReceiver } from '../receiver/receiver.ts'
+import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
+import { finished, metric, patiently, schedctl, startWith } from './operator.ts'
+
+const single = { nodes: 1, shards: 1 }
+const dayMs = 86_400_000
+const waited = { timeoutMs: 60_000 }
+
+async function startArchiving(t: TestContext) {
+  const location = join(temporaryDirectory(t), 'backups')
+  mkdirSync(location)
+  const offset = `${(Date.now() + 180 * dayMs) % (360 * dayMs)}ms`
+  const backup = { location, every: '360d', offset, continuous: true }
+  const { cluster, client } = await startWith(t, single, backup)
+  await within(60_000, 'the first backup', cluster.process(1).event('backupCompleted'))
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const once = { webhook: receiver.url, deliveryGuarantee: 'AT_MOST_ONCE' } as const
+  const archivedNow = async (): Promise<void> => {
+    const nowMs = Date.now()
+    const ask = async (): Promise<true | string> =>
+      Date.now() - 1_000 * (await metric(cluster, 'archive_age_seconds')) > nowMs || 'not yet'
+    await eventually('the archive has caught up', ask, patiently)
+  }
+  const restore = async (...flags: string[]) => {
+    const restored = await clusterFor(t, { ...single, name: 'new' })
+    const args = ['-d', location, '-c', restored.process(1).configPath, ...flags]
+    const { code, text } = await schedctl(t, 'backup', 'restore', ...args)
+    assert.equal(code, 0, text)
+    await restored.start()
+    return clientFor(t, restored, { deadlineMs: 60_000 })
+  }
+  return { cluster, client, receiver, location, once, archivedNow, restore }
+}
+
+async function leaseCount(client: SchedulerClient): Promise<number> {
+  const request = { workerId: 'w', queues: ['default'], wait: { nanos: 200_000_000 } }
+  return (await client.call('LeaseTasks', request)).assignments.length
+}
+
+test('what ran ahead of its time in the last moment is in doubt', {
+  timeout: 400_000,
+}, async (t) => {
+  const { cluster, client, receiver, once, archivedNow, restore } = await startArchiving(t)
+  const later = { ...once, delayMs: dayMs }
+  for (const taskId of ['run', 'moved', 'untouched']) await client.createTask({ ...later, taskId })
+  const dedupe = { key: 'k', onConflict: 'REPLACE' } as const
+  const replaced = await client.createTask({ ...later, dedupe })
+  const { deliveryGuarantee } = once
+  await client.createTask({ taskId: 'pulled', worker: {}, deliveryGuarantee, delayMs: dayMs })
+  const nominalMs = Date.UTC(2035, 0, 1)
+  await client.createSchedule({ scheduleId: 'yearly', cron: '0 0 1 1 *', task: once })
+  await client.createSchedule({ scheduleId: 'daily', cron: '0 0 * * *', task: once })
+  const { operation } = await client.call('BackfillSchedule', {
+    scheduleId: 'daily',
+    startTime: toTimestamp(Date.UTC(2020, 0, 1)),
+    endTime: toTimestamp(Date.UTC(2020, 0, 13)),
+    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    maxPerSecond: 1,
+  })
+  // The next round is four seconds away.
+  await archivedNow()
+  const toMs = Date.now()
+  await eventually('the time has passed', async () => Date.now() > toMs + 50 || 'not yet')
+  const nominalTime = toTimestamp(nominalMs)
+  const { task } = await client.call('TriggerSchedule', { scheduleId: 'yearly', nominalTime })
+  const ahead = ['run', 'moved', replaced.taskId, task?.taskId ?? '']
+  await client.call('RunTask', { taskId: 'run' })
+  await client.call('RescheduleTask', { taskId: 'moved', scheduleTime: toTimestamp(toMs) })
+  await client.createTask({ ...once, dedupe })
+  for (const taskId of ahead) await client.waitTask(taskId, waited)
+  await client.call('RunTask', { taskId: 'pulled' })
+  await eventually('a worker has it', async () => (await leaseCount(client)) > 0 || 'no', patiently)
+  await cluster.killAll()
+  const delivered = receiver.arrivals.count
+
+  for (const flags of [[], ['--to', new Date(toMs).toISOString()]]) {
+    const reader = await restore(...flags)
+    assert.equal(await finished(reader, operation?.operationId), '')
+    const allEnded = async (): Promise<true | string> => {
+      assert.equal(await leaseCount(reader), 0)
+      const tasks: Task[] = []
+      for await (const each of reader.tasks({})) tasks.push(each)
+      const open = tasks.filter(({ endReason }) => endReason === undefined)
+      const ids = open.map(({ taskId }) => taskId).join()
+      return (ids === 'untouched' && tasks.length === 18) || `${ids} of ${tasks.length} are open`
+    }
+    await eventually('the tasks end', allEnded, { ...patiently, everyMs: 1_000 })
+    assert.equal(receiver.arrivals.count, delivered)
+  }
+})
+
+test('without the location, only such a task waits, and not for long', async (t) => {
+  const { client, location, once } = await startArchiving(t)
+  await client.createTask({ ...once, taskId: 'run', delayMs: dayMs })
+  renameSync(location, `${location}-away`)
+  writeFileSync(location, '')
+  const askedMs = Date.now()
+  await client.call('RunTask', { taskId: 'run' })
+  await client.createTask({ ...once, taskId: 'new' })
+  const [fresh, run] = [await client.waitTask('new', waited), await client.waitTask('run', waited)]
+  assert.deepEqual([fresh.state, run.state], ['COMPLETED', 'COMPLETED'])
+  assert.ok(Date.now() - askedMs > archiveWaitMsMax - 1_000)
+  assert.ok(Number(fresh.endTime) < Number(run.endTime))
+})
