@@ -15,5 +15,6 @@ type Json<M> = M extends { readonly seconds: string; readonly nanos: number }
 
 export type Message<Name extends keyof MessageOutputs> = Json<MessageOutputs[Name]>
 
+export type Schedule = Message<'Schedule'>
 export type Task = Message<'Task'>
 export type TaskState = NonNullable<Task['state']>

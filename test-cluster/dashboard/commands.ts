@@ -69,7 +69,7 @@ export function commandsByField(page: Page): Promise<Record<string, string>> {
         continue
       }
       // Another kind of target is a change of several fields.
-      if (field.name === 'kind') continue
+      if (field.name === 'kind' || label === 'Target') continue
       const others = field.options
         ? [...field.options].map(({ value }) => value).filter((value) => value !== before)
         : before === '' || isRequired(field) ? samples : ['']
@@ -87,6 +87,8 @@ export function commandsByField(page: Page): Promise<Record<string, string>> {
 export function clearFields(page: Page, kept: readonly string[]): Promise<void> {
   return page.evaluate(`(async () => { ${fieldTools}
     for (const field of fields.filter(({ type }) => type === 'text' || type === 'textarea')) {
+      // Emptying a key takes the fields that depend on it out of sight.
+      if (!field.isConnected) continue
       const label = field.labels[0].textContent
       const isKept = isRequired(field) || ${JSON.stringify(kept)}.includes(label)
       if (!isKept && field.value !== '') await set(field, '')

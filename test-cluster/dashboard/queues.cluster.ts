@@ -40,13 +40,13 @@ async function createAndPause(all: Setting): Promise<void> {
     Name: 'reports',
     Description: 'Monthly PDFs',
     'Starts per second': '5',
-    'First wait': 'soon',
+    'First backoff': 'soon',
   })
   await button(form, 'Create').click()
-  await alertIn(form, /^First wait: /)
+  await alertIn(form, /^First backoff: /)
   await assertAccessible(page)
   await screenshots(page, 'queue-new')
-  await form.getByLabel('First wait').fill('1m30s')
+  await form.getByLabel('First backoff').fill('1m30s')
   await submit(page, 'Created queue reports.')
   assert.equal((await queueOf(all))?.retryPolicy?.minBackoff?.seconds, '90')
   await page.getByRole('link', { name: 'reports' }).click()

@@ -407,6 +407,11 @@ async function edits(all: Setting): Promise<void> {
 async function prune({ page, client }: Setting): Promise<void> {
   const create = (queueId: string) =>
     client.call('CreateQueue', { queue: { queueId, labels: { from: 'git' } } })
+  // Their form has emptied their labels.
+  for (const queueId of ['full-a', 'full-b']) {
+    const queue = { queueId, labels: { from: 'git' } }
+    await client.call('UpdateQueue', { queue, updateMask: { paths: ['labels'] } })
+  }
   const namespace = { namespace: 'default', quotas: { maxQueues: 20 } }
   await client.call('UpdateNamespace', { namespace })
   await page.goto('/#/default/settings')

@@ -9,7 +9,7 @@ import { type Field, FieldError, Form, type FormProps, type Values } from '../fo
 import { notify } from '../notices.ts'
 import type { Route } from '../route.ts'
 import { type Filter, optionsOf, queryOf } from '../tasks/filter.ts'
-import { numberIn } from '../tasks/input.ts'
+import { numberIn } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { type BulkKind, fixFields, retry } from './bulk-kinds.ts'
 import { watchOperation } from './progress.ts'

@@ -7,7 +7,7 @@ import { word } from '../format.ts'
 import type { Task } from '../messages.ts'
 import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
-import { pairLines, pairsIn, withPayload } from '../tasks/input.ts'
+import { pairLines, pairsIn, withPayload } from '../form-input.ts'
 import { type Changes, overridesOf } from '../tasks/task-actions.ts'
 
 export interface BulkKind {

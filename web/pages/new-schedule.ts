@@ -3,15 +3,17 @@
 import { type ComponentChildren, h } from 'preact'
 import { path, post } from '../api.ts'
 import { type Field, FieldError, Form, type Values } from '../form.ts'
+import type { Schedule } from '../messages.ts'
 import { go, type Route } from '../route.ts'
 import {
   changeOf,
   createCommand,
+  hasTimes,
   scheduleFields,
+  titles,
   uncopiedOf,
   valuesOf,
 } from '../schedules/schedule-values.ts'
-import type { Schedule } from '../schedules/setting-parts.ts'
 import { TimesPreview } from '../schedules/times-preview.ts'
 import { displayZone } from '../zone.ts'
 
@@ -22,7 +24,7 @@ const fields: readonly Field[] = [
     name: 'paused',
     label: 'Create it paused, with this reason',
     api: 'initialPauseReason',
-    section: 'Description, labels and end',
+    section: titles.about,
   },
 ]
 
@@ -35,7 +37,7 @@ export function NewSchedule(props: {
   const { route, like, close } = props
   const { namespace } = route
   const send = async (values: Values, requestId: string): Promise<string> => {
-    if (`${values['times']}${values['rrule']}${values['time']}`.trim() === '') {
+    if (!hasTimes(values)) {
       throw new FieldError('times', 'When is required.')
     }
     const schedule = {

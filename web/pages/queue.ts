@@ -33,6 +33,7 @@ import { limits, type Queue, queueKind } from '../queues/queue-kind.ts'
 import { EditButton } from '../resources/edit.ts'
 import { editing, pathOf } from '../resources/kind.ts'
 import { useFresh } from '../resources/resource-list.ts'
+import { newerRows } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 
@@ -61,7 +62,10 @@ export function QueuePage({ route, session }: PageProps): ComponentChildren {
         mayChange && undrainButton(queue),
       ),
     countsOf(queue, route),
-    sideBySide(card('Now', nowOf(queue)), card('Limits', details(limitRows))),
+    sideBySide(
+      card('Now', nowOf(queue)),
+      card('Limits', details([...limitRows, ...newerRows('Queue', queue)])),
+    ),
     hosts.length > 0 && card('Receivers that hold tasks back', hostTable(hosts)),
     h(Keys, { route, session, queue }),
   )

@@ -26,7 +26,7 @@ import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { noteLine } from '../tasks/cells.ts'
-import { numberIn } from '../tasks/input.ts'
+import { numberIn } from '../form-input.ts'
 import { plural } from '../wording.ts'
 
 type Receiver = Message<'Receiver'>

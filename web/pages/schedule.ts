@@ -20,11 +20,11 @@ import {
 import { count, specText, targetText, word } from '../format.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
-import type { Task } from '../messages.ts'
+import type { Schedule, Task } from '../messages.ts'
+import { choiceLabel, newerRows, settingAt } from '../resources/table-settings.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import { EditSchedule } from '../schedules/edit-schedule.ts'
-import { catchupChoices, overlapChoices } from '../schedules/policy-parts.ts'
 import { durationBars, runTable } from '../schedules/runs.ts'
 import {
   backfill,
@@ -35,8 +35,7 @@ import {
   schedulePath,
 } from '../schedules/schedule-actions.ts'
 import { ScheduleSummary } from '../schedules/schedule-summary.ts'
-import { valuesOf } from '../schedules/schedule-values.ts'
-import type { Schedule } from '../schedules/setting-parts.ts'
+import { settings, valuesOf } from '../schedules/schedule-values.ts'
 import { explain, explanations, nextTimes } from '../schedules/times-preview.ts'
 import { WhyNot } from '../schedules/why-not.ts'
 import type { PageProps } from '../session.ts'
@@ -139,16 +138,18 @@ function Runs(props: {
 function detailsOf(schedule: Schedule, route: Route): ComponentChildren {
   const { taskTemplate, spec, remainingRuns, maxRuns } = schedule
   const values = valuesOf(schedule)
+  const chosen = (name: string): string => choiceLabel(settingAt(settings, name), values[name])
   return details([
     ['Description', schedule.description],
     ['Times', h('code', null, specText(spec))],
-    ['Jitter', values['jitter']],
+    ['Jitter', values['jitter.max']],
     ['Target', targetText(taskTemplate?.target)],
     ['Queue', resourceLink(route, 'queues', taskTemplate?.queue || 'default')],
-    ['If runs overlap', overlapChoices.find(([name]) => name === values['overlap'])?.[1]],
-    ['Missed runs', catchupChoices.find(([name]) => name === values['catchup'])?.[1]],
+    ['If runs overlap', chosen('overlapPolicy')],
+    ['Missed runs', chosen('catchup.mode')],
+    ...newerRows('Schedule', schedule),
     ['Runs left', Number(maxRuns ?? 0) > 0 ? count(remainingRuns) : ''],
-    ['Labels', values['label']?.replaceAll('\n', ', ')],
+    ['Labels', values['labels']?.replaceAll('\n', ', ')],
     ['Changed', exactly(schedule.updateTime)],
     ['Created', exactly(schedule.createTime)],
   ])

@@ -22,7 +22,7 @@ import type { CsvColumns } from '../csv.ts'
 import { downloadButton } from '../download.ts'
 import { specText, targetText, word } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
-import type { Message } from '../messages.ts'
+import type { Message, Schedule } from '../messages.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard, searchField, usePages } from '../paged.ts'
 import { go, linkTo, type Route } from '../route.ts'
@@ -35,13 +35,12 @@ import {
   scheduleFilterIn,
   scheduleQueryOf,
 } from '../schedules/schedule-filter.ts'
-import type { Schedule } from '../schedules/setting-parts.ts'
 import { WeekCalendar } from '../schedules/week-calendar.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
 import { useSuggestions } from '../tasks/filter-bar.ts'
 import { listIn } from '../tasks/filter.ts'
-import { pairLines } from '../tasks/input.ts'
+import { pairLines } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { NewSchedule } from './new-schedule.ts'
 

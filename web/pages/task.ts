@@ -19,10 +19,11 @@ import { durationMs, span, targetText, word } from '../format.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
+import { newerRows } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { pairLines } from '../tasks/input.ts'
+import { pairLines } from '../form-input.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
 import { requestOf, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
@@ -106,6 +107,7 @@ function limitsOf(task: Task): ComponentChildren {
     ['Timeout', length(task.attemptTimeout)],
     ['Expires if late by', length(task.startDeadline)],
     ['Delivery', isOnce ? 'at most once' : 'at least once'],
+    ...newerRows('Task', task),
   ])
 }
 

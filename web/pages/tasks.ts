@@ -22,7 +22,7 @@ import { stateNamed } from '../task-summary.ts'
 import { idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
 import { type Filter, filterIn, listIn, queryOf, timeFieldIn, within } from '../tasks/filter.ts'
-import { pairLines } from '../tasks/input.ts'
+import { pairLines } from '../form-input.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { NewTask } from './new-task.ts'
 

@@ -20,7 +20,7 @@ import { pagedCard, searchField, usePages } from '../paged.ts'
 import type { Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
-import { pairLines } from '../tasks/input.ts'
+import { pairLines } from '../form-input.ts'
 import { plural } from '../wording.ts'
 
 type Worker = Message<'Worker'>

@@ -22,7 +22,7 @@ export const delayOf = (value: string | undefined): string =>
 /** A limit that an admin changes where it stands. `unit` follows its value. */
 export function limitOf(queue: Queue, setting: Setting, session: Session, unit = '') {
   const value = valuesOf([setting], queue)[setting.name] ?? ''
-  const shown = setting.codec === codecs.number ? count(value) : value
+  const shown = setting.codec === codecs.duration ? value : count(value)
   const text = value === '' ? (setting.hint ?? '') : shown + unit
   if (!session.mayCall(queueKind.changedBy, queue.namespace)) return text
   return h(InPlace<Queue>, { of: editing(queueKind, queue), setting, text })

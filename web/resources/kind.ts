@@ -31,7 +31,7 @@ export interface Kind<R extends Resource> {
   /** The values of its virtual settings. */
   readonly virtualValues?: (resource: R) => Values
   /** Replaces `optionsOf`, where the options of schedctl do not follow the fields one to one. */
-  readonly options?: (changed: readonly Setting[], values: Values) => CommandOptions
+  readonly options?: typeof optionsOf
 }
 
 /** What a form needs to change something that somebody else may be changing too. */
@@ -111,8 +111,10 @@ export function editing<R extends Resource>(kind: Kind<R>, resource: R): Editabl
       const changes = { ...messageOf(changed, values), etag: base.etag }
       return patch(at, { [kind.field]: changes, updateMask, requestId })
     },
-    command: ({ values, changed }) =>
-      commandOn(kind, resource, 'update', (kind.options ?? optionsOf)(changed, values)),
+    command({ base, values, changed }) {
+      const options = (kind.options ?? optionsOf)(changed, values, valuesOf(kind.settings, base))
+      return commandOn(kind, resource, 'update', options)
+    },
   }
 }
 

@@ -13,6 +13,8 @@ export interface Setting extends Field {
   readonly option?: string
   /** Only chooses among other settings, and is not sent. */
   readonly isVirtual?: boolean
+  /** What a change of it replaces in a schedule. Default: its own path. */
+  readonly paths?: readonly string[]
 }
 
 /** Between a value in the API and the text of a field. Empty text always means unset. */
@@ -20,11 +22,13 @@ export interface Codec {
   /** Never sees undefined. */
   readonly show: (value: never) => string
   /** Never sees empty text. */
-  readonly read: (text: string) => unknown
+  readonly read: (text: string, field: Field) => unknown
   /** The value of the option. Default: the text. */
-  readonly words?: (text: string) => CommandOptions[string]
+  readonly words?: (text: string, field: Field) => CommandOptions[string]
+  /** Further values of the option, which remove the entries that only `before` has. */
+  readonly removals?: (before: string, text: string, field: Field) => string[]
   /** How schedctl unsets the option; default: `--clear`. */
-  readonly unset?: (option: string) => CommandOptions
+  readonly unset?: ((option: string) => CommandOptions) | undefined
   /** Spaces at its ends belong to the value. */
   readonly isExact?: boolean
 }
@@ -91,9 +95,19 @@ export function secretSetting(name: string, label: string, file: string): Settin
 
 type Tree = Record<string, unknown>
 
+export const valueAt = (tree: object, path: string): unknown =>
+  path.split('.').reduce<unknown>((at, key) => (at as Tree)?.[key], tree)
+
+export function putAt(tree: Tree, path: string, value: unknown): void {
+  const keys = path.split('.')
+  const last = keys.pop() ?? ''
+  const parent = keys.reduce((at, key) => (at[key] ??= {}) as Tree, tree)
+  parent[last] = value
+}
+
 export function valuesOf(settings: readonly Setting[], resource: object): Values {
   const shown = settings.map(({ name, codec = text }) => {
-    const value = name.split('.').reduce<unknown>((at, key) => (at as Tree)?.[key], resource)
+    const value = valueAt(resource, name)
     return [name, value === undefined ? '' : codec.show(value as never)]
   })
   return Object.fromEntries(shown) as Values
@@ -117,21 +131,25 @@ export function messageOf(settings: readonly Setting[], values: Values): Tree {
   for (const setting of settings) {
     const written = textOf(setting, values)
     if (written === '' || setting.isVirtual === true) continue
-    const keys = setting.name.split('.')
-    const last = keys.pop() ?? ''
-    const parent = keys.reduce((at, key) => (at[key] ??= {}) as Tree, message)
-    parent[last] = (setting.codec ?? text).read(written)
+    putAt(message, setting.name, (setting.codec ?? text).read(written, setting))
   }
   return message
 }
 
-export function optionsOf(settings: readonly Setting[], values: Values): CommandOptions {
+export function optionsOf(
+  settings: readonly Setting[],
+  values: Values,
+  before: Values = {},
+): CommandOptions {
   const cleared: string[] = []
   const options = settings.map((setting): CommandOptions => {
     const { option, codec = text } = setting
     if (option === undefined) return {}
     const written = textOf(setting, values)
-    if (written !== '') return { [option]: codec.words?.(written) ?? written }
+    const words = written === '' ? [] : (codec.words?.(written, setting) ?? written)
+    const removals = codec.removals?.(textOf(setting, before), written, setting) ?? []
+    if (removals.length > 0) return { [option]: [words, removals].flat().map(String) }
+    if (written !== '') return { [option]: words }
     if (codec.unset === undefined) cleared.push(option)
     return codec.unset?.(option) ?? {}
   })

@@ -6,6 +6,7 @@ import { useRef, useState } from 'preact/hooks'
 import { ApiError, get, patch } from '../api.ts'
 import { callout } from '../controls.ts'
 import { Form, type Values } from '../form.ts'
+import type { Schedule } from '../messages.ts'
 import { schedulePath } from './schedule-actions.ts'
 import {
   changedFields,
@@ -15,7 +16,6 @@ import {
   updateCommand,
   valuesOf,
 } from './schedule-values.ts'
-import type { Schedule } from './setting-parts.ts'
 import { TimesPreview } from './times-preview.ts'
 
 const quotedCharsMax = 60
@@ -52,7 +52,9 @@ export function EditSchedule(props: {
     await after()
     return `Schedule ${scheduleId} saved.`
   }
-  const fields = scheduleFields.filter(({ name }) => name !== 'data' || !hasBinaryPayload(opened))
+  const fields = scheduleFields.filter(
+    ({ name }) => name !== 'taskTemplate.payload' || !hasBinaryPayload(opened),
+  )
   return h(Form, {
     title: `Edit schedule ${scheduleId}`,
     button: 'Save',

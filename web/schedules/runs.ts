@@ -6,11 +6,10 @@ import { get } from '../api.ts'
 import { longText, pill, table } from '../controls.ts'
 import { count, skipText, span, word } from '../format.ts'
 import { useLive } from '../live.ts'
-import type { Task } from '../messages.ts'
+import type { Schedule, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import { runDurationMs } from './run-figures.ts'
 import { schedulePath } from './schedule-actions.ts'
-import type { Schedule } from './setting-parts.ts'
 import { timeText } from './times-preview.ts'
 
 const dotCount = 20

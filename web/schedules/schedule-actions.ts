@@ -1,17 +1,18 @@
 // What can be done with a schedule besides editing it: run, pause, resume, backfill, delete.
 
 import { type ComponentChildren, h } from 'preact'
+import { fieldAt } from '#proto/fields'
 import { get, invoke, newRequestId, path, post, remove } from '../api.ts'
 import { Action, loaded } from '../controls.ts'
 import { errorsOf } from '../form-fields.ts'
 import { type Field, FormButton, type Values } from '../form.ts'
 import { skipText } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
+import type { Schedule } from '../messages.ts'
+import { enumName, labelsOf, timeIn } from '../resources/field-codecs.ts'
 import { schedctl } from '../schedctl.ts'
 import { plural } from '../wording.ts'
 import { editableTime, zoneName } from '../zone.ts'
-import { overlapChoices } from './policy-parts.ts'
-import { choice, type Schedule, timeIn } from './setting-parts.ts'
 
 export interface Subject {
   readonly schedule: Schedule
@@ -80,6 +81,7 @@ const until: Field = {
   isRequired: true,
   isHalf: true,
 }
+const overlap = fieldAt('Schedule', 'overlapPolicy')
 const backfillFields: readonly Field[] = [
   from,
   until,
@@ -87,7 +89,7 @@ const backfillFields: readonly Field[] = [
     name: 'overlap',
     label: 'If the last run is not over',
     api: 'overlapPolicy',
-    choices: overlapChoices,
+    choices: labelsOf(overlap),
   },
   { name: 'rate', label: 'Runs a second', api: 'maxPerSecond', hint: '10' },
 ]
@@ -96,7 +98,7 @@ function backfillRequest(values: Values) {
   return {
     startTime: timeIn(values['from'] ?? '', from),
     endTime: timeIn(values['until'] ?? '', until),
-    overlapPolicy: choice('OVERLAP_POLICY').write(values['overlap'] ?? ''),
+    overlapPolicy: enumName(overlap, values['overlap'] ?? ''),
     maxPerSecond: values['rate']?.trim() || 0,
   }
 }

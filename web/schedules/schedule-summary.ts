@@ -5,13 +5,12 @@ import { apiEvents, get, path } from '../api.ts'
 import { callout, pauseText, resourceLink, tile, tiles, when } from '../controls.ts'
 import { count, span, word } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
-import type { Task } from '../messages.ts'
+import type { Schedule, Task } from '../messages.ts'
 import { pauseQueueButton } from '../queues/queue-actions.ts'
 import { linkTo } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { plural } from '../wording.ts'
 import { failuresText, runDurationMs, skippedText } from './run-figures.ts'
-import type { Schedule } from './setting-parts.ts'
 
 interface SummaryProps extends PageProps {
   readonly schedule: Schedule

@@ -4,8 +4,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import fc from 'fast-check'
+import type { Schedule } from '../messages.ts'
+import { durationText } from '../resources/setting.ts'
 import { changeOf, specOf, uncopiedOf, updateCommand, valuesOf } from './schedule-values.ts'
-import { durationText, type Schedule } from './setting-parts.ts'
 
 const stored: Schedule = {
   namespace: 'shop',
@@ -26,17 +27,50 @@ test('times are shown as they can be typed', () => {
   assert.equal(durationText('86400.250s'), '1d250ms')
 })
 
-test('only what was changed is sent, and what has no field is kept', () => {
+const target = 'taskTemplate.target'
+
+/** The mask, the template that is sent, and the options of the command. */
+function edit(before: Schedule, typed: Readonly<Record<string, string>>): unknown[] {
+  const changed = { ...valuesOf(before), ...typed }
+  const { schedule, updateMask } = changeOf(before, changed)
+  const options = updateCommand(before, changed).split(' --namespace shop ')[1]
+  return [updateMask, schedule.taskTemplate, options]
+}
+
+test('only what was changed is sent, and the rest is kept', () => {
   assert.equal(changeOf(stored, values).updateMask, '')
-  const changed = { ...values, url: 'https://example.com/b', jitter: '' }
-  const { schedule, updateMask } = changeOf(stored, changed)
-  assert.equal(updateMask, 'taskTemplate.target,jitter')
-  assert.equal(schedule.taskTemplate?.target?.webhook?.templatePayload, true)
-  assert.equal(
-    updateCommand(stored, changed),
-    'schedctl schedule update report --namespace shop --url https://example.com/b ' +
-      '--method POST --template-payload --clear jitter',
-  )
+  const url = 'https://example.com/b'
+  assert.deepEqual(edit(stored, { [`${target}.webhook.url`]: url, 'jitter.max': '' }), [
+    `${target}.webhook.url,jitter`,
+    { target: { webhook: { url } } },
+    `--url ${url} --clear jitter`,
+  ])
+})
+
+test('a target is replaced only by one of another kind, and keeps its headers', () => {
+  assert.deepEqual(edit(stored, { [target]: 'worker' }), [
+    target,
+    { target: { worker: {} } },
+    '--worker',
+  ])
+  const queue = { connection: 'c', kafka: { topic: 't', key: 'k' }, headers: { a: '1' } }
+  const before = { ...stored, taskTemplate: { target: { queue } } }
+  assert.deepEqual(edit(before, { [`${target}.queue.headers`]: 'b=2:3' }), [
+    `${target}.queue.headers`,
+    { target: { queue: { headers: { b: '2:3' } } } },
+    '--header b=2:3 --header a:',
+  ])
+  assert.deepEqual(edit(before, { [`${target}.queue`]: 'c:nats:s' }), [
+    `${target}.queue`,
+    { target: { queue: { connection: 'c', nats: { subject: 's' }, headers: { a: '1' } } } },
+    '--message c:nats:s --header a=1',
+  ])
+})
+
+test('emptying the age of the retention keeps its count, also in the command', () => {
+  const before = { ...stored, retention: { maxAge: '60s', maxCount: '5' } }
+  const command = updateCommand(before, { ...valuesOf(before), 'retention.maxAge': '' })
+  assert.match(command, /"retention":\{"maxAge":null,"maxCount":"5"\}.* \| schedctl apply/)
 })
 
 test('editing one callback keeps the others, and its own count', () => {
@@ -79,18 +113,18 @@ test('any text is either sent or refused at its own field', () => {
     ' ',
   ]
   const text = fc.array(fc.constantFrom(...pieces)).map((some) => some.join(''))
-  const name = fc.constantFrom(...Object.keys(values))
-  const property = fc.property(
-    name,
-    text,
-    fc.constantFrom('webhook', 'message'),
-    (field, typed, kind) => {
-      try {
-        changeOf(stored, { ...values, kind, message: 'a:nats:b', [field]: typed })
-      } catch (error) {
-        assert.equal((error as { field?: string }).field, field)
-      }
-    },
-  )
+  const name = fc.constantFrom(...Object.keys(values).filter((one) => one !== target))
+  const property = fc.property(name, text, fc.constantFrom('', 'queue'), (field, typed, kind) => {
+    try {
+      changeOf(stored, {
+        ...values,
+        [target]: kind,
+        [`${target}.queue`]: 'a:nats:b',
+        [field]: typed,
+      })
+    } catch (error) {
+      assert.equal((error as { field?: string }).field, field)
+    }
+  })
   fc.assert(property, { seed: 49, numRuns: 1_000 })
 })

@@ -1,160 +1,178 @@
 // Converts between a schedule, the values of its form, a request, and a schedctl command.
 
+import { listFields } from '#proto/fields'
 import type { Field, Values } from '../form-fields.ts'
+import type { Schedule } from '../messages.ts'
+import { linesOf } from '../resources/field-codecs.ts'
+import * as table from '../resources/setting.ts'
+import { shownWith, tableSettings } from '../resources/table-settings.ts'
 import { type CommandOptions, quoted, schedctl } from '../schedctl.ts'
-import { payloadText, withPayload } from '../tasks/input.ts'
-import { hasRichCallbacks, policyParts } from './policy-parts.ts'
-import { linesOf, type Part, plain, type Schedule, setting } from './setting-parts.ts'
-import { timeParts } from './time-parts.ts'
-import { payloadPart, targetPart } from './work-parts.ts'
+import { payloadText, withPayload } from '../form-input.ts'
+import { uncopiedParts, withContentType, withTarget } from '../tasks/work-settings.ts'
+import {
+  alarmOptions,
+  alarmSettings,
+  alarmValues,
+  callbacksOf,
+  hasRichCallbacks,
+} from './alarms.ts'
 
-const queuePart = setting('taskTemplate.queue', plain, {
-  name: 'queue',
-  label: 'Queue',
-  hint: 'default',
-  isHalf: true,
-})
-const parts: readonly Part[] = [...timeParts, queuePart, targetPart, payloadPart, ...policyParts]
+const template = 'taskTemplate.'
 
-export const scheduleFields: readonly Field[] = parts.flatMap(({ fields }) => fields)
-
-/** An unset choice shows its first, which is the cluster's default. */
-export function valuesOf(schedule: Schedule): Values {
-  const read: Values = Object.assign({}, ...parts.map((part) => part.read(schedule)))
-  const firstOf = ({ choices }: Field): string => [choices?.[0] ?? ''].flat()[0] ?? ''
-  return Object.fromEntries(
-    scheduleFields.map((field) => [field.name, read[field.name] || firstOf(field)]),
-  )
+export const titles = {
+  times: 'More times and exceptions',
+  request: 'Request',
+  keys: 'Request',
+  timing: 'Overlap, missed runs and jitter',
+  retries: 'Retries and failures',
+  about: 'Description, labels and end',
 }
+
+const changes: Record<string, Partial<table.Setting>> = {
+  'spec.timeZone': { suggestions: Intl.supportedValuesOf('timeZone'), isHalf: false },
+  'spec.calendars': { help: 'One a line, with exclude, only or next-day.', isHalf: false },
+  bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
+  // Without its length, the queue's jitter holds.
+  'jitter.max': { paths: ['jitter'] },
+  'jitter.mode': shownWith('jitter.max'),
+}
+
+const when: Field = {
+  name: 'times',
+  label: 'When',
+  hint: '0 2 * * *',
+  api: ['spec', 'spec.cron', 'spec.intervals'],
+  help: 'A cron expression, @hourly, or an interval: every 1h30m. Separate several with ";".',
+}
+const inWhen = ['spec.cron', 'spec.intervals']
+
+export const settings: readonly table.Setting[] = [
+  ...withTarget(tableSettings('Schedule', { titles, changes }), template),
+  ...alarmSettings(titles.retries),
+].filter(({ name, label }) => label || inWhen.includes(name))
+
+export const scheduleFields: readonly Field[] = [when, ...settings.filter(({ label }) => label)]
+
+export function valuesOf(schedule: Schedule): Values {
+  const values = table.valuesOf(settings, schedule)
+  const intervals = linesOf(values['spec.intervals']).map((interval) => `every ${interval}`)
+  const times = [...linesOf(values['spec.cron']), ...intervals].join('; ')
+  const all: Values = { ...values, ...alarmValues(schedule), times }
+  return Object.fromEntries(scheduleFields.map(({ name }) => [name, all[name] ?? '']))
+}
+
+/** Adds the two halves of "When". */
+function withTimes(values: Values): Values {
+  const entries = linesOf(values['times']?.replaceAll(';', '\n'))
+  const everyOf = (entry: string): string | undefined => /^every\s+(.+)$/i.exec(entry)?.[1]
+  const intervals = entries.flatMap((entry) => everyOf(entry)?.replaceAll(/\s*,\s*/g, ',') ?? [])
+  return {
+    ...values,
+    'spec.cron': entries.filter((entry) => everyOf(entry) === undefined).join('\n'),
+    'spec.intervals': intervals.join('\n'),
+  }
+}
+
+export const hasTimes = (values: Values): boolean =>
+  ['times', 'spec.rrules', 'spec.times'].some((name) => values[name]?.trim())
 
 export const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
   payloadText(taskTemplate?.payload) === undefined
 
-/** The parts of a schedule that the form has no field for. */
 export function uncopiedOf(schedule: Schedule): string[] {
-  const { target, retryPolicy: retry, callbacks } = schedule.taskTemplate ?? {}
-  const broker = target?.queue
-  const { maxCount, byState } = schedule.retention ?? {}
-  const parts = {
-    'its binary payload': hasBinaryPayload(schedule),
-    'the options of its destination':
-      broker?.kafka?.key ??
-      broker?.sqs?.messageGroupId ??
-      broker?.redisStream?.maxLength ??
-      broker?.rabbitmq?.transient,
-    'its retry rules': retry?.rules?.length,
-    'the callbacks of its tasks': callbacks?.length,
+  return uncopiedParts(schedule.taskTemplate ?? {}, {
+    'the callbacks of its tasks': schedule.taskTemplate?.callbacks?.length,
     'its other callbacks and their options': hasRichCallbacks(schedule),
-    'its retention by count or state': maxCount ?? byState?.length,
-  }
-  return Object.entries(parts).flatMap(([name, isThere]) => (isThere ? [name] : []))
+    'its retention by state': schedule.retention?.byState?.length,
+  })
 }
 
 export function changedFields(before: Values, after: Values): Field[] {
   return scheduleFields.filter(({ name }) => (after[name] ?? '') !== before[name])
 }
 
-function changedParts(before: Schedule, values: Values): Part[] {
-  const changed = changedFields(valuesOf(before), values)
-  return parts.filter(({ fields }) => fields.some((field) => changed.includes(field)))
+const isWithin = (path: string, outer: string): boolean => `${path}.`.startsWith(`${outer}.`)
+
+/** The update mask for what differs from `before`, and the settings that it replaces. */
+function differenceOf(before: Schedule, typed: Values) {
+  const old = withTimes(valuesOf(before))
+  const hasNewPayload = typed[`${template}payload`] !== old[`${template}payload`]
+  const values = withTimes(hasNewPayload ? withContentType(typed, template) : typed)
+  const changed = table.changedOf(settings, old, values)
+  const named = [...new Set(changed.flatMap(({ name, paths = [name] }) => paths))]
+  const paths = named.filter((path) => !named.some((one) => one !== path && isWithin(path, one)))
+  const sent = settings.filter(
+    ({ name, isFor }) =>
+      isFor?.(values) !== false &&
+      (values[name] || old[name]) &&
+      paths.some((path) => isWithin(name, path)),
+  )
+  return { old, values, paths, sent }
 }
 
 /** What differs from `before`, which is empty for a new schedule. */
-export function changeOf(before: Schedule, values: Values) {
-  const written = changedParts(before, values).map((part) => part.write(values, before))
-  const entries = written.flatMap((each) => Object.entries(each))
-  return {
-    schedule: nested(entries),
-    updateMask: [...new Set(entries.map(([path]) => path))].join(),
-  }
-}
-
-/** Only the times, for a preview. */
-export function specOf(values: Values): Schedule['spec'] {
-  return nested(timeParts.flatMap((part) => Object.entries(part.write(values, {})))).spec
+export function changeOf(before: Schedule, typed: Values) {
+  const { values, paths, sent } = differenceOf(before, typed)
+  const callbacks = paths.includes('callbacks') && { callbacks: callbacksOf(values, before) }
+  const schedule: Schedule = { ...table.messageOf(sent, values), ...callbacks }
+  return { schedule, updateMask: paths.join() }
 }
 
 export const timeValuesOf = (values: Values): Values =>
-  Object.fromEntries(
-    timeParts.flatMap(({ fields }) => fields.map(({ name }) => [name, values[name] ?? ''])),
-  )
+  Object.fromEntries(Object.entries(values).filter(([name]) => /^(?:times$|spec\.)/.test(name)))
 
-function nested(entries: readonly (readonly [path: string, value: unknown])[]): Schedule {
-  const root: Record<string, unknown> = {}
-  for (const [path, value] of entries) {
-    if (value === undefined) continue
-    const names = path.split('.')
-    const last = names.pop() ?? ''
-    const parent = names.reduce((at, name) => (at[name] ??= {}) as typeof root, root)
-    parent[last] = value
-  }
-  return root
-}
+/** Only the times, for a preview. */
+export const specOf = (values: Values): Schedule['spec'] =>
+  changeOf({}, timeValuesOf(values)).schedule.spec ?? {}
 
-/** The options that differ from those of `before`, and those that belong with them. */
-function optionsOf(before: Schedule, values: Values): CommandOptions {
-  const old = valuesOf(before)
-  const changed = changedParts(before, values).flatMap((part) => {
-    const had = part.options(old)
-    return Object.entries(part.options(values)).filter(([name, value]) => value !== '' || had[name])
-  })
-  return Object.fromEntries(changed)
+function optionsOf(before: Schedule, typed: Values): CommandOptions {
+  const { old, values, paths, sent } = differenceOf(before, typed)
+  const options = table.optionsOf(sent, values, old)
+  const alarms = paths.includes('callbacks') ? alarmOptions(values) : {}
+  // Naming a secret turns signing on by itself.
+  const isImplied = (name: string): boolean => name === 'unsigned' && 'sign-with' in options
+  const cleared = [options['clear'], alarms['clear']].join().split(',')
+  return { ...options, ...alarms, clear: cleared.filter((one) => one && !isImplied(one)).join() }
 }
 
 export function createCommand(namespace: string, values: Values): string {
   const [id, paused] = [values['id']?.trim(), values['paused']?.trim()]
   const options = { namespace, id, ...optionsOf({}, values), paused }
-  return withPayload(values['data'] || undefined, 'schedule create', [], options)
+  return withPayload(values[`${template}payload`] || undefined, 'schedule create', [], options)
 }
 
-/** In an update these are cleared by an empty value, and most others by `--clear`. */
-const emptiable = ['sign-with', 'credential', 'concurrency-key', 'data']
-/** An update keeps the names that it does not mention. These endings remove one. */
-const removals = { label: '-', metadata: '-', 'task-label': '-', 'task-metadata': '-', header: ':' }
-
 export function updateCommand(before: Schedule, values: Values): string {
-  const options = { ...optionsOf(before, values) }
-  const old = valuesOf(before)
-  for (const [name, ending] of Object.entries(removals)) {
-    if (!(name in options)) continue
-    const kept = namesIn(values[name])
-    const removed = namesIn(old[name]).filter((one) => !kept.includes(one))
-    options[name] = [options[name] || [], removed.map((one) => one + ending)].flat().map(String)
-  }
-  // An empty payload removes its content type by itself.
-  if (options['data'] === '' && options['content-type'] === '') delete options['content-type']
-  const cleared = Object.keys(options).filter((name) => options[name] === '')
-  if (Object.keys(options).length === 0) return ''
-  // `schedule update` would replace all callbacks by the two that it knows.
-  const isOfCallbacks = 'on-failures' in options || 'on-recovery' in options
-  if (isOfCallbacks && hasRichCallbacks(before)) return applyCommand(before, values)
-  const clear = cleared.filter((name) => !emptiable.includes(name)).join()
-  const emptied = cleared.filter((name) => emptiable.includes(name)).map((name) => ` --${name} ''`)
+  const { paths } = differenceOf(before, values)
+  if (paths.length === 0) return ''
+  const options = optionsOf(before, values)
+  // `schedule update` would replace all callbacks by the two that it knows, and would clear all of
+  // the retention.
+  const losesCallbacks = paths.includes('callbacks') && hasRichCallbacks(before)
+  const losesRetention =
+    String(options['clear']).split(',').includes('retention') &&
+    (values['retention.maxCount'] || before.retention?.byState?.length)
+  if (losesCallbacks || losesRetention) return applyCommand(before, values)
   const { namespace, scheduleId = '' } = before
-  const payload = options['data'] ? values['data'] : undefined
-  const command = `schedule update${emptied.join('')}`
-  return withPayload(payload, command, [scheduleId], { namespace, ...options, clear })
+  const { data } = options
+  const all = { namespace, ...options }
+  if (typeof data !== 'string') return schedctl('schedule update', [scheduleId], all)
+  return withPayload(data, 'schedule update', [scheduleId], all)
 }
 
 /** The fields of a schedule that users set. */
-const definition = [
-  ...['scheduleId', 'description', 'labels', 'metadata', 'spec', 'taskTemplate', 'overlapPolicy'],
-  ...['maxConcurrentRuns', 'bufferLimit', 'catchup', 'jitter', 'maxRuns', 'pausePolicy'],
-  ...['completion', 'retention', 'callbacks'],
-]
+const definition = listFields('Schedule')
+  .map(({ path }) => path)
+  .filter((path) => path !== 'namespace' && path !== 'etag')
 
 /** Gives schedctl the whole schedule, with the changes. */
 function applyCommand(before: Schedule, values: Values): string {
   const kept = Object.entries(structuredClone(before)).filter(([name]) => definition.includes(name))
-  const written = changedParts(before, values).map((part) => part.write(values, before))
-  // In a file, null unsets a field.
-  const changes = written
-    .flatMap(Object.entries)
-    .map(([path, value]) => [path, value ?? null] as const)
-  const file = JSON.stringify({ schedule: nested([...kept, ...changes]) })
+  const schedule = Object.fromEntries(kept)
+  const change = changeOf(before, values)
+  for (const path of change.updateMask.split(',')) {
+    // In a file, null unsets a field.
+    table.putAt(schedule, path, table.valueAt(change.schedule, path) ?? null)
+  }
   const apply = schedctl('apply --file -', [], { namespace: before.namespace })
-  return `printf %s ${quoted(file)} | ${apply}`
+  return `printf %s ${quoted(JSON.stringify({ schedule }))} | ${apply}`
 }
-
-const namesIn = (pairs: string | undefined): string[] =>
-  linesOf(pairs).map((line) => line.replace(/\s*=.*/, ''))

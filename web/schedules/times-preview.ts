@@ -6,11 +6,10 @@ import { loading, when } from '../controls.ts'
 import { errorsOf, type Values } from '../form-fields.ts'
 import { skipText } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
-import type { Message } from '../messages.ts'
+import type { Message, Schedule } from '../messages.ts'
 import { capitalized } from '../wording.ts'
 import { clockTime, dayOf, zoneName } from '../zone.ts'
-import { scheduleFields, specOf, timeValuesOf, valuesOf } from './schedule-values.ts'
-import type { Schedule } from './setting-parts.ts'
+import { hasTimes, scheduleFields, specOf, timeValuesOf, valuesOf } from './schedule-values.ts'
 
 type Meaning = Message<'ExplainScheduleResponse'>
 type Time = Message<'MatchingTime'>
@@ -78,7 +77,7 @@ export function TimesPreview(props: {
       ? (before?.scheduleId ?? props.values['id'] ?? '')
       : '',
   )
-  const isEmpty = `${values['times']}${values['rrule']}${values['time']}`.trim() === ''
+  const isEmpty = !hasTimes(values)
   const isChanged =
     before && JSON.stringify(values) !== JSON.stringify(timeValuesOf(valuesOf(before)))
   const key = JSON.stringify([

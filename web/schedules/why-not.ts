@@ -4,9 +4,9 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { card, commandLine, loaded } from '../controls.ts'
 import { useLive } from '../live.ts'
+import type { Schedule } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
 import { editableTime, instantOf, zoneName } from '../zone.ts'
-import type { Schedule } from './setting-parts.ts'
 import { explain, sentenceOf } from './times-preview.ts'
 
 const againMs = 10_000

@@ -6,7 +6,7 @@ import type { CsvColumns } from '../csv.ts'
 import { skipText, targetText, word } from '../format.ts'
 import type { Task } from '../messages.ts'
 import type { Route } from '../route.ts'
-import { pairLines } from './input.ts'
+import { pairLines } from '../form-input.ts'
 import { causeText } from './words.ts'
 import { plural } from '../wording.ts'
 

@@ -12,8 +12,8 @@ import { go } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { useSuggestions } from './filter-bar.ts'
-import { dueHint, dueOf, dueOptions, payloadText, withPayload } from './input.ts'
-import { contentTypeOf } from './task-form.ts'
+import { dueHint, dueOf, dueOptions, payloadText, withPayload } from '../form-input.ts'
+import { contentTypeOf } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
   readonly task: Task

@@ -7,7 +7,7 @@ import { durationMs, payload, span, targetText, word } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
 import { shownHeaders } from '../secret-headers.ts'
 import { clockTime, dateTime, dayOf } from '../zone.ts'
-import { pairLines } from './input.ts'
+import { pairLines } from '../form-input.ts'
 import { causeText, sentence } from './words.ts'
 
 type Attempt = Message<'Attempt'>

@@ -1,8 +1,8 @@
-// Reads what is typed into the forms of tasks, and writes it back as text and as options.
+// Reads what is typed into forms, and writes it back as text and as options.
 
-import { FieldError } from '../field-error.ts'
-import { type CommandOptions, quoted, schedctl } from '../schedctl.ts'
-import { instantOf } from '../zone.ts'
+import { FieldError } from './field-error.ts'
+import { type CommandOptions, quoted, schedctl } from './schedctl.ts'
+import { instantOf } from './zone.ts'
 
 type Pairs = Readonly<Record<string, string | undefined>>
 

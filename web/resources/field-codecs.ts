@@ -1,0 +1,171 @@
+// How a form shows and reads each type of field in proto/fields.ts. The syntax is schedctl's.
+// The cluster reads numbers and durations from text, and names the field if it cannot.
+
+import { fieldAt, type ListedField } from '#proto/fields'
+import { FieldError } from '../field-error.ts'
+import type { Field } from '../form-fields.ts'
+import { toBase64 } from '../format.ts'
+import type { Message } from '../messages.ts'
+import { pairLines, pairsIn, payloadText } from '../form-input.ts'
+import { editableTime, instantOf } from '../zone.ts'
+import { type Codec, codecs, durationText } from './setting.ts'
+
+export function codecOf(field: ListedField): Codec {
+  const { type, isList, empty } = field
+  const one = type === 'enum' ? enumCodec(field) : (byType[type] ?? plain)
+  if (isList) return listOf(one, type === 'Duration')
+  return empty === undefined ? one : { ...one, unset: codecs.text.unset }
+}
+
+export const linesOf = (text = ''): string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+
+/** An item a line, or short items with commas between them. */
+function listOf({ show, read, words }: Codec, isShort: boolean): Codec {
+  const itemsOf = (text: string): string[] => linesOf(isShort ? text.replaceAll(',', '\n') : text)
+  return {
+    show: (items: readonly never[]) => items.map(show).join(isShort ? ', ' : '\n'),
+    read: (text, field) => itemsOf(text).map((item) => read(item, field)),
+    words: (text, field) => itemsOf(text).map((item) => String(words?.(item, field) ?? item)),
+  }
+}
+
+/** `BUFFER_ONE` is `buffer-one`. */
+const wordOf = (name: string): string => name.toLowerCase().replaceAll('_', '-')
+
+export const enumName = ({ prefix = '' }: ListedField, word: string): string =>
+  prefix + word.toUpperCase().replaceAll('-', '_')
+
+const enumWord = ({ prefix = '' }: ListedField, name = ''): string =>
+  wordOf(name.slice(prefix.length)).replace('unspecified', '')
+
+/** By their words, the default first. */
+export function labelsOf({ values = [], choices = {} }: ListedField): [string, string][] {
+  const names = new Set([...Object.keys(choices), ...values])
+  return [...names].map((name) => [wordOf(name), choices[name] ?? wordOf(name)])
+}
+
+/** The default is the empty value. */
+export function choicesOf(field: ListedField): [string, string][] {
+  if (field.choices === undefined) return [['', 'default'], ...labelsOf(field)]
+  return labelsOf(field).map(([word, label], at) => [at === 0 ? '' : word, label])
+}
+
+function enumCodec(field: ListedField): Codec {
+  const { prefix = '', sets, choices = {} } = field
+  if (sets !== undefined) {
+    const show = (name: string): string => (name === prefix + sets ? 'true' : '')
+    return { show, read: () => prefix + sets, words: () => true }
+  }
+  const [byDefault] = field.isList ? [] : Object.keys(choices)
+  return {
+    show: (name: string) => (name === prefix + byDefault ? '' : enumWord(field, name)),
+    read: (word) => enumName(field, word),
+  }
+}
+
+export function timeIn(text: string, { name, label }: Pick<Field, 'name' | 'label'>): string {
+  const time = instantOf(text)
+  if (time !== undefined) return time
+  throw new FieldError(name, `${label}: "${text}" is not a time such as 2027-01-31 15:00.`)
+}
+
+/** An update keeps the names that it does not mention; `removal` after a name removes it. */
+function pairsOf(separator: string, removal: string, normal = (text: string) => text): Codec {
+  const read = (text: string, field: Field) => pairsIn(field.name, normal(text), separator.trim())
+  return {
+    show: (pairs: Record<string, string>) => pairLines(pairs, separator).join('\n'),
+    read,
+    words: (text, field) => pairLines(read(text, field)),
+    removals(before, text, field) {
+      const gone = Object.keys(read(before, field)).filter(
+        (name) => !Object.hasOwn(read(text, field), name),
+      )
+      return gone.map((name) => name + removal)
+    },
+  }
+}
+
+/** `Name: value`, or `name=value`. */
+export const headers: Codec = pairsOf(': ', ':', (text) => text.replaceAll(/^([^:=\n]+)=/gm, '$1:'))
+
+type Broker = Message<'QueueTarget'>
+
+function destinationText({ connection, rabbitmq, nats, redisStream, kafka, sqs }: Broker): string {
+  const { exchange = '', routingKey = '' } = rabbitmq ?? {}
+  const hasSlash = exchange !== '' || routingKey.includes('/')
+  const places = {
+    rabbitmq: rabbitmq && (hasSlash ? `${exchange}/${routingKey}` : routingKey),
+    nats: nats?.subject,
+    redis: redisStream?.key,
+    kafka: kafka?.topic,
+    sqs: sqs?.queueUrl,
+  }
+  const found = Object.entries(places).find(([, place]) => place !== undefined) ?? []
+  return [connection, ...found].join(':')
+}
+
+function destinationIn(text: string, { name, label }: Field): Broker {
+  const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/.exec(text) ?? []
+  const slash = rest.indexOf('/')
+  const exchange = rest.slice(0, Math.max(0, slash))
+  const kinds = new Map<string, Broker>([
+    ['rabbitmq', { rabbitmq: { exchange, routingKey: rest.slice(slash + 1) } }],
+    ['nats', { nats: { subject: rest } }],
+    ['redis', { redisStream: { key: rest } }],
+    ['kafka', { kafka: { topic: rest } }],
+    ['sqs', { sqs: { queueUrl: rest } }],
+  ])
+  if (kinds.has(kind)) return { connection, ...kinds.get(kind) }
+  throw new FieldError(name, `${label}: "${text}" is not like orders:kafka:new-orders.`)
+}
+
+const anchors = fieldAt('IntervalSpec', 'anchor')
+const modes = fieldAt('CalendarUse', 'mode')
+
+function intervalText({ every = '0s', anchor, phase = '0s' }: Message<'IntervalSpec'>): string {
+  const from = enumWord(anchors, anchor).replace('epoch', '')
+  const shift = durationText(phase).replace(/^0s$/, '')
+  return `${durationText(every)}${from && `,anchor=${from}`}${shift && `,phase=${shift}`}`
+}
+
+/** `1h,anchor=start,phase=10s`. Intervals are typed into the field "When". */
+function intervalIn(text: string): object {
+  const [every, ...more] = text.split(',')
+  const pairs = more.map((pair) => {
+    const [name, value = ''] = pair.split('=')
+    if (name === 'anchor') return [name, enumName(anchors, value)]
+    if (name === 'phase') return [name, value]
+    throw new FieldError('times', `When: "${pair}" is neither anchor=start nor phase=10s.`)
+  })
+  return { every, ...Object.fromEntries(pairs) }
+}
+
+const plain: Codec = { show: String, read: (text) => text }
+
+const byType: Readonly<Record<string, Codec>> = {
+  bool: { ...codecs.flag, unset: undefined },
+  // A binary payload would not survive the way through a text field.
+  bytes: { show: (base64: string) => payloadText(base64) ?? '', read: toBase64, isExact: true },
+  map: pairsOf('=', '-'),
+  Duration: codecs.duration,
+  Timestamp: { show: editableTime, read: timeIn, words: timeIn },
+  WorkerTarget: {
+    show: ({ handler = '' }: Message<'WorkerTarget'>) => handler,
+    read: (handler) => ({ handler }),
+    unset: () => ({ worker: true }),
+  },
+  QueueTarget: { show: destinationText, read: destinationIn },
+  IntervalSpec: { show: intervalText, read: intervalIn },
+  CalendarUse: {
+    show: ({ calendarId, mode }: Message<'CalendarUse'>) =>
+      `${calendarId}=${enumWord(modes, mode) || 'exclude'}`,
+    read(text) {
+      const [calendarId, mode = 'exclude'] = text.split('=')
+      return { calendarId, mode: enumName(modes, mode) }
+    },
+  },
+}

@@ -1,0 +1,75 @@
+// The callbacks of a schedule in its form: after failures in a row, and after the next success.
+
+import type { Values } from '../form-fields.ts'
+import type { Schedule } from '../messages.ts'
+import type { Setting } from '../resources/setting.ts'
+import type { CommandOptions } from '../schedctl.ts'
+
+const alarmEvents = { 'on-failures': 'CONSECUTIVE_FAILURES', 'on-recovery': 'RECOVERY' } as const
+
+export function alarmSettings(section: string): Setting[] {
+  const shared = { section, isVirtual: true, paths: ['callbacks'], isHalf: true }
+  const url = { ...shared, api: 'callbacks', hint: 'https://example.com/alarm' }
+  const count = { ...shared, api: 'callbacks.consecutiveFailures', hint: '2' }
+  return [
+    { name: 'on-failures', label: 'Call after failures in a row', ...url },
+    { name: 'on-failures-count', label: 'After how many', ...count },
+    { name: 'on-recovery', label: 'Call once a run succeeds again', ...url, isHalf: false },
+  ]
+}
+
+/** The form shows the first webhook of each event. */
+const callbackOf = ({ callbacks = [] }: Schedule, event: string) =>
+  callbacks.find(
+    ({ events = [], target }) =>
+      target?.webhook !== undefined && events.some((one) => one === `CALLBACK_EVENT_${event}`),
+  )
+
+/** The callbacks, and the events of callbacks, that the form has no field for. */
+function unshownCallbacks(schedule: Schedule): NonNullable<Schedule['callbacks']> {
+  return (schedule.callbacks ?? []).flatMap((callback) => {
+    const shown = Object.values(alarmEvents)
+      .filter((event) => callbackOf(schedule, event) === callback)
+      .map((event) => `CALLBACK_EVENT_${event}`)
+    const events = (callback.events ?? []).filter((event) => !shown.includes(event))
+    return events.length === 0 ? [] : [{ ...callback, events }]
+  })
+}
+
+/** Whether there is more to its callbacks than the URLs that the form and schedctl know. */
+export function hasRichCallbacks(schedule: Schedule): boolean {
+  const hasOptions = schedule.callbacks?.some(({ includePayload, target }) => {
+    const { headers = {}, credential, signingSecret, unsigned, method } = target?.webhook ?? {}
+    const isPost = (method ?? 'HTTP_METHOD_POST') === 'HTTP_METHOD_POST'
+    const options = [includePayload, credential, signingSecret, unsigned, ...Object.keys(headers)]
+    return !isPost || options.some(Boolean)
+  })
+  return hasOptions === true || unshownCallbacks(schedule).length > 0
+}
+
+export function alarmValues(schedule: Schedule): Values {
+  const [failing, recovered] = Object.values(alarmEvents).map((one) => callbackOf(schedule, one))
+  return {
+    'on-failures': failing?.target?.webhook?.url ?? '',
+    'on-failures-count': String((failing ?? recovered)?.consecutiveFailures ?? ''),
+    'on-recovery': recovered?.target?.webhook?.url ?? '',
+  }
+}
+
+export function callbacksOf(values: Values, before: Schedule): object[] {
+  const consecutiveFailures = values['on-failures-count'] || 2
+  const own = Object.entries(alarmEvents).flatMap(([name, event]) => {
+    const url = values[name]?.trim() ?? ''
+    const old = callbackOf(before, event)
+    const target = { webhook: { ...old?.target?.webhook, url } }
+    const events = [`CALLBACK_EVENT_${event}`]
+    return url === '' ? [] : { ...old, events, consecutiveFailures, target }
+  })
+  return [...own, ...unshownCallbacks(before)]
+}
+
+export function alarmOptions(values: Values): CommandOptions {
+  const { 'on-failures': url, 'on-failures-count': count, 'on-recovery': recovery } = values
+  if (!url && !recovery) return { clear: 'on-failures' }
+  return { 'on-failures': url, 'on-failures-count': url && count, 'on-recovery': recovery }
+}
