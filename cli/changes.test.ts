@@ -59,5 +59,14 @@ test('a create that is repeated with its --request-id sends the same request', a
     assert.match((await run(args)).stdout, /^(?:task\/t|schedule\/s) created/)
     await run(args)
     assert.deepEqual(node.calls.at(-1), node.calls.at(-2))
+    // As after an unconfirmed write, whose error prints the request id.
+    await run([...create, '--worker'])
+    await run([
+      ...create,
+      '--worker',
+      '--request-id',
+      String(node.calls.at(-1)?.request['requestId']),
+    ])
+    assert.deepEqual(node.calls.at(-1), node.calls.at(-2))
   }
 })

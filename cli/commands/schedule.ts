@@ -5,6 +5,7 @@ import { clearOption, withCleared } from '../clear-option.ts'
 import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, flags } from '../flags.ts'
+import { newIdsOf } from '../new-id.ts'
 import { Output } from '../output.ts'
 import { announceUpdatedTasks } from '../schedule-counts.ts'
 import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../schedule-filter.ts'
@@ -113,7 +114,7 @@ export const scheduleCommands = [
 ]
 
 async function create(session: Session, options: Options<typeof createOptions>): Promise<void> {
-  const { write, show, done, out, namespace } = session
+  const { call, show, done, out, namespace } = session
   const { schedule: given } = await scheduleOf(options, { isNew: true })
   if (!hasTimes(given.spec)) {
     throw new UsageError(
@@ -123,16 +124,16 @@ async function create(session: Session, options: Options<typeof createOptions>):
     )
   }
   assertTarget('a schedule', options)
-  const { newTaskId } = await import('#sdk')
-  // The server derives the id from a request id, so that a repeated command names the same one.
-  const scheduleId = options.id ?? (options.requestId ? '' : newTaskId())
+  const { requestId, id: newId } = await newIdsOf(options.requestId)
+  const scheduleId = options.id ?? newId
   const { dryRun = false, allowExisting = false, paused: initialPauseReason = '' } = options
   // A jitter without a length leaves the queue's in force.
   const { seconds, nanos } = given.jitter?.max ?? {}
   if (!seconds && !nanos) given.jitter = null
   const wire = { ...given, namespace, scheduleId, initialPauseReason }
   const request = { schedule: wire, validateOnly: dryRun, allowExisting }
-  const { schedule, existing } = await write('CreateSchedule', request).catch(blameOptions)
+  const created = call('CreateSchedule', request, { requestId })
+  const { schedule, existing } = await created.catch(blameOptions)
   const id = scheduleId || schedule?.scheduleId
   if (dryRun) {
     out.note(`schedule ${id} would be created (dry run)`)

@@ -5,6 +5,7 @@ import { command, mayBeEmpty, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, dueOf, dueTimestampOf, flags } from '../flags.ts'
 import { taskKind } from '../kinds.ts'
+import { newIdsOf } from '../new-id.ts'
 import { jsonOf, Output } from '../output.ts'
 import type { Session } from '../session.ts'
 import { assertTarget, newTaskOptions, taskOf, taskOptions } from '../task-options.ts'
@@ -30,19 +31,16 @@ export const taskCommands = [
       ...definitionOptions,
       ...newTaskOptions,
     },
-    async run({ write, out, namespace }, options) {
+    async run({ call, out, namespace }, options) {
       assertTarget('a task', options)
       const { task } = await taskOf(options, { isNew: true })
-      const { newTaskId } = await import('#sdk')
+      const { requestId, id } = await newIdsOf(options.requestId)
       const { dedupe, orderingKey } = task
-      // The server derives the id: from a key, so that the task lands on the key's shard, and from
-      // a request id, so that a repeated command names the same task (CLIENT-14).
-      const taskId = options.id ?? (dedupe || orderingKey || options.requestId ? '' : newTaskId())
+      // With a key the server picks the id, so that the task lands on the key's shard.
+      const taskId = options.id ?? (dedupe || orderingKey ? '' : id)
       const validateOnly = options.dryRun === true
-      const response = await write('CreateTask', {
-        task: { ...task, namespace, taskId },
-        validateOnly,
-      })
+      const request = { task: { ...task, namespace, taskId }, validateOnly }
+      const response = await call('CreateTask', request, { requestId })
       const name = `task/${response.task?.taskId}`
       if (validateOnly) {
         out.note(`task ${taskId || '(a new id)'} would be created (dry run)`)
