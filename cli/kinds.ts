@@ -1,8 +1,19 @@
 // Table columns and detail views of tasks, attempts, nodes and shards, and the cell formatters.
 
 import { styleText } from 'node:util'
-import type { Json, Kind, MessageKind, Show } from './output.ts'
+import { type DefinedMessage, type Message, offeredFields } from '#proto/fields'
+import {
+  type Details,
+  type Json,
+  type Kind,
+  kindOf,
+  type MessageKind,
+  type Show,
+} from './output.ts'
 import { formatDuration } from './times.ts'
+import { kebabCase } from './values.ts'
+
+type Task = Message<'Task'>
 
 export const text = (value: unknown): string =>
   value === undefined || value === null ? '' : textOf(value)
@@ -34,6 +45,19 @@ export function map(value: unknown): string {
     .join(',')
 }
 
+/** A line for each field with `since`, named like its option. The others have hand-written ones. */
+export function newerDetails(message: DefinedMessage, item: object): Details {
+  const newer = offeredFields(message).filter(({ since }) => since !== undefined)
+  return newer.map(({ path, option, type, prefix }) => {
+    const value = path.split('.').reduce<unknown>((at, name) => object(at)[name], item)
+    const shown = (one: unknown): string => {
+      if (prefix !== undefined) return kebabCase(enumName(prefix, one))
+      return type === 'Duration' ? duration(one) : text(one)
+    }
+    return [option.replaceAll('-', ' '), [value].flat().map(shown).join(', ')]
+  })
+}
+
 type Style = Parameters<typeof styleText>[0]
 
 const stateStyles: Readonly<Record<string, Style>> = {
@@ -59,89 +83,89 @@ export function state(prefix: string, value: unknown, show: Show): string {
 }
 
 /** In the syntax of `--message`. */
-function messageOf(queue: Json): string {
+function messageOf(queue: Message<'QueueTarget'>): string {
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
-  const { exchange, routingKey } = object(rabbitmq)
+  const { exchange, routingKey } = rabbitmq ?? {}
   const key = exchange === undefined ? text(routingKey) : `${text(exchange)}/${text(routingKey)}`
   const destinations = {
     rabbitmq: key,
-    nats: object(nats)['subject'],
-    redis: object(redisStream)['key'],
-    kafka: object(kafka)['topic'],
-    sqs: object(sqs)['queueUrl'],
+    nats: nats?.subject,
+    redis: redisStream?.key,
+    kafka: kafka?.topic,
+    sqs: sqs?.queueUrl,
   }
   const [kind = '', place] = Object.entries(destinations).find(([, value]) => value) ?? []
   return `${text(connection)}:${kind}:${text(place)}`
 }
 
-export function targetOf(item: Json): string {
-  const target = object(item['target'])
-  if (target['queue'] !== undefined) return messageOf(object(target['queue']))
-  if (target['worker'] === undefined) return text(object(target['webhook'])['url'])
-  const handler = text(object(target['worker'])['handler'])
+export function targetOf(item: Pick<Task, 'target'>): string {
+  const { queue, worker, webhook } = item.target ?? {}
+  if (queue !== undefined) return messageOf(queue)
+  if (worker === undefined) return text(webhook?.url)
+  const handler = text(worker.handler)
   return handler === '' ? 'worker' : `worker ${handler}`
 }
 
-export const taskKind: MessageKind = {
-  message: 'Task',
+export const taskKind: MessageKind = kindOf('Task', {
   name: 'task',
   plural: 'tasks',
   idField: 'taskId',
   columns: [
-    { header: 'TASK', isWhole: true, cell: (task) => text(task['taskId']) },
-    { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task['state'], show) },
-    { header: 'DUE', cell: (task, show) => show.time(task['scheduleTime']) },
-    { header: 'ATTEMPTS', cell: (task) => text(task['attemptCount'] ?? 0) },
-    { header: 'QUEUE', cell: (task) => text(task['queue']) },
+    { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
+    { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
+    { header: 'DUE', cell: (task, show) => show.time(task.scheduleTime) },
+    { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
+    { header: 'QUEUE', cell: (task) => text(task.queue) },
     { header: 'TARGET', cell: targetOf },
-    { header: 'NAMESPACE', wide: true, cell: (task) => text(task['namespace']) },
-    { header: 'PRIORITY', wide: true, cell: (task) => text(task['priority'] ?? 0) },
-    { header: 'SCHEDULE', wide: true, cell: (task) => text(task['scheduleId']) },
-    { header: 'CREATED', wide: true, cell: (task, show) => show.time(task['createTime']) },
-    { header: 'ENDED', wide: true, cell: (task, show) => show.time(task['endTime']) },
-    { header: 'SHARD', wide: true, cell: (task) => text(task['shard']) },
-    { header: 'LABELS', wide: true, cell: (task) => map(task['labels']) },
-    { header: 'ERROR', wide: true, cell: (task) => text(object(task['lastError'])['message']) },
+    { header: 'NAMESPACE', wide: true, cell: (task) => text(task.namespace) },
+    { header: 'PRIORITY', wide: true, cell: (task) => text(task.priority ?? 0) },
+    { header: 'SCHEDULE', wide: true, cell: (task) => text(task.scheduleId) },
+    { header: 'CREATED', wide: true, cell: (task, show) => show.time(task.createTime) },
+    { header: 'ENDED', wide: true, cell: (task, show) => show.time(task.endTime) },
+    { header: 'SHARD', wide: true, cell: (task) => text(task.shard) },
+    { header: 'LABELS', wide: true, cell: (task) => map(task.labels) },
+    { header: 'ERROR', wide: true, cell: (task) => text(task.lastError?.message) },
   ],
   details: taskDetails,
-}
+})
 
-function taskDetails(task: Json, show: Show): [string, string][] {
-  const retry = object(task['retryPolicy'])
-  const error = object(task['lastError'])
-  const flight = object(task['inFlightAttempt'])
+function taskDetails(task: Task, show: Show): Details {
+  const retry = task.retryPolicy ?? {}
+  const error = task.lastError ?? {}
+  const flight = task.inFlightAttempt ?? {}
   return [
-    ['task', text(task['taskId'])],
-    ['namespace', text(task['namespace'])],
-    ['state', state('TASK_STATE_', task['state'], show)],
-    ['reason', enumName('END_REASON_', task['endReason'])],
-    ['due', show.time(task['scheduleTime'])],
-    ['next attempt', show.time(task['nextAttemptTime'])],
-    ['ended', show.time(task['endTime'])],
-    ['schedule', text(task['scheduleId'])],
-    ['nominal time', text(task['nominalTime'])],
+    ['task', text(task.taskId)],
+    ['namespace', text(task.namespace)],
+    ['state', state('TASK_STATE_', task.state, show)],
+    ['reason', enumName('END_REASON_', task.endReason)],
+    ['due', show.time(task.scheduleTime)],
+    ['next attempt', show.time(task.nextAttemptTime)],
+    ['ended', show.time(task.endTime)],
+    ['schedule', text(task.scheduleId)],
+    ['nominal time', text(task.nominalTime)],
     ['target', targetOf(task)],
-    ['queue', text(task['queue'])],
-    ['priority', text(task['priority'])],
-    ['concurrency key', text(task['concurrencyKey'])],
-    ['ordering key', text(task['orderingKey'])],
-    ['dedupe key', text(object(task['dedupe'])['key'])],
-    ['jitter', duration(object(task['jitter'])['max'])],
-    ['callbacks', list(task['callbacks']).map(targetOf).join(', ')],
+    ['queue', text(task.queue)],
+    ['priority', text(task.priority)],
+    ['concurrency key', text(task.concurrencyKey)],
+    ['ordering key', text(task.orderingKey)],
+    ['dedupe key', text(task.dedupe?.key)],
+    ['jitter', duration(task.jitter?.max)],
+    ['callbacks', (task.callbacks ?? []).map(targetOf).join(', ')],
     ['payload', payloadOf(task)],
-    ['labels', map(task['labels'])],
-    ['metadata', map(task['metadata'])],
-    ['attempts', attemptsText(Number(task['attemptCount'] ?? 0), Number(retry['maxAttempts']))],
-    ['in flight', flight['executor'] === undefined ? '' : inFlightText(flight, show)],
+    ['labels', map(task.labels)],
+    ['metadata', map(task.metadata)],
+    ['attempts', attemptsText(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
+    ['in flight', flight.executor === undefined ? '' : inFlightText(flight, show)],
     ['last error', errorText(error)],
-    ['guarantee', enumName('DELIVERY_GUARANTEE_', task['deliveryGuarantee'])],
-    ['attempt timeout', duration(task['attemptTimeout'])],
-    ['start deadline', duration(task['startDeadline'])],
-    ['created', show.time(task['createTime'])],
-    ['changed', show.time(task['updateTime'])],
-    ['kept until', show.time(task['expireTime'])],
-    ['etag', text(task['etag'])],
-    ['shard', text(task['shard'])],
+    ['guarantee', enumName('DELIVERY_GUARANTEE_', task.deliveryGuarantee)],
+    ['attempt timeout', duration(task.attemptTimeout)],
+    ['start deadline', duration(task.startDeadline)],
+    ...newerDetails('Task', task),
+    ['created', show.time(task.createTime)],
+    ['changed', show.time(task.updateTime)],
+    ['kept until', show.time(task.expireTime)],
+    ['etag', text(task.etag)],
+    ['shard', text(task.shard)],
   ]
 }
 
@@ -151,22 +175,22 @@ function attemptsText(count: number, max: number): string {
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
 }
 
-function inFlightText(flight: Json, show: Show): string {
-  const since = show.time(flight['startTime'])
-  return `attempt ${text(flight['attemptNumber'])} on ${text(flight['executor'])}, sent ${since}`
+function inFlightText(flight: Message<'InFlightAttempt'>, show: Show): string {
+  const since = show.time(flight.startTime)
+  return `attempt ${text(flight.attemptNumber)} on ${text(flight.executor)}, sent ${since}`
 }
 
-export function errorText(error: Json): string {
-  const status = Number(error['httpStatus'] ?? 0)
-  const kind = enumName('FAILURE_KIND_', error['kind'])
+export function errorText(error: Message<'AttemptError'>): string {
+  const status = Number(error.httpStatus ?? 0)
+  const kind = enumName('FAILURE_KIND_', error.kind)
   const name = status > 0 ? `HTTP ${status}` : kind
-  return [name, text(error['message'])].filter(Boolean).join(': ')
+  return [name, text(error.message)].filter(Boolean).join(': ')
 }
 
 /** Short text is shown in full; anything else only by its size. */
-function payloadOf(task: Json): string {
-  const bytes = Buffer.from(text(task['payload']), 'base64')
-  const type = text(task['contentType'])
+function payloadOf(task: Task): string {
+  const bytes = Buffer.from(text(task.payload), 'base64')
+  const type = text(task.contentType)
   if (bytes.length === 0) return ''
   const shown = bytes.toString()
   const isText = shown.length <= 200 && !/[^\P{C}\n\r\t]/u.test(shown)
@@ -174,29 +198,28 @@ function payloadOf(task: Json): string {
   return isText ? `${shown}  (${size})` : size
 }
 
-export const attemptKind: MessageKind = {
-  message: 'Attempt',
+export const attemptKind: MessageKind = kindOf('Attempt', {
   name: 'attempt',
   plural: 'attempts',
   idField: 'attemptNumber',
   columns: [
-    { header: 'ATTEMPT', cell: (one) => text(one['attemptNumber']) },
-    { header: 'OUTCOME', cell: (one, show) => state('ATTEMPT_OUTCOME_', one['outcome'], show) },
+    { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
+    { header: 'OUTCOME', cell: (one, show) => state('ATTEMPT_OUTCOME_', one.outcome, show) },
     { header: 'STATUS', cell: statusOf },
-    { header: 'STARTED', cell: (one, show) => show.time(one['startTime']) },
+    { header: 'STARTED', cell: (one, show) => show.time(one.startTime) },
     { header: 'TOOK', cell: tookOf },
-    { header: 'EXECUTOR', cell: (one) => text(one['executor']) },
-    { header: 'TOKEN', wide: true, cell: (one) => text(one['leaseToken']) },
-    { header: 'ERROR', cell: (one) => text(object(one['error'])['message']) },
+    { header: 'EXECUTOR', cell: (one) => text(one.executor) },
+    { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
+    { header: 'ERROR', cell: (one) => text(one.error?.message) },
   ],
-}
+})
 
-function statusOf(attempt: Json): string {
-  const status = object(attempt['result'])['httpStatus'] ?? object(attempt['error'])['httpStatus']
+function statusOf(attempt: Message<'Attempt'>): string {
+  const status = attempt.result?.httpStatus ?? attempt.error?.httpStatus
   return Number(status ?? 0) === 0 ? '' : text(status)
 }
 
-function tookOf({ startTime, endTime }: Json): string {
+function tookOf({ startTime, endTime }: Message<'Attempt'>): string {
   if (startTime === undefined || endTime === undefined) return ''
   return formatDuration(Math.max(0, Date.parse(text(endTime)) - Date.parse(text(startTime))))
 }
@@ -245,39 +268,38 @@ export const shardColumns: Kind['columns'] = [
   { header: 'CLOCK', cell: (shard, show) => show.time(shard['clockTime']) },
 ]
 
-export const deadLetterKind: MessageKind = {
-  message: 'DeadLetter',
+export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
   name: 'task',
   plural: 'dead letters',
   idField: 'taskId',
   idIn: 'task',
   columns: [
-    { header: 'TASK', cell: (letter) => text(object(letter['task'])['taskId']) },
-    { header: 'QUEUE', cell: (letter) => text(object(letter['task'])['queue']) },
-    { header: 'REASON', cell: (letter) => enumName('DEAD_LETTER_REASON_', letter['reason']) },
-    { header: 'SINCE', cell: (letter, show) => show.time(letter['deadLetterTime']) },
-    { header: 'ATTEMPTS', cell: (letter) => text(object(letter['task'])['attemptCount'] ?? 0) },
-    { header: 'ERROR', cell: (letter) => errorText(object(object(letter['task'])['lastError'])) },
-    { header: 'KEPT UNTIL', wide: true, cell: (letter, show) => show.time(letter['expireTime']) },
-    { header: 'TARGET', wide: true, cell: (letter) => targetOf(object(letter['task'])) },
+    { header: 'TASK', cell: (letter) => text(letter.task?.taskId) },
+    { header: 'QUEUE', cell: (letter) => text(letter.task?.queue) },
+    { header: 'REASON', cell: (letter) => enumName('DEAD_LETTER_REASON_', letter.reason) },
+    { header: 'SINCE', cell: (letter, show) => show.time(letter.deadLetterTime) },
+    { header: 'ATTEMPTS', cell: (letter) => text(letter.task?.attemptCount ?? 0) },
+    { header: 'ERROR', cell: (letter) => errorText(letter.task?.lastError ?? {}) },
+    { header: 'KEPT UNTIL', wide: true, cell: (letter, show) => show.time(letter.expireTime) },
+    { header: 'TARGET', wide: true, cell: (letter) => targetOf(letter.task ?? {}) },
   ],
   details: (letter, show) => [
-    ['reason', enumName('DEAD_LETTER_REASON_', letter['reason'])],
-    ['since', show.time(letter['deadLetterTime'])],
-    ...taskDetails(object(letter['task']), show),
-    ...list(letter['attempts']).map((attempt): [string, string] => [
-      `attempt ${text(attempt['attemptNumber'])}`,
-      `${enumName('ATTEMPT_OUTCOME_', attempt['outcome'])} ${errorText(object(attempt['error']))}`,
+    ['reason', enumName('DEAD_LETTER_REASON_', letter.reason)],
+    ['since', show.time(letter.deadLetterTime)],
+    ...taskDetails(letter.task ?? {}, show),
+    ...(letter.attempts ?? []).map((attempt): [string, string] => [
+      `attempt ${text(attempt.attemptNumber)}`,
+      `${enumName('ATTEMPT_OUTCOME_', attempt.outcome)} ${errorText(attempt.error ?? {})}`,
     ]),
-    ...stackDetails(list(letter['attempts'])),
+    ...stackDetails(letter.attempts ?? []),
   ],
-}
+})
 
 /** The stack of the last attempt that has one, a row for each line. */
-function stackDetails(attempts: readonly Json[]): [string, string][] {
+function stackDetails(attempts: readonly Message<'Attempt'>[]): Details {
   const stack = attempts
-    .toSorted((a, b) => Number(b['attemptNumber']) - Number(a['attemptNumber']))
-    .map((attempt) => object(attempt['error'])['stack'])
+    .toSorted((a, b) => Number(b.attemptNumber) - Number(a.attemptNumber))
+    .map((attempt) => attempt.error?.stack)
     .find(Boolean)
   const lines = typeof stack === 'string' ? stack.trimEnd().split('\n') : []
   return lines.map((line, at) => [at === 0 ? 'stack' : '', line])
@@ -304,21 +326,20 @@ export const countKind: Kind = {
   ],
 }
 
-export const resultKind: MessageKind = {
-  message: 'TaskResult',
+export const resultKind: MessageKind = kindOf('TaskResult', {
   name: 'result',
   plural: 'results',
   idField: 'attemptNumber',
   columns: [
-    { header: 'ATTEMPT', cell: (one) => text(one['attemptNumber']) },
-    { header: 'STATUS', cell: (one) => text(one['httpStatus'] ?? 0) },
+    { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
+    { header: 'STATUS', cell: (one) => text(one.httpStatus ?? 0) },
   ],
   details: (one, show) => [
-    ['attempt', text(one['attemptNumber'])],
-    ['time', show.time(one['time'])],
-    ['status', text(one['httpStatus'] ?? 0)],
-    ['content type', text(one['contentType'])],
-    ['truncated', one['truncated'] === true ? 'yes' : ''],
-    ['data', Buffer.from(text(one['data']), 'base64').toString()],
+    ['attempt', text(one.attemptNumber)],
+    ['time', show.time(one.time)],
+    ['status', text(one.httpStatus ?? 0)],
+    ['content type', text(one.contentType)],
+    ['truncated', one.truncated === true ? 'yes' : ''],
+    ['data', Buffer.from(text(one.data), 'base64').toString()],
   ],
-}
+})

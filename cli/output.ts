@@ -3,6 +3,7 @@
 
 import { styleText } from 'node:util'
 import type { MessageOutputs } from '#proto'
+import type { Message } from '#proto/fields'
 import { UsageError } from './failure.ts'
 import type { OutputFormat, Settings } from './settings.ts'
 import { formatPairs, formatTable } from './table.ts'
@@ -31,9 +32,9 @@ export interface Show {
   colour(style: Parameters<typeof styleText>[0], text: string): string
 }
 
-export interface Column {
+export interface Column<Item = Json> {
   readonly header: string
-  readonly cell: (item: Json, show: Show) => string
+  readonly cell: (item: Item, show: Show) => string
   /** Never truncated, because it is an id. Applies to the first column if none sets it. */
   readonly isWhole?: true
   /** Only with -o wide, or when named by --columns. */
@@ -41,7 +42,7 @@ export interface Column {
 }
 
 /** How one kind of resource is printed. */
-export interface Kind {
+export interface Kind<Item = Json> {
   /** As in `task/abc`. */
   readonly name: string
   /** As in "no tasks found". */
@@ -53,14 +54,24 @@ export interface Kind {
   readonly hasFreeIds?: true
   /** The nested message that holds `idField`, if any. */
   readonly idIn?: string
-  readonly columns: readonly Column[]
+  readonly columns: readonly Column<Item>[]
   /** The `name: value` lines of a single item in the table format. */
-  readonly details?: (item: Json, show: Show) => readonly (readonly [string, string])[]
+  readonly details?: (item: Item, show: Show) => Details
 }
+
+export type Details = readonly (readonly [name: string, value: string])[]
 
 /** A kind whose items are API messages. */
 export interface MessageKind extends Kind {
   readonly message: keyof MessageOutputs
+}
+
+/** Types the cells by the message; `Session` gives them the ProtoJSON of just that message. */
+export function kindOf<Name extends keyof MessageOutputs>(
+  message: Name,
+  kind: Kind<Message<Name>>,
+): MessageKind {
+  return { ...(kind as Kind), message }
 }
 
 export class Output {

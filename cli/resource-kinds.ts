@@ -1,20 +1,21 @@
 // Table columns and detail views of queues, namespaces, calendars, connections, targets, operations
 // and events.
 
-import { enumName, map, object, text } from './kinds.ts'
-import type { Json, Kind, MessageKind, Show } from './output.ts'
+import type { Message } from '#proto/fields'
+import { enumName, map, newerDetails, object, text } from './kinds.ts'
+import { type Json, type Kind, kindOf, type MessageKind, type Show } from './output.ts'
 
-function pauseOf(item: Json, show: Show): string {
-  const pause = object(item['pause'])
-  if (item['pause'] === undefined) return ''
-  const until = pause['until'] === undefined ? '' : `until ${show.time(pause['until'])}`
-  return [text(pause['reason']), until].filter(Boolean).join(', ')
+function pauseOf(item: Pick<Message<'Queue'>, 'pause'>, show: Show): string {
+  const pause = item.pause ?? {}
+  if (item.pause === undefined) return ''
+  const until = pause.until === undefined ? '' : `until ${show.time(pause.until)}`
+  return [text(pause.reason), until].filter(Boolean).join(', ')
 }
 
 /** Why a queue takes no new tasks. */
-function drainOf(queue: Json): string {
-  if (queue['drain'] === undefined) return ''
-  return text(object(queue['drain'])['reason']) || 'no reason given'
+function drainOf(queue: Message<'Queue'>): string {
+  if (queue.drain === undefined) return ''
+  return text(queue.drain?.reason) || 'no reason given'
 }
 
 export function rateOf(value: unknown): string {
@@ -70,22 +71,21 @@ export const usageKind: Kind = {
   ],
 }
 
-export const keyKind: MessageKind = {
-  message: 'Key',
+export const keyKind: MessageKind = kindOf('Key', {
   name: 'key',
   plural: 'keys',
   idField: 'key',
   hasFreeIds: true,
   columns: [
-    { header: 'KEY', cell: (key) => text(key['key']) },
-    { header: 'PENDING', cell: (key) => numberOf(key['pendingCount']) },
-    { header: 'READY', cell: (key) => numberOf(key['readyCount']) },
-    { header: 'IN FLIGHT', cell: (key) => numberOf(key['inFlightCount']) },
+    { header: 'KEY', cell: (key) => text(key.key) },
+    { header: 'PENDING', cell: (key) => numberOf(key.pendingCount) },
+    { header: 'READY', cell: (key) => numberOf(key.readyCount) },
+    { header: 'IN FLIGHT', cell: (key) => numberOf(key.inFlightCount) },
     { header: 'PAUSE', cell: pauseOf },
-    { header: 'LIMIT', cell: (key) => rateOf(key['limit']) },
-    { header: 'WEIGHT', wide: true, cell: (key) => text(key['weight']) },
+    { header: 'LIMIT', cell: (key) => rateOf(key.limit) },
+    { header: 'WEIGHT', wide: true, cell: (key) => text(key.weight) },
   ],
-}
+})
 
 export const queueStatsKind: Kind = {
   name: 'queue',
@@ -138,43 +138,43 @@ function hostDelay(delay: Json, show: Show): string {
   return `${text(delay['host'])}: ${reason}${since}${next} (${count} tasks)`
 }
 
-export const queueKind: MessageKind = {
-  message: 'Queue',
+export const queueKind: MessageKind = kindOf('Queue', {
   name: 'queue',
   plural: 'queues',
   idField: 'queueId',
   columns: [
-    { header: 'QUEUE', cell: (queue) => text(queue['queueId']) },
-    { header: 'NAMESPACE', wide: true, cell: (queue) => text(queue['namespace']) },
-    { header: 'STATE', cell: (queue) => enumName('QUEUE_STATE_', queue['state']) },
+    { header: 'QUEUE', cell: (queue) => text(queue.queueId) },
+    { header: 'NAMESPACE', wide: true, cell: (queue) => text(queue.namespace) },
+    { header: 'STATE', cell: (queue) => enumName('QUEUE_STATE_', queue.state) },
     { header: 'PAUSE', cell: pauseOf },
     { header: 'DRAINED FOR', wide: true, cell: drainOf },
-    { header: 'LIMIT', cell: (queue) => rateOf(queue['rateLimit']) },
-    { header: 'DESCRIPTION', cell: (queue) => text(queue['description']) },
-    { header: 'LABELS', wide: true, cell: (queue) => map(queue['labels']) },
-    { header: 'CHANGED', wide: true, cell: (queue, show) => show.time(queue['updateTime']) },
+    { header: 'LIMIT', cell: (queue) => rateOf(queue.rateLimit) },
+    { header: 'DESCRIPTION', cell: (queue) => text(queue.description) },
+    { header: 'LABELS', wide: true, cell: (queue) => map(queue.labels) },
+    { header: 'CHANGED', wide: true, cell: (queue, show) => show.time(queue.updateTime) },
   ],
   details: (queue, show) => [
-    ['queue', text(queue['queueId'])],
-    ['namespace', text(queue['namespace'])],
-    ['state', enumName('QUEUE_STATE_', queue['state'])],
+    ['queue', text(queue.queueId)],
+    ['namespace', text(queue.namespace)],
+    ['state', enumName('QUEUE_STATE_', queue.state)],
     ['pause', pauseOf(queue, show)],
     ['drained for', drainOf(queue)],
-    ['description', text(queue['description'])],
-    ['labels', map(queue['labels'])],
-    ['limit', rateOf(queue['rateLimit'])],
-    ['limit per key', rateOf(queue['defaultKeyLimit'])],
-    ['retries', text(queue['retryPolicy'])],
-    ['attempt timeout', text(queue['attemptTimeout'])],
-    ['start deadline', text(queue['startDeadline'])],
-    ['overdue after', text(queue['overdueAfter'])],
-    ['retention', text(queue['retention'])],
-    ['dead letters', text(queue['deadLetterPolicy'])],
-    ['created', show.time(queue['createTime'])],
-    ['changed', show.time(queue['updateTime'])],
-    ['etag', text(queue['etag'])],
+    ['description', text(queue.description)],
+    ['labels', map(queue.labels)],
+    ['limit', rateOf(queue.rateLimit)],
+    ['limit per key', rateOf(queue.defaultKeyLimit)],
+    ['retries', text(queue.retryPolicy)],
+    ['attempt timeout', text(queue.attemptTimeout)],
+    ['start deadline', text(queue.startDeadline)],
+    ['overdue after', text(queue.overdueAfter)],
+    ['retention', text(queue.retention)],
+    ['dead letters', text(queue.deadLetterPolicy)],
+    ...newerDetails('Queue', queue),
+    ['created', show.time(queue.createTime)],
+    ['changed', show.time(queue.updateTime)],
+    ['etag', text(queue.etag)],
   ],
-}
+})
 
 export const namespaceKind: MessageKind = {
   message: 'Namespace',

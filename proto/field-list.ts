@@ -6,6 +6,7 @@ import { fieldRows } from './fields.ts'
 import { fieldTypes } from './gen/field-types.ts'
 
 export type { FieldRow, Section } from './field-row.ts'
+export type { Message } from './message-json.ts'
 export { fieldRows }
 
 export type DefinedMessage = keyof typeof fieldTypes

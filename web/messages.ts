@@ -1,20 +1,8 @@
-// The ProtoJSON form of the generated message types: times, durations and bytes are strings, and
-// unset fields are omitted.
+// The API's messages as the dashboard gets them.
 
-import type { MessageOutputs } from '#proto/messages'
+import type { Message } from '#proto/fields'
 
-type Json<M> = M extends { readonly seconds: string; readonly nanos: number }
-  ? string
-  : M extends Uint8Array
-    ? string
-    : M extends readonly (infer Item)[]
-      ? readonly Json<Item>[]
-      : M extends object
-        ? { readonly [Field in keyof M]?: Json<NonNullable<M[Field]>> }
-        : M
-
-export type Message<Name extends keyof MessageOutputs> = Json<MessageOutputs[Name]>
-
+export type { Message }
 export type Schedule = Message<'Schedule'>
 export type Task = Message<'Task'>
 export type TaskState = NonNullable<Task['state']>
