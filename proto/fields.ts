@@ -114,6 +114,7 @@ export const fieldRows: FieldTable = {
           help: "metadata for the tasks; --metadata is the schedule's",
           label: 'Metadata of its tasks', section: 'about',
         },
+        callbacks: { notOffered: 'schedules have options only for their own callbacks' },
       },
     },
     description: { ...description, section: 'about' },
