@@ -5,7 +5,14 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
-import { camelCase, internalRoot, readApiComments } from '#proto'
+import {
+  behaviorOf,
+  camelCase,
+  internalRoot,
+  type MessageName,
+  mutableFields,
+  readApiComments,
+} from '#proto'
 
 type Table = Readonly<Record<string, string>>
 
@@ -22,6 +29,7 @@ const scalars: Table = {
   double: 'float64',
   int32: 'int',
   uint32: 'int',
+  fixed32: 'int',
   int64: 'int64',
   uint64: 'uint64',
   'google.protobuf.Timestamp': 'time.Time',
@@ -123,7 +131,7 @@ export function modelsSource(): string {
 
 function structOf(message: protobuf.Type): string[] {
   const fields = fieldsOf(message)
-  const firstOutput = fields.find((field) => behaviourOf(field) === 'OUTPUT_ONLY')
+  const firstOutput = fields.find((field) => behaviorOf(field) === 'OUTPUT_ONLY')
   const heading = '\n\t// The server sets the remaining fields, and ignores them in requests.\n'
   const members = fields.flatMap((field) => {
     const name = nameOf(field)
@@ -146,7 +154,7 @@ function typeOf(field: protobuf.Field): string {
   const isStruct = resolvedType instanceof protobuf.Type && !(field.type in scalars)
   // An `optional` field is the only member of a oneof. Its zero is a value, so nil says "not set".
   const isOptional = field.partOf !== null || pointers.includes(keyOf(field))
-  return isOptional || (isStruct && behaviourOf(field) === 'OUTPUT_ONLY') ? `*${item}` : item
+  return isOptional || (isStruct && behaviorOf(field) === 'OUTPUT_ONLY') ? `*${item}` : item
 }
 
 function namedTypeOf(field: protobuf.Field): string {
@@ -175,15 +183,17 @@ function enumOf(definition: protobuf.Enum): string[] {
   return [...head, 'const (', ...constants, ')']
 }
 
-function maskOf(name: string): string[] {
-  const changeable = fieldsOf(messageNamed(name)).filter(
-    (field) => field.name !== 'etag' && ['', 'REQUIRED'].includes(behaviourOf(field)),
-  )
+function maskOf(name: MessageName): string[] {
   const variable = `${lowerFirst(name)}Fields`
   return [
     `// ${variable} are all that an update can change.`,
     `var ${variable} = []string{`,
-    ...wrap(changeable.map((field) => `"${field.name}",`).join(' '), '\t'),
+    ...wrap(
+      mutableFields(name)
+        .map((field) => `"${field}",`)
+        .join(' '),
+      '\t',
+    ),
     '}',
   ]
 }
@@ -234,8 +244,5 @@ const keyOf = (field: protobuf.Field): string => `${field.parent?.name}.${field.
 
 const fieldsOf = (message: protobuf.Type): protobuf.Field[] =>
   message.fieldsArray.filter((field) => !leftOut.test(keyOf(field)))
-
-const behaviourOf = (field: protobuf.Field): string =>
-  String(field.options?.['(google.api.field_behavior)'] ?? '')
 
 if (import.meta.main) writeFileSync(modelsPath, modelsSource())

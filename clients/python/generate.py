@@ -32,6 +32,7 @@ PLAIN = {
     "double": ("float", "0.0"),
     "int32": ("int", "0"),
     "uint32": ("int", "0"),
+    "fixed32": ("int", "0"),
     "int64": ("int", "0"),
     "uint64": ("int", "0"),
     "google.protobuf.Timestamp": ("datetime", "None"),

@@ -12,8 +12,9 @@ type Option struct {
 	value any
 }
 
-// WithRequestID makes a write idempotent beyond this call: repeating it within 24 hours, from any
-// process, changes nothing more. The id has 1 to 128 visible ASCII characters.
+// WithRequestID makes a write idempotent beyond this call: while the server remembers the id,
+// repeating the write from any process changes nothing more. The id has 1 to 128 visible ASCII
+// characters.
 func WithRequestID(id string) Option { return Option{"requestId", id} }
 
 // WithEtag fails the write with ErrVersionMismatch if the resource has changed since it was read.
