@@ -1,0 +1,120 @@
+// schedctl: each field goes in by the option that proto/fields.ts names for it, and comes back as
+// JSON. Only an option with a syntax of its own is spelled out here.
+
+import assert from 'node:assert/strict'
+import { fromJson, snakeCase, toJson } from '#proto'
+import { type ListedField, listFields } from '#proto/fields'
+import { idNames, type Kind, type Route, type Step, stepByStep } from './route.ts'
+import type { Json, JsonObject } from './samples.ts'
+
+/** Runs a command, and gives its output. */
+export type RunSchedctl = (args: readonly string[]) => Promise<string>
+
+export function cliRoute(schedctl: RunSchedctl, url: string): Route {
+  const take = async (step: Step): Promise<unknown> => {
+    assert.ok(step.op !== 'decode', 'schedctl has no types of its own')
+    const { kind, op } = step
+    const id = step.op === 'create' ? [] : [step.id]
+    const options = step.op === 'get' ? [] : optionsOf(kind, step.value)
+    const printed = await schedctl([kind.toLowerCase(), op, ...id, ...options, '-o', 'json'])
+    const json = toJson(kind, fromJson(kind, JSON.parse(printed))) as JsonObject
+    return op === 'create' ? json[idNames[kind]] : json
+  }
+  return { run: stepByStep(take), offered: (kind, sample) => offered(kind, sample, url) }
+}
+
+/** A callback by option is a plain webhook, here to `url`. */
+function offered(kind: Kind, sample: JsonObject, url: string): JsonObject {
+  const fields = listFields(kind)
+  const callback = {
+    events: [kind === 'Task' ? 'CALLBACK_EVENT_SUCCESS' : 'CALLBACK_EVENT_CONSECUTIVE_FAILURES'],
+    target: { webhook: { url } },
+    ...(kind === 'Schedule' && { consecutiveFailures: 7 }),
+  }
+  const kept = (json: JsonObject, prefix: string): JsonObject => {
+    const entries = Object.entries(json).flatMap(([name, value]): [string, Json][] => {
+      const field = fields.find(({ path }) => path === prefix + name)
+      assert.ok(field !== undefined, `proto/fields.ts has no row for ${prefix}${name}`)
+      if (field.notOffered !== undefined) return []
+      // A schedule has options for its own callbacks, but none for those of its tasks.
+      if (name === 'callbacks') return prefix === '' ? [[name, [callback]]] : []
+      const isMessage = fields.some(({ parent }) => parent === field) && !field.isList
+      return [[name, isMessage ? kept(value as JsonObject, `${field.path}.`) : value]]
+    })
+    return Object.fromEntries(entries)
+  }
+  return kept(sample, '')
+}
+
+function optionsOf(kind: Kind, sample: JsonObject): string[] {
+  const fields = listFields(kind)
+  const within = (json: JsonObject, prefix: string): string[] =>
+    Object.entries(json).flatMap(([name, value]) => {
+      const field = fields.find(({ path }) => path === prefix + name) as ListedField
+      const own = ownSyntax[field.type] ?? ownSyntax[name]
+      const items = Array.isArray(value) ? value : [value]
+      if (own !== undefined) return items.flatMap((item) => own(item as never))
+      const flag = /--[\w-]+/.exec(field.flag ?? field.byHand ?? '')?.[0]
+      if (flag === undefined) return within(value as JsonObject, `${field.path}.`)
+      if (field.type === 'bool' || field.sets !== undefined) return [flag]
+      return items.flatMap((item) => wordsOf(field, item)).flatMap((word) => [flag, word])
+    })
+  return within(sample, '')
+}
+
+function wordsOf({ type, prefix = '' }: ListedField, value: Json): string[] {
+  if (typeof value === 'object') return pairsOf(value)
+  if (type === 'enum') return [spelled(`${value}`, prefix)]
+  return [type === 'bytes' ? Buffer.from(`${value}`, 'base64').toString() : `${value}`]
+}
+
+const pairsOf = (map: object): string[] => Object.entries(map).map((pair) => pair.join('='))
+
+const spelled = (value: string, prefix: string): string =>
+  value.slice(prefix.length).toLowerCase().replaceAll('_', '-')
+
+type Texts = Readonly<Record<string, string>>
+
+interface Rule {
+  readonly httpStatuses: readonly { readonly first: number; readonly last: number }[]
+  readonly kinds: readonly string[]
+  readonly errorTypes: readonly string[]
+  readonly action: string
+  readonly backoff: string
+}
+
+/** By the type or the name of the field. */
+const ownSyntax: Readonly<Record<string, (value: never) => string[]>> = {
+  // Every command has it already.
+  namespace: () => [],
+  queueId: (id: string) => [id],
+  WorkerTarget: ({ handler }: Texts) => ['--worker', `${handler}`],
+  QueueTarget(target: Readonly<Record<string, Texts>> & { readonly connection: string }) {
+    const { connection, headers = {} } = target
+    const [kind] = snakeCase(connection).split('_')
+    const destination = Object.values(target[connection] ?? {}).join('/')
+    const headerOptions = pairsOf(headers).flatMap((pair) => ['--header', pair])
+    return ['--message', `${connection}:${kind}:${destination}`, ...headerOptions]
+  },
+  IntervalSpec: ({ every, anchor = '', phase }: Texts) => [
+    '--every',
+    `${every},anchor=${spelled(anchor, 'INTERVAL_ANCHOR_')},phase=${phase}`,
+  ],
+  CalendarUse: ({ calendarId, mode = '' }: Texts) => [
+    '--calendar',
+    `${calendarId}=${spelled(mode, 'CALENDAR_MODE_')}`,
+  ],
+  RetryRule({ httpStatuses, kinds, errorTypes, action, backoff }: Rule) {
+    const when = [
+      ...httpStatuses.map(({ first, last }) => `${first}-${last}`),
+      ...kinds.map((kind) => spelled(kind, 'FAILURE_KIND_')),
+      ...errorTypes.map((type) => `type:${type}`),
+    ]
+    return ['--retry-rule', `${when.join()}=${spelled(action, 'RETRY_ACTION_')}:${backoff}`]
+  },
+  Callback: (callback: { target: { webhook: { url: string } }; consecutiveFailures?: number }) => {
+    const { target, consecutiveFailures: count } = callback
+    if (count === undefined) return ['--on-success', target.webhook.url]
+    return ['--on-failures', target.webhook.url, '--on-failures-count', `${count}`]
+  },
+}

@@ -1,0 +1,215 @@
+// If this breaks, a field of a task, a schedule or a queue is lost or changed on its way: in a
+// client, an option of schedctl, an update, a resource file, the log or a shard's files.
+// It finds the fields in the schema; samples.ts says what to do if a new one is refused.
+// Covers: proto/ sdk/ clients/ cli/ engine/shard/codec/
+// Covers: engine/api/tasks/ engine/api/schedules/ engine/api/queues/
+
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
+import { behaviorOf } from '#proto'
+import { Schedctl } from '../../cli/testing/schedctl-process.ts'
+import { startFixture } from '../rig/cluster-fixture.ts'
+import { cliRoute, type RunSchedctl } from './cli-route.ts'
+import { goRoute, pythonRoute } from './driver-routes.ts'
+import { askerOf, createNamespace, restRoute } from './rest-route.ts'
+import type { Kind, Route, Step } from './route.ts'
+import { filled, type JsonObject, namespace, samplesOf, typeOf } from './samples.ts'
+import { sdkRoute } from './sdk-route.ts'
+
+const kinds = ['Task', 'Schedule', 'Queue'] as const
+
+interface Sample {
+  readonly kind: Kind
+  readonly value: JsonObject
+}
+
+interface Stored extends Sample {
+  readonly id: string
+}
+
+test('every field arrives, stays and comes back', async (t) => {
+  // Some settings are pointless beside others, and the server says so.
+  const onWarning = (): void => {}
+  const options = { cluster: { nodes: 1, shards: 1 }, client: { namespace, onWarning } }
+  const { cluster, client, receiver } = await startFixture(t, options)
+  const admin = cluster.nodes[0]?.admin ?? ''
+  const { host } = new URL(receiver.url)
+  const ask = askerOf(admin)
+  const rest = restRoute(ask, namespace)
+  const schedctl = await schedctlFor(t, cluster.endpoints.join())
+  await createNamespace(ask, { namespace, host })
+
+  /** Sends all samples by the route, and reads them by REST. */
+  const send = async (route: Route, how: typeof created, prefix: string): Promise<Stored[]> => {
+    const samples = kinds.flatMap((kind) =>
+      samplesOf(kind, 'request').map((sample, at) => {
+        const value = filled(sample, { tag: `${prefix}-${at}`, host })
+        return { kind, value: route.offered?.(kind, value) ?? value }
+      }),
+    )
+    const sent = await how(route, samples, rest)
+    await assertStored(rest, sent)
+    return sent
+  }
+  const originals = await send(rest, created, 'rest')
+  const stored = [...originals, ...(await send(rest, updated, 'rest-update'))]
+
+  await t.test('export and apply', async () => {
+    await createNamespace(ask, { namespace: 'copy', host })
+    const file = join(cluster.directory, 'resources.yaml')
+    writeFileSync(file, await schedctl(['-n', namespace, 'export']))
+    await schedctl(['-n', 'copy', 'apply', '-f', file])
+    const copies = originals
+      .filter(({ kind }) => kind !== 'Task')
+      .map((one) => ({ ...one, value: { ...one.value, namespace: 'copy' } }))
+    await assertStored(restRoute(ask, 'copy'), copies)
+  })
+
+  const routes: Readonly<Record<string, (t: TestContext) => Promise<Route | undefined>>> = {
+    node: async () => sdkRoute(client),
+    python: (sub) => pythonRoute(sub, admin),
+    go: (sub) => goRoute(sub, { admin, scratch: cluster.directory }),
+    schedctl: async () => cliRoute((args) => schedctl(['-n', namespace, ...args]), receiver.url),
+  }
+  for (const [name, routeFor] of Object.entries(routes)) {
+    await t.test(name, async (sub) => {
+      const route = await routeFor(sub)
+      if (route === undefined) return
+      await sub.test('creates', async () => void (await send(route, created, name)))
+      await sub.test('updates', async () => void (await send(route, updated, `${name}-update`)))
+      await sub.test('reads', () => assertStored(route, originals))
+      if (name === 'schedctl') return
+      await sub.test('has every field of an answer', () => assertDecodes(route, host))
+    })
+  }
+
+  await t.test('a run has every field of its template', async () => {
+    for (const { id, value } of originals.filter(({ kind }) => kind === 'Schedule')) {
+      const { task } = await ask('POST', `namespaces/${namespace}/schedules/${id}:trigger`, {})
+      const { taskId } = task as { taskId: string }
+      const run = { kind: 'Task', id: taskId, value: value['taskTemplate'] as JsonObject } as const
+      await assertStored(rest, [run])
+      stored.push(run)
+    }
+  })
+
+  const restart = async (): Promise<void> => {
+    await cluster.killAll()
+    await cluster.start()
+  }
+  await t.test('a restart from the log', async () => {
+    await restart()
+    await assertStored(rest, stored)
+  })
+  await t.test('a flush, and a restart from the files', async () => {
+    for (const shard of [0, 1]) {
+      const { compactedIndex } = await ask('POST', `cluster/shards/${shard}:compact`, {})
+      assert.ok(Number(compactedIndex) > 0)
+    }
+    await restart()
+    await assertStored(rest, stored)
+  })
+})
+
+async function schedctlFor(t: TestContext, endpoint: string): Promise<RunSchedctl> {
+  const schedctl = new Schedctl()
+  await schedctl.start()
+  t.after(() => schedctl.stop())
+  return async (args) => {
+    const { code, stdout, stderr } = await schedctl.run(['--endpoint', endpoint, ...args])
+    assert.equal(code, 0, `schedctl ${args.join(' ')}\n${stderr}`)
+    return stdout
+  }
+}
+
+async function created(route: Route, samples: Sample[], rest: Route): Promise<Stored[]> {
+  // `if_exists` is not stored. It shows in that a sample replaces the task that has its id.
+  const taken = samples.flatMap(({ kind, value: { taskId, ifExists } }) =>
+    taskId && ifExists ? [{ op: 'create', kind, value: { ...bare[kind], taskId } } as const] : [],
+  )
+  await rest.run(taken)
+  const ids = await route.run(samples.map((sample) => ({ op: 'create', ...sample })))
+  return samples.map((sample, at) => ({ ...sample, id: String(ids[at]) }))
+}
+
+/** The least that a resource needs, with none of the samples' values. */
+const before = { target: { worker: { handler: 'before' } } }
+const bare: Readonly<Record<Kind, JsonObject>> = {
+  Task: { ...before, delay: '86400s' },
+  Schedule: { spec: { cron: ['@yearly'] }, taskTemplate: before },
+  Queue: {},
+}
+
+/** Creates each with what cannot change, and has the route set all else. */
+async function updated(route: Route, samples: Sample[], rest: Route): Promise<Stored[]> {
+  const part = ({ kind, value }: Sample, wantsFixed: boolean): JsonObject => {
+    const immutable = typeOf(kind).fieldsArray.filter((one) => behaviorOf(one) === 'IMMUTABLE')
+    const fixed = [...immutable.map(({ name }) => name), 'initialPauseReason', 'ifExists']
+    if ('orderingKey' in value) fixed.push('queue')
+    const entries = Object.entries(value)
+    return Object.fromEntries(entries.filter(([name]) => fixed.includes(name) === wantsFixed))
+  }
+  const starts = samples.map((one) => ({
+    ...one,
+    value: { ...bare[one.kind], ...part(one, true) },
+  }))
+  const made = await created(rest, starts, rest)
+  const stored = samples.map((sample, at) => ({ ...sample, id: made[at]?.id ?? '' }))
+  await route.run(stored.map((one) => ({ op: 'update', ...one, value: part(one, false) })))
+  return stored
+}
+
+async function assertStored(route: Route, resources: readonly Stored[]): Promise<void> {
+  const results = await route.run(resources.map(({ kind, id }) => ({ op: 'get', kind, id })))
+  const faults = resources.flatMap(({ kind, id, value }, at) => {
+    const { delay, ifExists: _, initialPauseReason: reason, ...plain } = value
+    const answer = reason === undefined ? plain : { ...plain, pause: { reason } }
+    const found = differences(route.shown?.(kind, answer) ?? answer, results[at], kind)
+    if (delay !== undefined && delayOf(results[at]) !== delay) found.push('Task.delay is lost')
+    return found.map((fault) => `${fault} (${id})`)
+  })
+  assertNone(faults)
+}
+
+/** To ten minutes: it counts from a moment shortly before the change is committed. */
+function delayOf(task: unknown): string {
+  const { scheduleTime, updateTime } = task as { scheduleTime: string; updateTime: string }
+  const delayMs = new Date(scheduleTime).getTime() - new Date(updateTime).getTime()
+  return `${Math.round(delayMs / 600_000) * 600}s`
+}
+
+/** No node would set all fields of an answer at once, so these answers are samples too. */
+async function assertDecodes(route: Route, host: string): Promise<void> {
+  const steps = ([...kinds, 'Attempt', 'DeadLetter'] as const).flatMap((kind) =>
+    samplesOf(kind, 'response').map(
+      (one) => ({ op: 'decode', kind, value: filled(one, { tag: 'a', host }) }) satisfies Step,
+    ),
+  )
+  const results = await route.run(steps)
+  const faults = steps.flatMap(({ kind, value }, at) =>
+    differences(route.shown?.(kind, value) ?? value, results[at], kind),
+  )
+  assertNone(faults)
+}
+
+/** Tells of each field once, however many samples have it. */
+function assertNone(faults: readonly string[]): void {
+  const byField = new Map(faults.map((fault) => [fault.split(' ')[0], fault]))
+  assert.ok(faults.length === 0, [...byField.values()].join('\n'))
+}
+
+/** An object may have more members than were sent: the server's own, and defaults. */
+function differences(expected: unknown, actual: unknown, path: string): string[] {
+  const isList = Array.isArray(expected) && Array.isArray(actual)
+  const isObject = expected?.constructor === Object && actual?.constructor === Object
+  if (isObject || (isList && expected.length === actual.length)) {
+    return Object.entries(expected).flatMap(([name, value]) =>
+      differences(value, Reflect.get(actual, name), `${path}.${name}`),
+    )
+  }
+  if (isDeepStrictEqual(expected, actual)) return []
+  return [`${path} is ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`]
+}

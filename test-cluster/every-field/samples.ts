@@ -1,0 +1,148 @@
+// Tasks, schedules and queues with every field set, as JSON of the API, made from the schema.
+// A field gets a value by its type; only one that the server would refuse needs a line in `valid`.
+
+import protobuf from 'protobufjs'
+import { behaviorOf, internalRoot, type MessageName } from '#proto'
+
+export type Json = string | number | boolean | Json[] | JsonObject
+export interface JsonObject {
+  [name: string]: Json
+}
+
+export const namespace = 'every-field'
+/** It is paused, so that nothing is delivered. */
+export const queueId = 'paused'
+
+const inMonths = (count: number): string =>
+  new Date(Date.UTC(new Date().getUTCFullYear() + 1, count)).toISOString().replace('.000', '')
+
+/**
+ * By the path from the resource on, or else by message and field; null leaves the field out. A list
+ * has one item. `{tag}` is unique to each resource, and `{host}` is a server of the test.
+ */
+const valid: Readonly<Record<string, Json | null>> = {
+  'Task.namespace': namespace,
+  'Schedule.namespace': namespace,
+  'Queue.namespace': namespace,
+  'Task.queue': queueId,
+  'TaskTemplate.queue': queueId,
+  'Task.contentType': 'text/x-sample',
+  'TaskTemplate.contentType': 'text/x-sample',
+  'Task.delay': '7200s',
+  'WebhookTarget.url': 'http://{host}/{tag}',
+  'WebhookTarget.method': 'HTTP_METHOD_PUT',
+  'WebhookTarget.signingSecret': 'signer',
+  'WebhookTarget.credential': 'bearer',
+  'SqsDestination.queueUrl': 'http://{host}/1/{tag}.fifo',
+  'RetryPolicy.jitter': 0.25,
+  'RetryRule.action': 'RETRY_ACTION_THROTTLE',
+  'HttpStatusRange.first': 501,
+  'HttpStatusRange.last': 507,
+  'TraceContext.traceparent': `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01`,
+  'Callback.events': 'CALLBACK_EVENT_DEAD_LETTER',
+  'Callback.consecutiveFailures': null,
+  'Schedule.callbacks.events': 'CALLBACK_EVENT_RECOVERY',
+  'Schedule.callbacks.consecutiveFailures': 7,
+  'ScheduleSpec.cron': '5 4 * * 3',
+  'ScheduleSpec.excludeCron': '* * 25 12 *',
+  'ScheduleSpec.rrules': 'FREQ=MONTHLY;BYDAY=-1FR',
+  'ScheduleSpec.startTime': inMonths(2),
+  'ScheduleSpec.endTime': inMonths(30),
+  'ScheduleSpec.timeZone': 'Asia/Tokyo',
+  'IntervalSpec.every': '18000s',
+  'IntervalSpec.anchor': 'INTERVAL_ANCHOR_START',
+  'CalendarUse.calendarId': 'holidays',
+}
+
+/** Fields that exclude each other, beyond the schema's oneofs: each side gets its own samples. */
+const exclusive: Readonly<Record<string, readonly (readonly string[])[][]>> = {
+  Task: [
+    [['scheduleTime'], ['delay']],
+    [
+      ['taskId', 'ifExists', 'jitter'],
+      ['dedupe', 'orderingKey'],
+    ],
+  ],
+  WebhookTarget: [[['signingSecret'], ['unsigned']]],
+  RetryPolicy: [[['waits'], ['minBackoff', 'maxBackoff', 'backoffMultiplier']]],
+}
+
+export const typeOf = (name: MessageName): protobuf.Type =>
+  internalRoot().lookupType(`sched.v1.${name}`)
+
+/** What a caller sends, or what a server may answer. */
+type Side = 'request' | 'response'
+
+/** As few as it takes to set each field in one of them. */
+export function samplesOf(name: MessageName, side: Side): JsonObject[] {
+  return messages(typeOf(name), name, side)
+}
+
+export function filled(sample: JsonObject, words: { tag: string; host: string }): JsonObject {
+  const text = JSON.stringify(sample)
+  return JSON.parse(text.replaceAll('{tag}', words.tag).replaceAll('{host}', words.host))
+}
+
+function messages(type: protobuf.Type, path: string, side: Side): JsonObject[] {
+  const isWanted = (field: protobuf.Field): boolean =>
+    side === 'response'
+      ? behaviorOf(field) !== 'INPUT_ONLY'
+      : behaviorOf(field) !== 'OUTPUT_ONLY' && field.name !== 'etag'
+  const wanted = type.fieldsArray.filter(isWanted)
+  const together = (names: readonly string[]): JsonObject[] =>
+    sideBySide(wanted.filter(({ name }) => names.includes(name)).map((f) => members(f, path, side)))
+  const oneofs = type.oneofsArray.map(({ oneof }) => oneof.map((name) => [name]))
+  const choices = [...oneofs, ...(exclusive[type.name] ?? [])]
+  const free = wanted.map(({ name }) => name).filter((name) => !choices.flat(2).includes(name))
+  const samples = sideBySide([together(free), ...choices.map((sides) => sides.flatMap(together))])
+  return type.name === 'QueueTarget' ? samples.map(withConnection) : samples
+}
+
+/** The test has a connection of each kind, named as its destination is. */
+function withConnection(target: JsonObject): JsonObject {
+  const kinds = typeOf('QueueTarget').oneofsArray.flatMap(({ oneof }) => oneof)
+  return { ...target, connection: kinds.find((kind) => kind in target) ?? '' }
+}
+
+/** Merges the first of each list, then the second, and so on. A short list starts over. */
+function sideBySide(lists: readonly JsonObject[][]): JsonObject[] {
+  const length = Math.max(1, ...lists.map((list) => list.length))
+  return Array.from({ length }, (_, at) =>
+    Object.assign({}, ...lists.map((list) => list[at % list.length])),
+  )
+}
+
+function members(field: protobuf.Field, parentPath: string, side: Side): JsonObject[] {
+  const { name, resolvedType } = field
+  const path = `${parentPath}.${name}`
+  const given = path in valid ? valid[path] : valid[`${field.parent?.name}.${name}`]
+  if (given === null) return []
+  const isMessage = resolvedType instanceof protobuf.Type && !field.type.startsWith('google.')
+  const values = isMessage ? messages(resolvedType, path, side) : [given ?? valueOf(field)]
+  return values.map((value) => ({ [name]: field.repeated ? [value] : value }))
+}
+
+/** By the field's number, so that two fields that change places are noticed. */
+function valueOf({ id, name, map, parent, type, resolvedType }: protobuf.Field): Json {
+  const text = `${name}-{tag}`
+  if (map) return { [`x-${parent?.name.toLowerCase()}-${name}`]: text }
+  // The first value of an enum is its zero, and the second usually its default.
+  if (resolvedType instanceof protobuf.Enum) return Object.keys(resolvedType.values).at(-1) ?? ''
+  const count = 2 + (id % 7)
+  const values: Readonly<Record<string, Json>> = {
+    string: text,
+    bytes: Buffer.from(`the ${name} ✓`).toString('base64'),
+    bool: true,
+    double: count + 0.5,
+    int32: count,
+    uint32: count,
+    fixed32: count,
+    int64: `${100 + id}`,
+    uint64: `${100 + id}`,
+    'google.protobuf.Duration': `${600 + 7 * id}s`,
+    'google.protobuf.Timestamp': inMonths(id),
+  }
+  const value = values[type]
+  if (value === undefined) throw new Error(`samples.ts has no value for the type ${type}`)
+  return value
+}
