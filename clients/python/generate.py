@@ -183,7 +183,7 @@ class Keywords:
         self.models = models
 
     def text(self) -> str:
-        changes = self.fields("Task", but=["IMMUTABLE"])
+        changes = [*self.fields("Task", but=["IMMUTABLE", "INPUT_ONLY"]), "delay"]
         fixed = [name for name in self.fields("Task") if name not in changes]
         definition = ["spec", *self.fields("Schedule", but=["IMMUTABLE", "INPUT_ONLY"])]
         mask = "\n".join(textwrap.wrap(", ".join(map(json.dumps, definition)), 96))

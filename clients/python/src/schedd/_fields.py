@@ -67,8 +67,6 @@ class TaskChanges(TypedDict, total=False):
     at: Optional[datetime]
     """When it is due. Neither this nor `delay`: now. In the past: now. At most 10 years ahead. Kept
     in milliseconds; a finer part is rounded up, so that the task is never early."""
-    delay: Optional[timedelta]
-    """Instead of `at`: this long after the server has taken the request. 0 to 10 years."""
     priority: int
     """0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
     slowly, so that nothing starves."""
@@ -101,8 +99,8 @@ class TaskChanges(TypedDict, total=False):
     bytes. Empty: only the queue's limits."""
     fairness: Optional[models.Fairness]
     """Unset: the concurrency key is also the fairness key, with weight 1."""
-    if_exists: models.IfExists
-    """What a creation does if a task with this `task_id` exists. Default FAIL."""
+    delay: Optional[timedelta]
+    """Instead of `at`: this long after the server has taken the request. 0 to 10 years."""
 
 
 class TaskFields(TaskChanges, total=False):
@@ -123,6 +121,8 @@ class TaskFields(TaskChanges, total=False):
     routes to the key's shard), there is no jitter, and the queue can not be changed."""
     trace_context: Optional[models.TraceContext]
     """Default: OpenTelemetry's active span."""
+    if_exists: models.IfExists
+    """What a creation does if a task with this `task_id` exists. Default FAIL."""
 
 
 class TimeFields(TypedDict, total=False):
