@@ -15,6 +15,7 @@ interface FieldType {
   /** A scalar such as `int32`, `map`, `enum`, or the name of a message such as `Duration`. */
   readonly type: string
   readonly isList?: true
+  /** IMMUTABLE or INPUT_ONLY: its option is only for `create`. */
   readonly isImmutable?: true
   /** Of an enum: what its names begin with, and the rest of each but UNSPECIFIED. */
   readonly prefix?: string

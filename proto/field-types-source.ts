@@ -30,7 +30,7 @@ function typeOf(field: protobuf.Field): object {
   const type = {
     type: field.map ? 'map' : (resolvedType?.name ?? field.type),
     isList: field.repeated || undefined,
-    isImmutable: has(field, 'IMMUTABLE') || undefined,
+    isImmutable: has(field, 'IMMUTABLE') || has(field, 'INPUT_ONLY') || undefined,
   }
   if (!(resolvedType instanceof protobuf.Enum)) return type
   const [unspecified = '', ...names] = Object.keys(resolvedType.values)
