@@ -156,6 +156,7 @@ function taskDetails(task: Task, show: Show): Details {
     ['metadata', map(task.metadata)],
     ['attempts', attemptsText(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
     ['in flight', flight.executor === undefined ? '' : inFlightText(flight, show)],
+    ['progress', progressText(flight)],
     ['last error', errorText(error)],
     ['guarantee', enumName('DELIVERY_GUARANTEE_', task.deliveryGuarantee)],
     ['attempt timeout', duration(task.attemptTimeout)],
@@ -173,6 +174,15 @@ function attemptsText(count: number, max: number): string {
   if (!(max > 0)) return `${count} of any number`
   const uncounted = 'interrupted ones and those before a redrive do not count'
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
+}
+
+/** `12 of 50, reading orders`; empty if nothing was reported. */
+export function progressText(
+  attempt: Partial<Record<'progress' | 'done' | 'total', unknown>>,
+): string {
+  const [done, total] = [Number(attempt.done ?? 0), Number(attempt.total ?? 0)]
+  const counts = total > 0 ? `${done} of ${total}` : done > 0 ? `${done}` : ''
+  return [counts, text(attempt.progress)].filter(Boolean).join(', ')
 }
 
 function inFlightText(flight: Message<'InFlightAttempt'>, show: Show): string {
@@ -211,6 +221,7 @@ export const attemptKind: MessageKind = kindOf('Attempt', {
     { header: 'EXECUTOR', cell: (one) => text(one.executor) },
     { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
     { header: 'ERROR', cell: (one) => text(one.error?.message) },
+    { header: 'PROGRESS', wide: true, cell: progressText },
   ],
 })
 

@@ -20,7 +20,7 @@ export const timesOptions = tableOptions(fields, 'spec.')
 
 export const scheduleOptions = {
   ...fieldOptions,
-  '--on-failures <url>': 'webhook to notify of consecutive failures',
+  '--on-failures <url>': 'webhook, or worker:HANDLER, to notify of consecutive failures',
   '--on-failures-count <count>': 'failures that trigger --on-failures (default: 2)',
   '--on-recovery <url>': 'webhook to notify when a run succeeds again',
 }

@@ -17,8 +17,8 @@ const fieldOptions = tableOptions(fields)
 
 export const taskOptions = {
   ...tableOptions(fields.filter(({ isImmutable }) => !isImmutable)),
-  '--on-success <url>': 'webhook to notify when the task is COMPLETED',
-  '--on-failure <url>': 'webhook to notify when the task is FAILED, EXPIRED or SKIPPED',
+  '--on-success <url>': 'webhook, or worker:HANDLER, to notify when the task is COMPLETED',
+  '--on-failure <url>': 'the same when it is FAILED, EXPIRED or SKIPPED',
   ...flags.due,
 }
 
@@ -49,8 +49,14 @@ export async function taskOf(
   return { task, paths: [...paths, 'at' in due ? 'schedule_time' : 'delay'] }
 }
 
-export const callbackTo = (url: string | undefined, events: Callback['events'] = []): Callback[] =>
-  url === undefined ? [] : [{ events, target: { webhook: { url } } }]
+/** `to` is a URL, or `worker:` and a handler. */
+export function callbackTo(to: string | undefined, events: Callback['events'] = []): Callback[] {
+  if (to === undefined) return []
+  const handler = /^worker:(.+)$/.exec(to)?.[1]
+  return [
+    { events, target: handler === undefined ? { webhook: { url: to } } : { worker: { handler } } },
+  ]
+}
 
 interface HandledOptions {
   readonly url?: string

@@ -236,7 +236,7 @@ export const fieldRows: FieldTable = {
     waits: {
       since: 10, flag: '--retry-waits <durations>',
       help: 'the wait before each retry, instead of a backoff: 1d,3d,14d',
-      label: 'Or these waits', hint: '1d, 3d, 14d',
+      label: 'Listed waits', hint: '1d, 3d, 14d',
     },
     backoffMultiplier: {
       flag: '--backoff-multiplier <factor>', help: 'growth factor of the delay between attempts',

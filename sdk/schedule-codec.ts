@@ -25,6 +25,7 @@ import type { Occurrence, Schedule, TaskTemplate } from './schedule-types.ts'
 import { wireChangesOf, withAnyTarget } from './task-codec.ts'
 import { idFromRequestId, newRequestId } from './task-id.ts'
 import { dateOf, maskOf, optionalName, shortName } from './wire-values.ts'
+import { createWarningEmitter } from './warnings.ts'
 
 /** A schedule to create, with its id. */
 export function wireScheduleOf(
@@ -41,15 +42,18 @@ export function wireScheduleOf(
 
 /** Fields of a task that programs have always been able to pass in a template, to no effect. */
 const ignoredInTemplates = ['jitter', 'dedupe', 'orderingKey', 'traceContext']
+const warn = createWarningEmitter()
 
 function checkTemplate(template: TaskTemplate | undefined): void {
   if (template === undefined) {
     throw invalidArgument('task', 'is required: what the occurrences are like')
   }
   for (const name in template) {
-    if (name in taskTemplatePaths || ignoredInTemplates.includes(name)) continue
+    if (name in taskTemplatePaths) continue
     const why = 'is of a single task; occurrences take it from the schedule'
-    throw invalidArgument(`task.${name}`, why)
+    if (!ignoredInTemplates.includes(name)) throw invalidArgument(`task.${name}`, why)
+    if (template[name as keyof TaskTemplate] === undefined) continue
+    warn({ code: 'OPTION_UNUSED', field: `task.${name}`, message: 'has no effect in a schedule' })
   }
 }
 

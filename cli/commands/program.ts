@@ -44,6 +44,7 @@ import { setupCommands } from './setup.ts'
 import { shardCommands } from './shard.ts'
 import { targetCommands } from './target.ts'
 import { taskBulkCommands } from './task-bulk.ts'
+import { taskLogsCommand } from './task-logs.ts'
 import { taskReadCommands } from './task-reads.ts'
 import { taskCommands } from './task.ts'
 import { version, versionCommand } from './version.ts'
@@ -55,6 +56,7 @@ const commands: readonly Registration[] = [
     ...taskCommands,
     ...taskBulkCommands,
     ...taskReadCommands,
+    taskLogsCommand,
   ]),
   group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
     ...scheduleCommands,

@@ -34,16 +34,18 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const [original, setOriginal] = useState<Task>()
   const at = path`/v1/namespaces/${namespace}/tasks/${id}`
   const { value, error, reload } = useLive(at, 2_000, async (signal) => {
-    const [{ task }, { attempts = [] }, { explanations = [] }] = await Promise.all([
+    const mayReadLog = session.mayCall('TaskService/GetTaskLog', namespace)
+    const [{ task }, { attempts = [] }, { explanations = [] }, log] = await Promise.all([
       get<'GetTaskResponse'>(at, {}, signal),
       get<'ListAttemptsResponse'>(`${at}/attempts`, { view: 'VIEW_FULL' }, signal),
       get<'ExplainTaskResponse'>(`${at}:explain`, {}, signal),
+      mayReadLog ? get<'GetTaskLogResponse'>(`${at}/log`, {}, signal) : undefined,
     ])
-    return { task: task ?? {}, attempts, explanations }
+    return { task: task ?? {}, attempts, explanations, log: log?.lines ?? [] }
   })
   // A task that somebody has deleted is not shown as it last was.
   if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
-  const { task, attempts, explanations } = value
+  const { task, attempts, explanations, log } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
@@ -62,7 +64,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     verdict(route, task, explanations),
     mainAndAside(
       [
-        card('Timeline', timeline(task, attempts, mayChange)),
+        card('Timeline', timeline(task, attempts, mayChange, log)),
         !hasStarted && card('Request', requestOf(task, mayChange)),
       ],
       [card('Details', detailsOf(task, route)), card('Retries and limits', limitsOf(task))],
@@ -102,7 +104,7 @@ function limitsOf(task: Task): ComponentChildren {
   const isOnce = task.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
   return details([
     ['Attempts', attemptsText(task)],
-    ['Backoff', `${span(durationMs(minBackoff))} to ${span(durationMs(maxBackoff))}`],
+    ['Backoff', minBackoff && `${span(durationMs(minBackoff))} to ${span(durationMs(maxBackoff))}`],
     ['Gives up after', length(maxAge)],
     ['Timeout', length(task.attemptTimeout)],
     ['Expires if late by', length(task.startDeadline)],

@@ -8,6 +8,7 @@ import type { Message, Task } from '../messages.ts'
 import { shownHeaders } from '../secret-headers.ts'
 import { clockTime, dateTime, dayOf } from '../zone.ts'
 import { pairLines } from '../form-input.ts'
+import { attemptLog, type LogLine } from './attempt-log.ts'
 import { causeText, sentence } from './words.ts'
 
 type Attempt = Message<'Attempt'>
@@ -30,6 +31,7 @@ export function timeline(
   task: Task,
   attempts: readonly Attempt[],
   showsContents: boolean,
+  log: readonly LogLine[],
 ): ComponentChildren {
   const steps = stepsOf(task, attempts.toReversed(), Date.now())
   const fromMs = Math.min(...steps.map((step) => step.fromMs))
@@ -46,7 +48,7 @@ export function timeline(
         'details',
         { open: step === last },
         h('summary', { class: 'step' }, line),
-        exchange(task, attempt, showsContents),
+        exchange(task, attempt, showsContents, log),
       ),
     )
   })
@@ -121,7 +123,12 @@ function outcomeOf({ outcome, error, result }: Attempt): readonly [text: string,
   return [causeText(error?.kind, error?.httpStatus), name === 'throttled' ? 'warn' : 'bad']
 }
 
-function exchange(task: Task, attempt: Attempt, showsContents: boolean): ComponentChildren {
+function exchange(
+  task: Task,
+  attempt: Attempt,
+  showsContents: boolean,
+  log: readonly LogLine[],
+): ComponentChildren {
   const { error, result, retryAfter, executor } = attempt
   const body = payload(result?.data) + (result?.truncated === true ? '\n… (truncated)' : '')
   const status = error?.httpStatus ?? result?.httpStatus
@@ -147,11 +154,11 @@ function exchange(task: Task, attempt: Attempt, showsContents: boolean): Compone
         ['Error', sentence(error?.message)],
         ['Type', error?.errorType ?? result?.contentType],
         ['Asked to wait', retryAfter && span(durationMs(retryAfter))],
-        ['Receipt', result?.receipt],
       ]),
       body === '' ? null : codeBlock(body, 'Response body'),
       attempt.endTime === undefined && h('p', { class: 'none' }, 'None yet.'),
     ),
+    attemptLog(attempt, log),
   )
 }
 

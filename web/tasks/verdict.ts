@@ -6,6 +6,7 @@ import { skipText, span, word } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import { dateTime } from '../zone.ts'
+import { progressText } from './attempt-log.ts'
 import { sentence } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -60,10 +61,10 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
     }
     case 'claimed':
     case 'running': {
-      const { grantTime, deadlineTime, progress = '' } = task.inFlightAttempt ?? {}
+      const { grantTime, deadlineTime } = task.inFlightAttempt ?? {}
       const began = [`Attempt ${attemptCount} is running. It began `, when(grantTime)]
       const headline = [began, ' and times out ', when(deadlineTime), '.']
-      return { tone: 'busy', headline, reasons: [progress] }
+      return { tone: 'busy', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }
     }
     case 'completed': {
       const which = attemptCount > 1 ? `, with attempt ${attemptCount}` : ''

@@ -1,0 +1,76 @@
+// `schedctl task logs`: what a task's handler has logged, and with --follow what it goes on to log.
+
+import { stripVTControlCharacters } from 'node:util'
+import type { MessageOutputs } from '#proto'
+import { command } from '../command.ts'
+import { enumName, progressText } from '../kinds.ts'
+import { jsonListOf, type Kind, type Output } from '../output.ts'
+import type { Session } from '../session.ts'
+import { spanOf } from '../times.ts'
+
+type LogLine = MessageOutputs['LogLine']
+
+/** One long poll; well below the default timeout of a call. */
+const pollMs = 3_000
+
+const lineKind: Kind = { name: 'line', plural: 'lines', idField: 'lineNumber', columns: [] }
+const colours = { DEBUG: 'dim', WARNING: 'yellow', ERROR: 'red' } as const
+
+export const taskLogsCommand = command({
+  usage: 'logs <id>',
+  summary: "show what a task's handler has logged",
+  options: { '-f, --follow': 'also show new lines and progress, until the task ends' },
+  examples: ['task logs order-1'],
+  async run(session, { follow }, taskId) {
+    if (follow) return await followLog(session, taskId)
+    const { call, out, namespace } = session
+    const { lines } = await call('GetTaskLog', { namespace, taskId })
+    if (out.isTable && lines.length > 0) return printLines(out, lines, undefined)
+    const pages = [await jsonListOf('LogLine', lines)]
+    await out.list(lineKind, pages, `task ${taskId} has logged nothing`)
+  },
+})
+
+async function followLog({ call, out, namespace, signal }: Session, taskId: string): Promise<void> {
+  const request = { namespace, taskId, cursor: '', wait: spanOf(pollMs) }
+  let last: LogLine | undefined
+  let shown = ''
+  try {
+    for (;;) {
+      const { lines, cursor, task, ended } = await call('GetTaskLog', request)
+      request.cursor = cursor
+      if (out.isTable) printLines(out, lines, last)
+      else await out.more(lineKind, await jsonListOf('LogLine', lines), [])
+      last = lines.at(-1) ?? last
+      const progress = progressText(task?.inFlightAttempt ?? {})
+      const status = enumName('TASK_STATE_', task?.state) + (progress && `: ${progress}`)
+      if (status !== shown) out.note(`task ${taskId} is ${printable(status)}`)
+      shown = status
+      if (ended) return
+    }
+  } catch (error) {
+    // Ctrl-C is a normal end.
+    if (!signal.aborted) throw error
+  }
+}
+
+function printLines(out: Output, lines: readonly LogLine[], last: LogLine | undefined): void {
+  for (const [at, line] of lines.entries()) {
+    const before = lines[at - 1] ?? last
+    const { attemptNumber, lineNumber, time, message } = line
+    const isSame = before?.attemptNumber === attemptNumber && before.lineNumber < lineNumber
+    const dropped = lineNumber - 1 - (isSame ? before.lineNumber : 0)
+    if (dropped > 0) out.note(`(${dropped} lines of attempt ${attemptNumber} are not kept)`)
+    const atMs = Number(time?.seconds) * 1_000 + (time?.nanos ?? 0) / 1e6
+    const name = enumName('LOG_LEVEL_', line.level)
+    const colour = colours[name as keyof typeof colours]
+    const level = colour === undefined ? name.padEnd(7) : out.show.colour(colour, name.padEnd(7))
+    const text = printable(message).replaceAll('\n', '\n    ')
+    out.line(`${new Date(atMs).toISOString()}  #${attemptNumber}  ${level}  ${text}`)
+  }
+}
+
+/** A handler may log its input, which must not steer the reader's terminal. */
+function printable(text: string): string {
+  return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\t\n]/gu, '')
+}
