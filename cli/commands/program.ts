@@ -30,6 +30,7 @@ import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
 import { namespaceCommands } from './namespace.ts'
 import { nodeCommands } from './node.ts'
 import { operationCommands } from './operation.ts'
+import { outboxCommands } from './outbox.ts'
 import { problemCommands } from './problems.ts'
 import { protoCommands } from './proto.ts'
 import { queueKeyCommands } from './queue-keys.ts'
@@ -96,6 +97,7 @@ const commands: readonly Registration[] = [
   group({ usage: 'op', summary: 'track long-running operations' }, operationCommands),
   ...resourceFileCommands,
   importCommands,
+  outboxCommands,
   ...eventCommands,
   group({ usage: 'cluster', summary: 'inspect and operate the cluster' }, clusterCommands),
   group({ usage: 'node', summary: 'manage the nodes of the cluster' }, nodeCommands),

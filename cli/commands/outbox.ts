@@ -1,0 +1,58 @@
+// `schedctl outbox …`: the table of the transactional outbox, and its relay.
+
+import { command, group } from '../command.ts'
+import { UsageError } from '../failure.ts'
+import { parseDuration } from '../times.ts'
+import { countOf } from '../values.ts'
+
+const table = { '--table <name>': { help: 'the table, or schema.table', default: 'schedd_outbox' } }
+
+export const outboxCommands = group(
+  { usage: 'outbox', summary: 'create tasks from a table in PostgreSQL' },
+  [
+    command({
+      usage: 'schema',
+      summary: 'print the SQL that creates the table',
+      options: table,
+      examples: ['outbox schema > outbox.sql'],
+      run: async ({ out }, options) => out.line((await schemaOf(options.table)).trimEnd()),
+    }),
+    command({
+      usage: 'relay',
+      summary: 'forward the rows of the table as tasks, until stopped',
+      options: {
+        '--database <url>': 'postgres://user@host/name (default: DATABASE_URL, or PGHOST etc.)',
+        '--database-file <file>': 'read that URL, which may have a password, from a file',
+        ...table,
+        '--poll <duration>': { help: 'how often to look at an empty table', default: '200ms' },
+        '--batch-size <count>': { help: 'rows of one transaction', default: '500' },
+      },
+      examples: ['outbox relay --database postgres://shop@localhost/shop'],
+      notes:
+        'Give the password in PGPASSWORD, DATABASE_URL or --database-file. Several relays may\n' +
+        'share a table. SIGTERM or Ctrl-C stops a relay after the rows that it is forwarding.',
+      async run(session, options) {
+        await schemaOf(options.table)
+        const pollMs = parseDuration(options.poll, '--poll')
+        if (pollMs < 1 || pollMs > 3_600_000) {
+          const why = 'the interval is 1ms to 1h'
+          throw new UsageError(`--poll: ${options.poll} is out of range`, why, 'use --poll 1s')
+        }
+        const rowsMax = countOf(options.batchSize, '--batch-size', { min: 1, max: 10_000 }) ?? 0
+        const { runRelay } = await import('../outbox-relay.ts')
+        await runRelay(session, { ...options, pollMs, rowsMax })
+      },
+    }),
+  ],
+)
+
+/** Refuses a name that is not safe in SQL. */
+async function schemaOf(name: string): Promise<string> {
+  const { outboxSchema } = await import('#sdk')
+  try {
+    return outboxSchema(name)
+  } catch {
+    const why = 'a name has lower-case letters, digits and "_"'
+    throw new UsageError(`--table: "${name}" is not a plain name`, why, 'write shop.schedd_outbox')
+  }
+}
