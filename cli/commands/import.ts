@@ -1,6 +1,8 @@
 // `schedctl import …`: prints the definitions of other schedulers as resources, without a cluster.
 
-import { command, group } from '../command.ts'
+import { command, group, required } from '../command.ts'
+import { UsageError } from '../failure.ts'
+import { celeryScript } from '../import/celery-script.ts'
 import type { GivenOptions, SourceName } from '../import/import-file.ts'
 import type { Session } from '../session.ts'
 
@@ -86,6 +88,58 @@ export const importCommands = group(
       examples: ['import quartz quartz_data.xml --time-zone Europe/Berlin'],
       notes,
       run: importing('quartz'),
+    }),
+    command({
+      usage: 'celery <file>',
+      summary: 'translate the schedule of Celery beat, as "import celery-script" prints it',
+      options: {
+        '--queue <queue>': "an existing queue for Celery's default queue (default: default)",
+        ...zone,
+      },
+      examples: ['import celery beat.json'],
+      notes,
+      run: importing('celery'),
+    }),
+    command({
+      usage: 'celery-script',
+      summary: 'print the Python program that writes the file for "import celery"',
+      examples: ['import celery-script | python - shop > beat.json'],
+      notes:
+        'Its argument is that of "celery -A". It imports your application as beat does,\n' +
+        'and also reads the tables of django-celery-beat.',
+      run: async ({ out }) => out.line(celeryScript),
+    }),
+    command({
+      usage: 'vercel <file>',
+      summary: 'translate the "crons" of vercel.json',
+      options: {
+        '--url <url>': required('address of the production deployment'),
+        '--credential <name>': 'credential with CRON_SECRET (default: vercel-cron)',
+        ...queue,
+      },
+      examples: ['import vercel vercel.json --url https://shop.example.com'],
+      notes,
+      run: importing('vercel'),
+    }),
+    command({
+      usage: 'github-actions <path>',
+      summary: 'translate the "schedule" of a workflow, or of all in a folder or repository',
+      options: {
+        '--repository <owner/name>': required('repository of the workflows'),
+        '--ref <branch>': 'its default branch (default: main)',
+        '--credential <name>': 'credential with a token of GitHub (default: github)',
+        '--api-url <url>': 'for GitHub Enterprise (default: https://api.github.com)',
+        ...queue,
+      },
+      examples: ['import github-actions . --repository acme/shop'],
+      notes: notes.replace(' The file - is stdin.', ''),
+      run(session, options, path) {
+        if (/^[\w-]+\/[\w.-]+(?<!\.git)$/.test(options.repository)) {
+          return importing('github-actions')(session, options, path)
+        }
+        const what = `--repository: "${options.repository}" is not owner/name`
+        throw new UsageError(what, 'it is part of the URL to call', 'write for example acme/shop')
+      },
     }),
   ],
 )

@@ -5,7 +5,13 @@ import { apiLimits } from '#proto'
 import type { Json } from '../output.ts'
 import { count, itemsOf, originOf, payloadOf, shaped } from './documents.ts'
 import { bounded, digestOf, type Draft, entryOf, idOf, type Imported } from './draft.ts'
-import { type ImportOptions, isSecretName, refuse } from './draft.ts'
+import {
+  type ImportOptions,
+  isSecretName,
+  refuse,
+  sameForAllStatuses,
+  singleCall,
+} from './draft.ts'
 import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
 
 const durationMs = z
@@ -76,7 +82,7 @@ function draftOf(given: Job, options: ImportOptions, notes: string[]): Draft {
   if (/^\s*(every|\d+(st|nd|rd|th)|first|second|third)\b/i.test(given.schedule)) {
     refuse("its schedule is in App Engine's English form", 'write it as a cron expression')
   }
-  const cron = translateCron(fieldsOf(given.schedule, [5]), dialects.google, notes)
+  const cron = translateCron(fieldsOf(given.schedule, [5]), dialects.posix, notes)
   const http = given.httpTarget && !callsGoogle(given.httpTarget) ? given.httpTarget : undefined
   const { attemptTimeoutMsMin, attemptTimeoutPushMsMax, attemptTimeoutWorkerMsMax } = apiLimits
   const timeouts = [
@@ -112,9 +118,7 @@ function deadlineOf(given: Job, notes: string[]): number {
 
 function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
   const { retryCount, maxRetryDuration: ageMs, minBackoffDuration: minMs } = config
-  // By default schedd gives up on some statuses, and disables the URL on 410.
-  const rules = [{ httpStatuses: [{ first: 300, last: 599 }], action: 'RETRY_ACTION_RETRY' }]
-  if (retryCount === 0 && ageMs === 0) return { maxAttempts: 1, rules }
+  if (retryCount === 0 && ageMs === 0) return singleCall
   if (retryCount > 0 && ageMs > 0) {
     notes.push('Retries end at the first of their two limits; Cloud Scheduler waited for both.')
   }
@@ -139,7 +143,7 @@ function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
     backoffMultiplier: 2,
     jitter: 0,
     ignoreRetryAfter: true,
-    rules,
+    rules: sameForAllStatuses,
   }
 }
 

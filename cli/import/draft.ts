@@ -15,6 +15,14 @@ export interface ImportOptions {
   /** Targets without an equivalent become tasks for workers, instead of being refused. */
   readonly toWorkers?: boolean | undefined
   readonly credential?: string | undefined
+  /** Without its folder. Stdin has none. */
+  readonly fileName?: string | undefined
+  /** Of the site that Vercel calls. */
+  readonly url?: string | undefined
+  /** Where GitHub has the workflows. */
+  readonly repository?: string | undefined
+  readonly ref?: string | undefined
+  readonly apiUrl?: string | undefined
 }
 
 export interface Timing {
@@ -121,6 +129,13 @@ export function assumedZone(owner: string, options: ImportOptions, notes: string
 export const longestAttempt = '86400s'
 /** For sources that make up for a missed run however old it is. */
 export const longestWindow = '31622400s'
+
+/** By default schedd gives up on some statuses, and disables the URL on 410. */
+export const sameForAllStatuses = [
+  { httpStatuses: [{ first: 300, last: 599 }], action: 'RETRY_ACTION_RETRY' },
+]
+/** The retry policy for sources that call a URL once. */
+export const singleCall = { maxAttempts: 1, rules: sameForAllStatuses }
 
 export const isSecretName = (name: string): boolean =>
   /auth(?!or\b)|cookie|token|secret|passw|credential|signature|(^|[-_]|api)key$/i.test(name)

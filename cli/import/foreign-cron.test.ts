@@ -91,7 +91,7 @@ test('the forms in which dialects differ', () => {
     ['vixie', '0 0 L * *', /not a valid/],
     ['bullmq', '0 0 */1 * 1', /BullMQ 5/],
     ['bullmq', '0 0 1 * */1', /BullMQ 5/],
-    ['google', '0 0 */2 * 1', /AND or OR/],
+    ['posix', '0 0 */2 * 1', /AND or OR/],
     ['quartz', '0 0 0 15W * ?', /15W/],
     ['quartz', '0 0 0 ? * 0', /not a valid/],
     ['quartz', '0 0 0 1 * 2', /both/],

@@ -16,6 +16,8 @@ export interface Dialect {
   readonly needsQuestionMark: boolean
   /** When the clocks change, a step in the hours behaves like a list of hours, not like a star. */
   readonly hasFixedSteps?: true
+  /** A day must match both day fields, however they are written. */
+  readonly needsBothDays?: true
 }
 
 const unix = { sunday: 0, wraps: false, hasLast: false, needsQuestionMark: false } as const
@@ -24,7 +26,8 @@ const quartz = { sunday: 1, wraps: true, hasLast: true, needsQuestionMark: true 
 export const dialects = {
   vixie: { ...unix, steppedStar: 'both' },
   kubernetes: { ...unix, steppedStar: 'either' },
-  google: { ...unix, steppedStar: 'undocumented' },
+  posix: { ...unix, steppedStar: 'undocumented' },
+  celery: { ...unix, steppedStar: 'both', needsBothDays: true },
   bullmq: { ...unix, steppedStar: 'either', hasLast: true, hasFixedSteps: true },
   quartz: { ...quartz, steppedStar: 'either' },
   eventbridge: { ...quartz, steppedStar: 'either', hasFixedSteps: true },
@@ -92,6 +95,9 @@ export function translateCron(
   return found.except === undefined ? { cron } : { cron, excludeCron: `* * * * * ${found.except}` }
 }
 
+export const minutesOf = (text: string, dialect: Dialect): number[] =>
+  valuesOf(minutes, text, { dialect, notes: [] })
+
 function plainField(field: Field, text: string, context: Context): string {
   const values = valuesOf(field, text, context)
   if (values.length === field.max - field.min + 1) return '*'
@@ -138,9 +144,10 @@ function dayFields(dayText: string, weekdayText: string, context: Context): Days
       'list the days instead, which means OR',
     )
   }
-  if (hasStar && dialect.steppedStar === 'both') {
+  if (dialect.needsBothDays || (hasStar && dialect.steppedStar === 'both')) {
     if (day === '*' || weekday === '*') return { day, weekday }
-    notes.push('A day must match both day fields, because one of them begins with "*".')
+    const why = hasStar ? 'because one of them begins with "*"' : 'as it did before'
+    notes.push(`A day must match both day fields, ${why}.`)
     const listed = weekdayValues(weekdayText, context)
     const others = [0, 1, 2, 3, 4, 5, 6].filter((one) => !listed.includes(one))
     return { day, weekday: '*', except: written(others, dayName) }

@@ -17,13 +17,13 @@ import { readResources } from '../resource-files.ts'
 import { readCrontab } from './crontab-lines.ts'
 import { Refusal } from './draft.ts'
 import { type GivenOptions, importText, type SourceName } from './import-file.ts'
-import { quartzTable, samples } from './testing/samples.ts'
+import { quartzTable, sampleOptions, samples } from './testing/samples.ts'
 
 const nowMs = Date.UTC(2027, 0, 1)
 const sources = Object.keys(samples) as SourceName[]
 
 function imported(source: SourceName, given: GivenOptions = {}, file = samples[source]) {
-  const { text, entries } = importText(source, file, given, nowMs)
+  const { text, entries } = importText(source, file, { ...sampleOptions, ...given }, nowMs)
   const resources = (parse(text) as { resources: Json[] | null }).resources ?? []
   for (const resource of resources) fromJson('Resource', resource as never, { refuseWords: true })
   const schedules = resources.flatMap(({ schedule }) => (schedule ? [schedule as Json] : []))
@@ -333,10 +333,69 @@ test('Quartz keeps weekdays, data, counts and misfire instructions, in XML and t
   assert.match(table.refused, /workdays: .*calendar "holidays"/)
 })
 
+test('Celery needs both day fields, and its arguments keep their digits', () => {
+  const { text, resources, schedules, refused } = imported('celery')
+  assert.match(text, /next: Mon 2027-01-04 07:30, Mon 2027-04-05 07:30, Mon 2027-07-05 07:30/)
+  has(schedules[0]?.['taskTemplate'], {
+    queue: 'default',
+    target: { worker: { handler: 'shop.tasks.report' } },
+    payloadText: '{"account": 9007199254740993}',
+    startDeadline: '600s',
+    attemptTimeout: '90s',
+  })
+  has(schedules[1], { spec: { intervals: [{ every: '30s' }] }, labels: { 'was-disabled': 'yes' } })
+  assert.equal(resources.length, 2)
+  assert.match(text, /not kept: priority\./)
+  assert.match(refused, /^dusk: it follows the sun\nlater: "countdown"/)
+  assert.throws(
+    () => imported('celery', {}, 'from celery import Celery\napp = Celery()'),
+    (error: Refusal) => error.nearest.includes('schedctl import celery-script | python - APP'),
+  )
+})
+
+test("Vercel's paths are called with GET, the secret and the schedule's header", () => {
+  const { schedules, refused } = imported('vercel')
+  const webhook = {
+    url: 'https://shop.example.com/api/digest',
+    method: 'HTTP_METHOD_GET',
+    headers: { 'x-vercel-cron-schedule': '0 8 * * 1-5' },
+    credential: 'vercel-cron',
+  }
+  has(schedules, [
+    {
+      spec: { cron: ['0 8 * * MON-FRI'], timeZone: 'UTC' },
+      taskTemplate: { target: { webhook }, retryPolicy: { maxAttempts: 1 } },
+    },
+    { scheduleId: 'shop.example.com.api.digest-2' },
+  ])
+  assert.match(refused, /^\/api\/both: it has both a day of month and a day of week/)
+  assert.throws(() => imported('vercel', { url: 'https://shop.example.com/api' }), /--url/)
+})
+
+test('a workflow is dispatched, and what it then sees differently is named', () => {
+  const { text, schedules } = imported('github-actions', { ref: 'trunk' })
+  const url = 'https://api.github.com/repos/acme/shop/actions/workflows/nightly.yml/dispatches'
+  has(schedules, [
+    {
+      spec: { cron: ['17 3 1 * MON'], timeZone: 'UTC' },
+      taskTemplate: { target: { webhook: { url } }, payloadText: '{"ref":"trunk"}' },
+    },
+    { scheduleId: 'acme.shop.nightly-2', spec: { timeZone: 'America/New_York' } },
+  ])
+  for (const note of [/defaults: dry/, /name of its event/]) assert.match(text, note)
+  assert.equal(text.match(/at most every 5 minutes/g)?.length, 1)
+  const changed = (from: string, to: string) =>
+    imported('github-actions', {}, samples['github-actions'].replace(from, to))
+  assert.doesNotMatch(text, /Add "workflow_dispatch:"/)
+  assert.match(changed('workflow_dispatch', 'workflow_call').text, /Add "workflow_dispatch:"/)
+  assert.match(changed('default: true', 'required: true').refused, /needs the input "dry"/)
+  assert.match(changed('event_name', 'event.schedule').refused, /reads github\.event\.schedule/)
+})
+
 test('IMPORT-2: a later import gives the same resources, all paused and without secrets', () => {
   for (const source of sources) {
     const { text, resources, schedules } = imported(source)
-    const later = importText(source, samples[source], {}, nowMs + 1e10).text
+    const later = importText(source, samples[source], sampleOptions, nowMs + 1e10).text
     assert.deepEqual(parse(later), { resources })
     assert.ok(schedules.every((schedule) => schedule['initialPauseReason']))
     assert.doesNotMatch(text, /hunter2/)

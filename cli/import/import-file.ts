@@ -1,5 +1,7 @@
 // Runs one import: reads the file, hands it to its source's importer and prints the report.
 
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { namePatterns } from '#proto'
 import { readText } from '#proto/read'
 import { exitCodes } from '../exit-codes.ts'
@@ -7,15 +9,18 @@ import { UsageError } from '../failure.ts'
 import type { Output } from '../output.ts'
 import { inputBytes } from '../values.ts'
 import { importBullmq } from './bullmq.ts'
+import { importCelery } from './celery.ts'
 import { importCloudScheduler } from './cloud-scheduler.ts'
 import { isSystemPath } from './crontab-lines.ts'
 import { importCrontab } from './crontab.ts'
 import { type Imported, type ImportOptions, Refusal, refuse } from './draft.ts'
 import { importEventBridge } from './eventbridge.ts'
+import { importGithubActions } from './github-actions.ts'
 import { importKubernetes } from './kubernetes.ts'
 import { refuseOtherFormat } from './other-formats.ts'
 import { importQuartz } from './quartz.ts'
 import { refusalLines, type Report, reportOf } from './report.ts'
+import { importVercel } from './vercel.ts'
 
 export const importers = {
   crontab: importCrontab,
@@ -24,6 +29,9 @@ export const importers = {
   'cloud-scheduler': importCloudScheduler,
   bullmq: importBullmq,
   quartz: importQuartz,
+  celery: importCelery,
+  vercel: importVercel,
+  'github-actions': importGithubActions,
 }
 
 export type SourceName = keyof typeof importers
@@ -36,16 +44,55 @@ export function importText(
   given: GivenOptions,
   nowMs: number,
 ): Report {
-  const { queue = source } = given
+  return reported(source, translated(source, text, given), given, nowMs)
+}
+
+/** Jobs in Python use the queue `default` unless they name another, and it always exists. */
+const queueOf = (source: SourceName, { queue }: GivenOptions): string =>
+  queue ?? (source === 'celery' ? 'default' : source)
+
+function translated(source: SourceName, text: string, given: GivenOptions): Imported {
   let imported: Imported | undefined
   try {
-    imported = importers[source](text, { ...given, queue })
+    imported = importers[source](text, { ...given, queue: queueOf(source, given) })
   } finally {
     if (!imported?.entries.some(({ type }) => type === 'taken')) refuseOtherFormat(text)
   }
-  if (imported.entries.length === 0)
+  return imported
+}
+
+function reported(source: SourceName, all: Imported, given: GivenOptions, nowMs: number): Report {
+  if (all.entries.length === 0)
     refuse('it holds nothing to import', 'check the file and the source')
-  return reportOf(imported, { source, queue, definesQueue: given.queue === undefined, nowMs })
+  const queue = queueOf(source, given)
+  const definesQueue = given.queue === undefined && queue === source
+  return reportOf(all, { source, queue, definesQueue, nowMs })
+}
+
+async function translatedFile(source: SourceName, file: string, given: GivenOptions) {
+  const text = readText(await inputBytes(file, 'the file'))
+  if (!text.ok) refuse(text.wrong, text.mend)
+  const isSystem = given.isSystem ?? (isSystemPath(file) || undefined)
+  const fileName = file === '-' ? undefined : basename(file)
+  return translated(source, text.value, { ...given, isSystem, fileName })
+}
+
+/** A repository or its folder of workflows. A file that cannot be read does not stop the others. */
+async function translatedWorkflows(path: string, given: GivenOptions): Promise<Imported> {
+  const folder = [join(path, '.github/workflows'), join(path, 'workflows')].find(existsSync) ?? path
+  const names = readdirSync(folder).filter((name) => /\.ya?ml$/.test(name))
+  const parts: Imported[] = []
+  for (const origin of names.sort()) {
+    try {
+      parts.push(await translatedFile('github-actions', join(folder, origin), given))
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error
+      const { message: reason, nearest } = error
+      parts.push({ notes: [], entries: [{ type: 'refused', origin, reason, nearest }] })
+    }
+  }
+  const notes = new Set(parts.flatMap((part) => part.notes))
+  return { notes: [...notes], entries: parts.flatMap((part) => part.entries) }
 }
 
 export async function importFile(
@@ -59,12 +106,13 @@ export async function importFile(
     const why = 'a name has at most 100 letters, digits, "_", "." and "-"'
     throw new UsageError(`--${option} is not a valid name`, why, 'choose another')
   }
-  const text = readText(await inputBytes(file, 'the file'))
+  const isFolder = file !== '-' && existsSync(file) && statSync(file).isDirectory()
   let report: Report
   try {
-    if (!text.ok) refuse(text.wrong, text.mend)
-    const isSystem = given.isSystem ?? (isSystemPath(file) || undefined)
-    report = importText(source, text.value, { ...given, isSystem }, Date.now())
+    const imported = await (isFolder && source === 'github-actions'
+      ? translatedWorkflows(file, given)
+      : translatedFile(source, file, given))
+    report = reported(source, imported, given, Date.now())
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
     throw new UsageError(

@@ -5,15 +5,23 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import test from 'node:test'
 import type { Task } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { importText, type SourceName } from '../../cli/import/import-file.ts'
-import { samples } from '../../cli/import/testing/samples.ts'
+import { sampleOptions, samples } from '../../cli/import/testing/samples.ts'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
@@ -36,6 +44,7 @@ test('from another scheduler to a command that runs', async (t) => {
   await t.test('every source applies, paused, and a second time changes nothing', () =>
     applyAll(fixture),
   )
+  await t.test('a repository is searched for workflows with a schedule', () => importFolder(home))
   await t.test('a crontab line runs as under cron once it is resumed', () => runCrontab(fixture))
   await t.test("a container's line has the variables of its worker", () => runContainer(fixture))
   await t.test('a node goes on after SIGHUP', async () => {
@@ -57,7 +66,7 @@ interface Fixture {
 
 async function applyAll({ client, home }: Fixture): Promise<void> {
   const files = Object.entries(samples).map(([source, sample]) => {
-    const options = { toWorkers: true, credential: 'cloud' }
+    const options = { ...sampleOptions, toWorkers: true, credential: 'cloud' }
     return home.write(
       `${source}.yaml`,
       importText(source as SourceName, sample, options, Date.now()).text,
@@ -66,7 +75,21 @@ async function applyAll({ client, home }: Fixture): Promise<void> {
   await home.run(0, 'apply', '-f', ...files)
   await home.run(0, 'diff', '-f', ...files)
   const { count, pausedCount } = await client.call('CountSchedules', {})
-  assert.deepEqual([Number(count), Number(pausedCount)], [15, 15])
+  assert.deepEqual([Number(count), Number(pausedCount)], [21, 21])
+}
+
+async function importFolder(home: Home): Promise<void> {
+  const root = dirname(home.write('README.md', ''))
+  mkdirSync(join(root, '.github/workflows'), { recursive: true })
+  home.write('.github/workflows/broken.yml', 'on:\n  schedule: [')
+  home.write('.github/workflows/nightly.yaml', samples['github-actions'])
+  home.write('.github/workflows/push.yml', 'on: push')
+  const resources = await home.run(1, 'import', 'github-actions', root, '--repository', 'a/b')
+  assert.deepEqual(resources.match(/(?<=scheduleId: |not imported: ).*/g), [
+    'broken.yml',
+    'a.b.nightly',
+    'a.b.nightly-2',
+  ])
 }
 
 async function runCrontab({ client, home, ended }: Fixture): Promise<void> {

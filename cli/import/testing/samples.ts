@@ -141,6 +141,56 @@ const quartz = `<?xml version="1.0" encoding="UTF-8"?>
 </job-scheduling-data>
 `
 
+const celery = JSON.stringify({
+  beat: [
+    {
+      name: 'first monday',
+      task: 'shop.tasks.report',
+      schedule: {
+        crontab: [[30], [7], [1, 2, 3, 4, 5, 6, 7], [1, 4, 7, 10], [1]],
+        zone: 'Europe/Berlin',
+      },
+      payload: '{"account": 9007199254740993}',
+      options: { expires: 600, time_limit: 90, priority: 3 },
+    },
+    { name: 'poll', task: 'shop.tasks.poll', schedule: { seconds: 30 }, enabled: false },
+    { name: 'dusk', task: 'shop.tasks.lights', schedule: { other: 'solar' } },
+    { name: 'later', task: 'a', schedule: { seconds: 60 }, options: { countdown: 5 } },
+  ],
+})
+
+const vercel = JSON.stringify({
+  framework: 'nextjs',
+  crons: [
+    { path: '/api/digest', schedule: '0 8 * * 1-5' },
+    { path: '/api/digest', schedule: '0 10 * * 0,6' },
+    { path: '/api/both', schedule: '0 0 1 * 1' },
+  ],
+})
+
+const githubActions = `\
+name: Nightly
+on:
+  schedule:
+    - cron: '17 3 1 * MON'
+    - cron: '*/2 9 * * *'
+      timezone: America/New_York
+  workflow_dispatch:
+    inputs:
+      dry: { type: boolean, default: true }
+jobs:
+  build:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+`
+
+/** What some sources need to be told besides their file. */
+export const sampleOptions = {
+  url: 'https://shop.example.com',
+  repository: 'acme/shop',
+  fileName: 'nightly.yml',
+}
+
 export const samples: Readonly<Record<SourceName, string>> = {
   crontab,
   kubernetes,
@@ -148,6 +198,9 @@ export const samples: Readonly<Record<SourceName, string>> = {
   'cloud-scheduler': cloudScheduler,
   bullmq,
   quartz,
+  celery,
+  vercel,
+  'github-actions': githubActions,
 }
 
 export const quartzTable = `\

@@ -1,0 +1,143 @@
+// Turns the entries of Celery beat, as celery-script.ts prints them, into schedules for jobs.
+
+import { z } from 'zod'
+import { apiLimits, namePatterns } from '#proto'
+import { celeryScriptUsage } from './celery-script.ts'
+import { itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
+import { assumedZone, bounded, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import { type ImportOptions, intervalTiming, longestWindow, refuse, type Timing } from './draft.ts'
+import { dialects, translateCron } from './foreign-cron.ts'
+
+const entry = z.object({
+  name: z.string().min(1),
+  task: z.string().min(1),
+  /** Null: Celery's default queue. */
+  queue: z.string().nullish(),
+  schedule: z.object({
+    /** The values of each field, in the order of cron. */
+    crontab: z.array(z.array(z.int()).min(1)).length(5).optional(),
+    zone: z.string().default(''),
+    seconds: z.number().positive().max(1e9).optional(),
+    at: z.string().optional(),
+    other: z.string().default('none'),
+  }),
+  payload: z.string().default('{}'),
+  payloadError: z.string().optional(),
+  options: z
+    .looseObject({
+      expires: z.union([z.number(), z.string()]).optional(),
+      time_limit: z.number().optional(),
+    })
+    .default({}),
+  // Only django-celery-beat has these.
+  enabled: z.boolean().default(true),
+  oneOff: z.boolean().default(false),
+  start: z.string().nullish(),
+  end: z.string().nullish(),
+})
+
+type BeatEntry = z.infer<typeof entry>
+
+/** Beat adds it by itself, to delete old results. */
+const cleanupTask = 'celery.backend_cleanup'
+
+export function importCelery(text: string, options: ImportOptions): Imported {
+  if (!/"beat"\s*:/.test(text)) {
+    refuse(
+      "it is not the JSON of schedctl's script; Python and dumpdata are not read",
+      `in your application's folder and environment, run: ${celeryScriptUsage}`,
+    )
+  }
+  const entries = itemsOf(text, ['beat'])
+    .map((item, at) => [item, originOf(item, ['name'], at)] as const)
+    .filter(([, origin]) => origin !== cleanupTask)
+    .map(([item, origin]) =>
+      entryOf(origin, (notes) => draftOf(shaped(entry, item, celeryScriptUsage), options, notes)),
+    )
+  const notes = [
+    "Each task needs a job that has the task's name, and parameters with the same names.",
+    "A run has one attempt: self.retry() and the job's own options are not in these schedules.",
+    'A time that a change of clocks skips runs an hour later; one that it repeats runs once.',
+    'With every hour selected, a skipped time does not run and a repeated one runs twice.',
+  ]
+  return { notes, entries }
+}
+
+function draftOf(given: BeatEntry, options: ImportOptions, notes: string[]): Draft {
+  const { queue: _, expires, time_limit: limitSeconds, ...others } = given.options
+  if (given.payloadError !== undefined) {
+    refuse(
+      `its arguments cannot be written by name as JSON: ${given.payloadError}`,
+      'give them as "kwargs" of plain values, and run the script again',
+    )
+  }
+  if ('countdown' in others || 'eta' in others) {
+    refuse('"countdown" or "eta" moves its runs', 'put the later time into its schedule')
+  }
+  const handler = idOf(given.task)
+  if (handler !== given.task) notes.push(`Its job is ${handler}: the task's name is not valid.`)
+  const lost = Object.keys(others)
+  if (lost.length > 0) notes.push(`These options are not kept: ${lost.join(', ')}.`)
+  if (limitSeconds === undefined) notes.push('It had no time limit; a run is stopped after a day.')
+  const { attemptTimeoutMsMin, attemptTimeoutWorkerMsMax: timeoutMsMax } = apiLimits
+  const timeoutMs = limitSeconds === undefined ? timeoutMsMax : limitSeconds * 1_000
+  const timeouts = [attemptTimeoutMsMin, timeoutMsMax] as const
+  const deadlines = [apiLimits.startDeadlineMsMin, apiLimits.startDeadlineMsMax] as const
+  return {
+    id: idOf(`celery.${given.name}`),
+    timing: timingOf(given, options, notes),
+    wasDisabled: !given.enabled,
+    // Beat does not wait for a run, and makes up for its downtime with one.
+    schedule: {
+      overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+      catchup: { mode: 'CATCHUP_MODE_ONCE', window: longestWindow },
+      maxRuns: given.oneOff ? 1 : undefined,
+    },
+    template: {
+      queue: given.queue ? checkedQueue(given.queue, notes) : options.queue,
+      target: { worker: { handler } },
+      ...payloadOf(Buffer.from(given.payload), 'application/json'),
+      retryPolicy: { maxAttempts: 1 },
+      attemptTimeout: bounded('The time limit', timeoutMs, timeouts, notes),
+      startDeadline:
+        typeof expires === 'number'
+          ? bounded('"expires"', expires * 1_000, deadlines, notes)
+          : undefined,
+    },
+  }
+}
+
+/** It is not defined here: the application declares the queues of its jobs, with their settings. */
+function checkedQueue(queue: string, notes: string[]): string {
+  if (!namePatterns.resourceId.test(queue)) {
+    refuse(`its queue "${queue}" is not a valid name`, 'use letters, digits, "_", "." and "-"')
+  }
+  notes.push(`The queue ${queue} must exist. Name it in the job, and start the worker first.`)
+  return queue
+}
+
+function timingOf(given: BeatEntry, options: ImportOptions, notes: string[]): Timing {
+  const { crontab, zone, seconds, at, other } = given.schedule
+  const { expires } = given.options
+  const msOf = (time: unknown): number | undefined =>
+    typeof time === 'string' ? timeOf(time, options.timeZone) : undefined
+  // After an "expires" that is a time, workers drop every run.
+  const bounds = { startMs: msOf(given.start), endMs: msOf(given.end ?? expires) }
+  if (at !== undefined) return { atMs: timeOf(at, options.timeZone), timeZone: 'UTC', ...bounds }
+  if (seconds !== undefined) {
+    const from = bounds.startMs === undefined ? 'midnight UTC of 1970-01-01' : 'its start time'
+    notes.push(`Beat counted the interval from the last run; schedd counts it from ${from}.`)
+    return { ...intervalTiming(Math.round(seconds * 1_000), bounds.startMs ?? 0), ...bounds }
+  }
+  if (crontab === undefined) {
+    refuse(
+      other === 'solar' ? 'it follows the sun' : `its schedule is of the class ${other}`,
+      'let a daily job compute the time, and enqueue the task for then',
+    )
+  }
+  const fields = crontab.map((values) => values.join())
+  // Without a setting, Celery may use the zone of its machine, which has no name.
+  const isNamed = /^[A-Za-z][\w/+-]*$/.test(zone) && zone !== 'None'
+  const timeZone = isNamed ? zone : assumedZone("beat's machine", options, notes)
+  return { ...translateCron(fields, dialects.celery, notes), timeZone, ...bounds }
+}

@@ -1,0 +1,93 @@
+// Turns the "schedule" of GitHub Actions workflows into schedules that dispatch the workflows.
+
+import { z } from 'zod'
+import { isObject, itemsOf, payloadOf, shaped } from './documents.ts'
+import { type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { refuse, singleCall, type Timing } from './draft.ts'
+import { dialects, fieldsOf, minutesOf, translateCron } from './foreign-cron.ts'
+
+const time = z.object({ cron: z.string(), timezone: z.string().default('UTC') })
+const input = z.object({ required: z.boolean().optional(), default: z.unknown().optional() })
+const dispatch = z.object({ inputs: z.record(z.string(), input.nullable()).nullish() }).nullish()
+
+/** GitHub starts a scheduled workflow no more often. */
+const intervalMinutesMin = 5
+
+export function importGithubActions(text: string, options: ImportOptions): Imported {
+  const { repository = '', fileName, ref = 'main', credential = 'github' } = options
+  const { apiUrl = 'https://api.github.com' } = options
+  const notes = [
+    `Put a token that may write Actions into: schedctl credential create ${credential} --bearer …`,
+    `Workflows run on the branch ${ref}. If that is not the default branch, name it with --ref.`,
+    "A run is COMPLETED once GitHub has accepted it, whatever the workflow's result.",
+    'A failed call is not repeated, because that could start the workflow twice.',
+    'Workflows that are disabled at GitHub look like the others in their files.',
+    'Remove "schedule" from the workflows when you resume the schedules, or they run twice.',
+  ]
+  if (!/\bschedule\b/.test(text)) return { notes, entries: [] }
+  if (fileName === undefined) {
+    refuse('GitHub knows a workflow by the name of its file', 'name the file or its folder')
+  }
+  const [workflow] = itemsOf(text, [])
+  const events = isObject(workflow) && isObject(workflow['on']) ? workflow['on'] : {}
+  const path = `repos/${repository}/actions/workflows/${encodeURIComponent(fileName)}/dispatches`
+  const headers = { accept: 'application/vnd.github+json' }
+  const webhook = { url: `${apiUrl.replace(/\/$/, '')}/${path}`, headers, credential }
+  const name = `${repository.replace('/', '.')}.${fileName.replace(/\.ya?ml$/, '')}`
+  const entries = [events['schedule'] ?? []].flat().map((item, at) =>
+    entryOf(`${fileName}, schedule ${at + 1}`, (own): Draft => {
+      own.push(...differencesOf(events, text))
+      return {
+        id: idOf(at === 0 ? name : `${name}-${at + 1}`),
+        timing: timingOf(shaped(time, item, 'a workflow with "- cron: …"'), own),
+        schedule: { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' },
+        template: {
+          target: { webhook },
+          ...payloadOf(Buffer.from(JSON.stringify({ ref }))),
+          retryPolicy: singleCall,
+        },
+      }
+    }),
+  )
+  return { notes, entries }
+}
+
+function timingOf({ cron, timezone }: z.infer<typeof time>, notes: string[]): Timing {
+  const fields = fieldsOf(cron, [5])
+  const timing = { ...translateCron(fields, dialects.posix, notes), timeZone: timezone }
+  const minutes = minutesOf(fields[0] ?? '', dialects.posix)
+  const gaps = minutes.map((minute, at) => (minutes[at + 1] ?? (minutes[0] ?? 0) + 60) - minute)
+  if (Math.min(...gaps) < intervalMinutesMin) {
+    notes.push('GitHub started it at most every 5 minutes; schedd starts it at each of its times.')
+  }
+  if (timezone !== 'UTC') {
+    notes.push('If a change of clocks skips 02:30, it runs at 03:30; GitHub ran it at 03:00.')
+  }
+  return timing
+}
+
+/** What a dispatched run sees that a scheduled one did not. */
+function differencesOf(events: Readonly<Record<string, unknown>>, text: string): string[] {
+  if (/\bgithub\.event\.schedule\b/.test(text)) {
+    refuse(
+      'the workflow reads github.event.schedule, which a dispatched run does not have',
+      'let it read an input instead, import it, and add "inputs" to the payloads',
+    )
+  }
+  const given = shaped(dispatch, events['workflow_dispatch'], 'a valid workflow')
+  const inputs = Object.entries(given?.inputs ?? {})
+  const [needed] = inputs.find(([, one]) => one?.required && one.default === undefined) ?? []
+  if (needed !== undefined) {
+    refuse(`a dispatch needs the input "${needed}"`, 'give the input a default in the workflow')
+  }
+  const filled = inputs.filter(([, one]) => one?.default !== undefined).map(([name]) => name)
+  return [
+    !('workflow_dispatch' in events) &&
+      'Add "workflow_dispatch:" under "on:" in the workflow, or GitHub refuses the call.',
+    filled.length > 0 &&
+      `These inputs were empty, and now have their defaults: ${filled.join(', ')}.`,
+    /event_name/i.test(text) &&
+      'The workflow reads the name of its event, which is now "workflow_dispatch", not "schedule".',
+    /\bgithub\.(triggering_)?actor\b/.test(text) && "Its actor is now the token's owner.",
+  ].filter((note) => note !== false)
+}

@@ -1,0 +1,66 @@
+// Turns the "crons" of vercel.json into schedules that call the same paths.
+
+import { z } from 'zod'
+import { isObject, itemsOf, originOf, shaped } from './documents.ts'
+import { type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { refuse, singleCall } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+
+const cron = z.object({ path: z.string().startsWith('/'), schedule: z.string() })
+
+/** The longest that a function of Vercel commonly may run. */
+const functionTimeout = '800s'
+
+export function importVercel(text: string, options: ImportOptions): Imported {
+  if (!/^\s*[{[]/.test(text)) {
+    refuse('it is not JSON', 'give vercel.json, or .vercel/output/config.json after "vercel build"')
+  }
+  const { url = '', credential = 'vercel-cron' } = options
+  const site = URL.parse(url)
+  if (site === null || !/^https?:$/.test(site.protocol) || site.href !== `${site.origin}/`) {
+    refuse('--url is not the address of a site', 'write for example --url https://shop.example.com')
+  }
+  const counts = new Map<string, number>()
+  const items = itemsOf(text, []).flatMap((file) => (isObject(file) && file['crons']) || [])
+  const entries = items.map((item, at) =>
+    entryOf(originOf(item, ['path'], at), (notes) => {
+      const given = shaped(cron, item, 'vercel.json')
+      // One path may have several schedules.
+      const count = (counts.get(given.path) ?? 0) + 1
+      counts.set(given.path, count)
+      const name = `${site.hostname}${given.path.replaceAll('/', '.')}`
+      const id = idOf(count === 1 ? name : `${name}-${count}`)
+      return { id, ...draftOf(given, { origin: site.origin, credential }, notes) }
+    }),
+  )
+  const notes = [
+    `Put CRON_SECRET into the credential: schedctl credential create ${credential} --bearer …`,
+    'Requests have the User-Agent of schedd, not vercel-cron. Redirects are failures.',
+    'Deployment Protection and the firewall treat them as any request from outside.',
+    'Runs start in their minute; on the Hobby plan they started at any time within the hour.',
+    'Only "crons" is read. Remove it when you resume the schedules, or each job runs twice.',
+  ]
+  return { notes, entries }
+}
+
+function draftOf(
+  { path, schedule }: z.infer<typeof cron>,
+  { origin, credential }: { readonly origin: string; readonly credential: string },
+  notes: string[],
+): Omit<Draft, 'id'> {
+  const fields = fieldsOf(schedule, [5])
+  if (fields[2] !== '*' && fields[4] !== '*') {
+    refuse(
+      'it has both a day of month and a day of week, which Vercel does not deploy',
+      'write "*" for one of them',
+    )
+  }
+  // Handlers tell the schedules of one path apart by this header.
+  const headers = { 'x-vercel-cron-schedule': schedule.trim().replaceAll(/\s/g, ' ') }
+  const webhook = { url: origin + path, method: 'HTTP_METHOD_GET', headers, credential }
+  return {
+    timing: { ...translateCron(fields, dialects.posix, notes), timeZone: 'UTC' },
+    schedule: { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', catchup: { mode: 'CATCHUP_MODE_SKIP' } },
+    template: { target: { webhook }, retryPolicy: singleCall, attemptTimeout: functionTimeout },
+  }
+}
