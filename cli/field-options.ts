@@ -55,8 +55,8 @@ export function fieldsOf(
   const message: Record<string, unknown> = {}
   const named: string[] = []
   for (const [flags, { path, read, whole }] of Object.entries(fields)) {
-    const option = new Option(flags)
-    const given: unknown = options[option.attributeName() as never]
+    const { option, key } = parsedFlags(flags)
+    const given: unknown = options[key as never]
     // `--paused` and `--no-paused` share one value.
     if (given === undefined || option.negate) continue
     const name = option.long ?? flags
@@ -73,6 +73,17 @@ export function fieldsOf(
     }
   }
   return { message, paths: named }
+}
+
+/** A file of tasks would parse the same flags for each of its rows. */
+const parsed = new Map<string, { readonly option: Option; readonly key: string }>()
+
+function parsedFlags(flags: string): { readonly option: Option; readonly key: string } {
+  const known = parsed.get(flags)
+  if (known !== undefined) return known
+  const option = new Option(flags)
+  parsed.set(flags, { option, key: option.attributeName() })
+  return parsedFlags(flags)
 }
 
 /** For `--clear`. */

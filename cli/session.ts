@@ -176,11 +176,20 @@ export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
 export async function openClient(settings: Settings): Promise<SchedulerClient> {
   const { SchedulerClient: Client } = await import('#sdk')
   const { endpoints, namespace, timeoutMs: deadlineMs } = settings
+  const onWarning = warningPrinter()
   return new Client({ endpoints, namespace, deadlineMs, onWarning, ...clientSecurity(settings) })
 }
 
-function onWarning({ field, message }: Warning): void {
-  process.stderr.write(`warning: ${field}: ${message}\n`)
+const warningsRememberedMax = 1_000
+
+/** Prints each warning once: all tasks of a file or an outbox may have the same. */
+function warningPrinter(): (warning: Warning) => void {
+  const printed = new Set<string>()
+  return ({ field, message }) => {
+    const text = `warning: ${field.replace(/^tasks\[\d+\]/, 'task')}: ${message}\n`
+    if (!printed.has(text)) process.stderr.write(text)
+    if (printed.size < warningsRememberedMax) printed.add(text)
+  }
 }
 
 /** Reads the API key and the TLS files. `--authority system` selects the system's CAs. */

@@ -3,6 +3,7 @@
 import type { MessageOutputs } from '#proto'
 import { command, mayBeEmpty, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
+import { needsOption } from '../field-options.ts'
 import { assertChanges, dueOf, dueTimestampOf, flags } from '../flags.ts'
 import { taskKind } from '../kinds.ts'
 import { newIdsOf } from '../new-id.ts'
@@ -13,6 +14,13 @@ import { durationOf, spanOf } from '../times.ts'
 import { inputBytes, payloadOf } from '../values.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
+
+const fileOptions = {
+  '-f, --file <file>':
+    'a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
+  '--payload-columns <names>': 'columns for the JSON payload: id,total:number,paid:boolean',
+  '--other-columns <use>': 'payload or ignore, for the columns that are no option or field',
+}
 
 const reportOptions = {
   '--result <text>': mayBeEmpty('report success with this result: text or @file'),
@@ -30,8 +38,16 @@ export const taskCommands = [
       '--id <id>': 'task id (default: generated)',
       ...definitionOptions,
       ...newTaskOptions,
+      ...fileOptions,
     },
-    async run({ call, out, namespace }, options) {
+    async run(session, options) {
+      const { call, out, namespace } = session
+      if (options.file !== undefined) {
+        const { createTasks } = await import('../task-file/create-tasks.ts')
+        return await createTasks(session, options.file, options)
+      }
+      if (options.payloadColumns) throw needsOption('--payload-columns', '--file', 'tasks.csv')
+      if (options.otherColumns) throw needsOption('--other-columns', '--file', 'tasks.csv')
       assertTarget('a task', options)
       const { task } = await taskOf(options, { isNew: true })
       const { requestId, id } = await newIdsOf(options.requestId)

@@ -31,12 +31,18 @@ const dayMs = 86_400_000
 
 /** The UTC offsets, in ms, at which a zone shows this time; undefined for an unknown zone. */
 export function offsetsOf(wallUtcMs: number, timeZone: string): readonly number[] | undefined {
-  const format = formatOf(timeZone)
+  if (last?.timeZone !== timeZone) last = { timeZone, format: formatOf(timeZone) }
+  const { format } = last
   if (format === undefined) return undefined
   const near = [-dayMs, 0, dayMs].map((away) => offsetAt(format, wallUtcMs + away))
   const offsets = [...new Set(near)].sort((a, b) => b - a)
   return offsets.filter((offset) => offsetAt(format, wallUtcMs - offset) === offset)
 }
+
+/** Making a format takes far longer than using it, and a file has many times in one zone. */
+let last:
+  | { readonly timeZone: string; readonly format: Intl.DateTimeFormat | undefined }
+  | undefined
 
 function formatOf(timeZone: string): Intl.DateTimeFormat | undefined {
   try {

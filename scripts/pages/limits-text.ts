@@ -33,6 +33,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
 | metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
 | callbacks | {callbackCountMax} | |
+| row of \`task create --file\` | {cli/task-file/rows#rowCharsMax} | |
 | jitter | {jitterMsMax} | |
 | start deadline | {startDeadlineMsMin} to {startDeadlineMsMax} | |
 | dedupe window | {dedupeWindowMsMin} to {dedupeWindowMsMax} | until the task ends |

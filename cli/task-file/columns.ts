@@ -1,0 +1,164 @@
+// What each column of a file of tasks stands for: an option of `task create`, or a part of the
+// payload.  Does not: read values (row-task.ts).
+
+import { Option } from 'commander'
+import { listFields, offeredFields } from '#proto/fields'
+import { UsageError } from '../failure.ts'
+import { listOf, nameOf } from '../values.ts'
+
+export interface OptionColumn {
+  readonly type: 'option'
+  /** As on the command line: `--max-attempts`. */
+  readonly option: string
+  /** As among the parsed options: `maxAttempts`. */
+  readonly key: string
+  readonly path: string
+  readonly shape: 'text' | 'flag' | 'list' | 'map'
+  /** The column `label.team` holds the entry `team` of its map. */
+  readonly entry?: string
+}
+
+const valueTypes = ['text', 'number', 'boolean', 'json'] as const
+export type ValueType = (typeof valueTypes)[number]
+
+export type Column =
+  | OptionColumn
+  | { readonly type: 'payload'; readonly name: string; readonly as: ValueType }
+  /** An object of JSON whose members are fields, such as `retryPolicy`. */
+  | { readonly type: 'group' }
+  | { readonly type: 'ignored' }
+
+export interface ColumnOptions {
+  readonly payloadColumns?: string
+  readonly otherColumns?: string
+}
+
+/** `Max Attempts`, `max_attempts` and `--max-attempts` are one name. */
+const plain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
+
+/** `target.webhook.url` is also `webhook.url`. */
+const spellings = (path: string): string[] => [path, path.replace(/^target\./, '')].map(plain)
+
+function columnOf(flags: string, path: string, shape?: 'list' | 'map'): OptionColumn {
+  const option = new Option(flags)
+  return {
+    type: 'option',
+    option: option.long ?? flags,
+    key: option.attributeName(),
+    path,
+    shape: shape ?? (option.isBoolean() ? 'flag' : 'text'),
+  }
+}
+
+export const optionColumns: readonly OptionColumn[] = [
+  columnOf('--id <id>', 'taskId'),
+  columnOf('--at <time>', 'scheduleTime'),
+  columnOf('--in <duration>', 'delay'),
+  columnOf('--on-success <url>', 'onSuccess'),
+  columnOf('--on-failure <url>', 'onFailure'),
+  ...offeredFields('Task').map(({ flag, path, type, isList }) =>
+    columnOf(flag, path, type === 'map' ? 'map' : isList && 'list'),
+  ),
+]
+
+const aliases: Readonly<Record<string, readonly string[]>> = {
+  '--worker': ['handler', 'worker.handler', 'target.worker.handler'],
+  '--data': ['payloadText'],
+  '--url': ['webhook'],
+  '--header': ['headers'],
+}
+
+const byName = new Map(
+  optionColumns.flatMap((column) => {
+    // "queue" is the task's queue, never that of a broker.
+    const paths = column.path === 'target.queue' ? [] : spellings(column.path)
+    const names = [column.option, ...paths, ...(aliases[column.option] ?? [])]
+    return names.map((name) => [plain(name), column] as const)
+  }),
+)
+
+const groups = new Set(
+  ['target.worker', ...optionColumns.map(({ path }) => path.replace(/\.?\w+$/, ''))]
+    .filter((path) => path !== '')
+    .flatMap(spellings),
+)
+
+/** In the payload they would look as if they had an effect. A lost delay would fire early. */
+const unreadFields = new Set(
+  [...listFields('Task').map(({ path }) => path), 'delayMs', 'payloadJson', 'payloadBase64'].map(
+    plain,
+  ),
+)
+
+/** The names of JSON Lines may differ from row to row. */
+const rememberedMax = 1_000
+
+export class Columns {
+  private readonly named: ReadonlyMap<string, Column & { readonly type: 'payload' }>
+  private readonly others: 'payload' | 'ignore' | undefined
+  private readonly known = new Map<string, Column>()
+  private readonly onNew: (text: string) => void
+
+  /** `onNew` is told the meaning of each column when it is first seen. */
+  constructor({ payloadColumns, otherColumns }: ColumnOptions, onNew: (text: string) => void) {
+    const items = payloadColumns === undefined ? [] : listOf(payloadColumns, '--payload-columns')
+    this.named = new Map(
+      items.map((item) => {
+        const [name = '', type] = item.split(/:(?=\w+$)/)
+        const as = nameOf(type, '--payload-columns', valueTypes) ?? 'text'
+        return [plain(name), { type: 'payload', name, as }]
+      }),
+    )
+    this.others = nameOf(otherColumns, '--other-columns', ['payload', 'ignore'])
+    this.onNew = onNew
+  }
+
+  /** Throws a UsageError for a name without a meaning. */
+  of(name: string, isObject: boolean): Column {
+    if (isObject && groups.has(plain(name)) && !this.named.has(plain(name)))
+      return { type: 'group' }
+    const column = this.known.get(name) ?? this.find(name)
+    if (this.known.has(name) || this.known.size >= rememberedMax) return column
+    this.known.set(name, column)
+    const meaning = column.type === 'option' ? column.option : column.type
+    this.onNew(`column ${JSON.stringify(name)}: ${meaning}`)
+    return column
+  }
+
+  /** Refuses a row, or a header, that lacks one of --payload-columns. */
+  assertPayloadIn(names: readonly string[]): void {
+    if (this.named.size === 0) return
+    const present = new Set(names.map(plain))
+    const [, missing] = [...this.named].find(([name]) => !present.has(name)) ?? []
+    if (missing === undefined) return
+    const what = `there is no column "${missing.name}"`
+    throw new UsageError(
+      what,
+      `there are ${names.join(', ')}`,
+      'add it, or correct --payload-columns',
+    )
+  }
+
+  private find(name: string): Column {
+    const found = this.named.get(plain(name)) ?? byName.get(plain(name))
+    if (found !== undefined) return found
+    const [, prefix = '', entry = ''] = /^([^.:]+)[.:]\s*(.+)$/.exec(name) ?? []
+    const map = byName.get(plain(prefix))
+    if (map?.shape === 'map') return { ...map, entry }
+    const isField = unreadFields.has(plain(name)) || groups.has(plain(prefix))
+    if (isField) {
+      throw new UsageError(
+        `"${name}" is a field that a file cannot set in this form`,
+        'the columns are the options of "task create"',
+        'use the name of an option, or list it in --payload-columns',
+      )
+    }
+    if (this.others === 'ignore') return { type: 'ignored' }
+    if (this.others === 'payload') return { type: 'payload', name, as: 'text' }
+    throw new UsageError(
+      `"${name}" is no option or field of a task`,
+      'the first line of CSV names the columns, and nothing is left out unasked',
+      'rename it as in "task create --help", or add --other-columns payload, or ignore',
+    )
+  }
+}

@@ -1,0 +1,187 @@
+// `schedctl task create --file`: runs through a file, names the refused rows and counts the others.
+
+import { createReadStream, statSync } from 'node:fs'
+import { addAbortSignal } from 'node:stream'
+import type { SchedulerError } from '#sdk'
+import { exitCodes } from '../exit-codes.ts'
+import { errorMessage, type Failure, failureOf, UsageError } from '../failure.ts'
+import { reportFailure, type Session } from '../session.ts'
+import { assertTarget } from '../task-options.ts'
+import { type ColumnOptions, Columns } from './columns.ts'
+import { DefaultError, type Defaults, defaultsOf, type RowTask, rowTaskOf } from './row-task.ts'
+import { readRows, type Row } from './rows.ts'
+import { Sender } from './send.ts'
+
+export interface FileOptions extends ColumnOptions {
+  readonly id?: string
+  readonly data?: string
+}
+
+export async function createTasks(
+  session: Session,
+  file: string,
+  options: FileOptions,
+): Promise<void> {
+  assertFits(file, options)
+  const tally = new Tally(session)
+  const columns = new Columns(options, (text) => tally.note(text))
+  const defaults = await defaultsOf({ ...options })
+  const sender = new Sender(session)
+  const onHeader = (names: readonly string[]): void => checkHeader(names, columns, defaults)
+  let failure: Failure | undefined
+  try {
+    for await (const rows of readRows(bytesOf(file, session.signal, tally), onHeader)) {
+      await sendAll(await tasksOf(rows, columns, defaults, tally), sender, tally)
+    }
+  } catch (error) {
+    failure = stopOf(error, session)
+  }
+  await tally.finish(failure)
+}
+
+function assertFits(file: string, { id, data, payloadColumns, otherColumns }: FileOptions): void {
+  if (id !== undefined) {
+    throw new UsageError('--id does not go with --file', 'ids must differ', 'add a column "id"')
+  }
+  if (data === '-' && file === '-') {
+    throw new UsageError('--data and --file both read stdin', 'there is one', 'use --data @FILE')
+  }
+  if (data !== undefined && (payloadColumns !== undefined || otherColumns === 'payload')) {
+    throw new UsageError('--data and the columns are two payloads', 'a task has one', 'drop --data')
+  }
+}
+
+async function* bytesOf(file: string, signal: AbortSignal, tally: Tally): AsyncGenerator<Buffer> {
+  try {
+    const totalBytes = file === '-' ? 0 : statSync(file).size
+    let readBytes = 0
+    const stream = addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file))
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      yield chunk
+      readBytes += chunk.length
+      if (totalBytes > 0) tally.doneShare = readBytes / totalBytes
+    }
+  } catch (error) {
+    throw new UsageError(`--file: ${file} cannot be read`, errorMessage(error), 'name a file')
+  }
+}
+
+/** What is wrong with the header would be wrong with every row. */
+function checkHeader(names: readonly string[], columns: Columns, defaults: Defaults): void {
+  columns.assertPayloadIn(names)
+  const keys = names.flatMap((name) => {
+    const column = columns.of(name, false)
+    return column.type === 'option' ? [[column.key, name] as const] : []
+  })
+  assertTarget('a task', { ...defaults.values, ...Object.fromEntries(keys) })
+}
+
+type LineTask = RowTask & { readonly line: number }
+
+async function tasksOf(
+  rows: readonly Row[],
+  columns: Columns,
+  defaults: Defaults,
+  tally: Tally,
+): Promise<LineTask[]> {
+  const tasks: LineTask[] = []
+  for (const row of rows) {
+    try {
+      if ('fault' in row) tally.refuse(row.line, row.fault)
+      else tasks.push({ ...(await rowTaskOf(row.cells, columns, defaults)), line: row.line })
+    } catch (error) {
+      if (!(error instanceof UsageError) || error instanceof DefaultError) throw error
+      tally.refuse(row.line, `${error.message}; ${error.remedy}`)
+    }
+  }
+  return tasks
+}
+
+async function sendAll(tasks: LineTask[], sender: Sender, tally: Tally): Promise<void> {
+  while (tasks.length > 0) {
+    const outcomes = await sender.sendSome(tasks)
+    const sent = tasks.splice(0, outcomes.length)
+    for (const [at, outcome] of outcomes.entries()) {
+      if (typeof outcome === 'string') tally.counts[outcome] += 1
+      else tally.refuse(sent[at]?.line ?? 0, faultOf(outcome))
+    }
+    tally.showProgress()
+  }
+}
+
+const remedies: Readonly<Record<string, string>> = {
+  TASK_EXISTS: 'give the row another id, or leave it out',
+  REQUEST_REUSED: 'the row was created with another time; change that task with "task update"',
+}
+
+function faultOf(error: SchedulerError): string {
+  const faults = error.violations.map(
+    ({ field, description }) => `${field.replace(/^(task|tasks\[\d+\])\./, '')}: ${description}`,
+  )
+  if (faults.length > 0) return faults.join('; ')
+  return `${error.message}; ${remedies[error.code] ?? failureOf(error, []).remedy}`
+}
+
+function stopOf(error: unknown, { signal, settings }: Session): Failure {
+  const remedy = 'run the same command again: no row is created twice'
+  if (signal.aborted) {
+    return { what: 'interrupted', why: 'Ctrl-C', remedy, exitCode: exitCodes.interrupted }
+  }
+  const failure = failureOf(error, settings.endpoints)
+  // The usual advice, to add --request-id, would here create every row again.
+  return failure.remedy.includes('--request-id') ? { ...failure, remedy } : failure
+}
+
+/** The counts, and all that is printed. On a terminal, the last line shows the progress. */
+class Tally {
+  readonly counts = { created: 0, existing: 0, refused: 0 }
+  /** Unknown for a pipe. */
+  doneShare: number | undefined
+  private readonly session: Session
+
+  constructor(session: Session) {
+    this.session = session
+  }
+
+  note(text: string): void {
+    this.replaceLine('')
+    this.session.out.note(text.replaceAll(/\p{Cc}/gu, ' '))
+  }
+
+  refuse(line: number, fault: string): void {
+    this.counts.refused += 1
+    this.note(`line ${line}: ${fault}`)
+  }
+
+  showProgress(): void {
+    const share = this.doneShare === undefined ? '' : `${Math.floor(this.doneShare * 100)}%: `
+    this.replaceLine(share + this.summary())
+  }
+
+  async finish(failure: Failure | undefined): Promise<void> {
+    const { created, existing, refused } = this.counts
+    const { out, given } = this.session
+    this.replaceLine('')
+    if (existing > 0) {
+      this.note('a row that equals an earlier one, in this file or in an earlier run, or that has')
+      this.note('its dedupe key, creates no task; to repeat a run, add a new --request-id')
+    }
+    if (failure === undefined || created + existing + refused > 0) {
+      const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
+      const isPrinted = await out.document({ ...counts, dryRun: given.dryRun === true })
+      if (!isPrinted) out.line(this.summary())
+    }
+    if (failure !== undefined) reportFailure(failure)
+    else if (refused > 0) process.exitCode = exitCodes.failed
+  }
+
+  private summary(): string {
+    const { created, existing, refused } = this.counts
+    if (this.session.given.dryRun) return `${created} valid, ${refused} refused (dry run)`
+    return `${created} created, ${existing} existed, ${refused} refused`
+  }
+
+  private replaceLine(text: string): void {
+    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`)
+  }
+}

@@ -1,0 +1,222 @@
+// Makes a task of one row: its cells become options, which take the place of the command line's.
+//   TASKFILE-1. A row's request id depends on its options and payload alone, not on its line or on
+//       other rows. So a file that was interrupted, mended or sorted can be run again.
+
+import { createHash } from 'node:crypto'
+import type { Task } from '#proto'
+import { errorMessage, UsageError } from '../failure.ts'
+import { assertTarget, taskOf } from '../task-options.ts'
+import { type Columns, type OptionColumn, optionColumns, type ValueType } from './columns.ts'
+import { type Cells, exactJson, isObject, isRawJSON } from './rows.ts'
+
+type Values = Record<string, string | true | string[] | undefined>
+
+export interface Defaults {
+  readonly values: Readonly<Values>
+  /** Of --data, which is read once. */
+  readonly payload: Pick<Task, 'payload' | 'contentType'> | undefined
+  readonly payloadDigest: string
+  readonly requestId: string | undefined
+}
+
+export interface RowTask {
+  readonly task: Task
+  readonly requestId: string
+  readonly roughBytes: number
+}
+
+/** The command line is wrong, so every row would be refused. */
+export class DefaultError extends UsageError {}
+
+export async function defaultsOf(options: Readonly<Record<string, unknown>>): Promise<Defaults> {
+  const { data, contentType, requestId } = options as Readonly<Record<string, string | undefined>>
+  const keys = optionColumns.map(({ key }) => key).filter((key) => key !== 'data')
+  const given = data === undefined ? undefined : { data, ...(contentType && { contentType }) }
+  const { task } = await taskOf(given ?? {})
+  return {
+    values: Object.fromEntries(keys.map((key) => [key, options[key]])) as Values,
+    payload: given && { payload: task.payload ?? '', contentType: task.contentType ?? '' },
+    payloadDigest: digestOf(task.payload ?? ''),
+    requestId,
+  }
+}
+
+/** Of each group a task has one, so a row's own also replaces the others of the command line. */
+const alternatives = [
+  ['at', 'in'],
+  ['url', 'message', 'worker'],
+]
+
+/** Throws a UsageError that names the column. */
+export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults): Promise<RowTask> {
+  const read: Read = { values: {}, columnOf: new Map(), payload: new Map() }
+  columns.assertPayloadIn(cells.map(([name]) => name))
+  readCells(cells, columns, read)
+  const { data, ...values } = merged(base.values, read.values)
+  if (data !== undefined && read.payload.size > 0) {
+    const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
+    throw new UsageError(what, 'a task has one payload', 'drop one of them')
+  }
+  const text = read.payload.size > 0 ? JSON.stringify(Object.fromEntries(read.payload)) : data
+  const { id = '', contentType } = values as Readonly<Record<string, string | undefined>>
+  let task: Task
+  try {
+    assertTarget('a task', values)
+    task = { ...(await taskOf(values, { isNew: true })).task, taskId: id }
+  } catch (error) {
+    throw error instanceof UsageError ? blamed(error, read.columnOf) : error
+  }
+  if (typeof text === 'string') {
+    task.payload = Buffer.from(text)
+    task.contentType = contentType ?? contentTypeOf(text, read.columnOf.get('--data'))
+  } else {
+    Object.assign(task, base.payload, contentType && { contentType })
+  }
+  // TASKFILE-1. Options that are not given are left out, so a later release computes the same.
+  const given = Object.entries(values).filter(([, value]) => value !== undefined)
+  const sorted = given.sort(([a], [b]) => (a < b ? -1 : 1))
+  const content = JSON.stringify([base.requestId, sorted, text ?? [base.payloadDigest]])
+  const sharedBytes = text === undefined ? (task.payload?.length ?? 0) : 0
+  const roughBytes = Buffer.byteLength(content) + sharedBytes
+  return { task, requestId: `row-${digestOf(content)}`, roughBytes }
+}
+
+const digestOf = (content: string | Uint8Array): string =>
+  createHash('sha256').update(content).digest('hex').slice(0, 32)
+
+function merged(base: Readonly<Values>, own: Readonly<Values>): Values {
+  const values = { ...base }
+  for (const keys of alternatives) {
+    if (keys.some((key) => key in own)) for (const key of keys) values[key] = undefined
+  }
+  Object.assign(values, own)
+  for (const { key, shape } of optionColumns) {
+    const [before, pairs] = [base[key], own[key]]
+    if (shape !== 'map' || !Array.isArray(before) || !Array.isArray(pairs)) continue
+    const nameIn = (pair: string) =>
+      key === 'header' ? pair.split(/[:=]/)[0]?.toLowerCase() : pair.split('=')[0]
+    const replaced = new Set(pairs.map(nameIn))
+    values[key] = [...before.filter((pair) => !replaced.has(nameIn(pair))), ...pairs]
+  }
+  return values
+}
+
+/** The readers of options begin their messages with the option's name. */
+function blamed(error: UsageError, columnOf: ReadonlyMap<string, string>): UsageError {
+  const [, option] = /^(--[\w-]+):/.exec(error.message) ?? []
+  if (option === undefined) return error
+  const column = columnOf.get(option)
+  if (column === undefined) return new DefaultError(error.message, error.why, error.remedy)
+  return new UsageError(column + error.message.slice(option.length), error.why, error.remedy)
+}
+
+function contentTypeOf(text: string, column: string | undefined): string {
+  if (column === undefined) return 'application/json'
+  try {
+    JSON.parse(text)
+    return 'application/json'
+  } catch (error) {
+    if (!/^\s*[{[]/.test(text)) return 'text/plain; charset=utf-8'
+    const what = `${column}: it looks like JSON, but is not: ${errorMessage(error)}`
+    throw new UsageError(what, 'its handler could not read it', 'correct it, or set a content type')
+  }
+}
+
+// ---------------------------------------------------------------------------------------- cells
+
+interface Read {
+  readonly values: Values
+  /** By option. */
+  readonly columnOf: Map<string, string>
+  readonly payload: Map<string, unknown>
+}
+
+function readCells(cells: Cells, columns: Columns, read: Read): void {
+  for (const [name, value] of cells) {
+    const column = columns.of(name, isObject(value))
+    if (column.type === 'group') {
+      const members = Object.entries(value as object)
+      readCells(
+        members.map(([key, one]) => [`${name}.${key}`, one]),
+        columns,
+        read,
+      )
+    } else if (column.type === 'payload') {
+      if (read.payload.has(column.name)) throw twice(name, name)
+      read.payload.set(column.name, typed(name, value, column.as))
+    } else if (column.type === 'option' && !isBlank(value)) {
+      readOption({ name, column }, value, read)
+    }
+  }
+}
+
+const isBlank = (value: unknown): boolean =>
+  value === null || (typeof value === 'string' && value.trim() === '')
+
+const twice = (one: string, other: string): UsageError =>
+  new UsageError(`"${one}" and "${other}" are the same field`, 'it has one value', 'drop one')
+
+function readOption(
+  { name, column }: { readonly name: string; readonly column: OptionColumn },
+  value: unknown,
+  { values, columnOf }: Read,
+): void {
+  const { key, option, shape } = column
+  const before = columnOf.get(option)
+  columnOf.set(option, name)
+  if (shape === 'list' || shape === 'map') {
+    values[key] = [
+      ...((values[key] as string[] | undefined) ?? []),
+      ...itemsOf(name, column, value),
+    ]
+  } else if (before !== undefined) throw twice(before, name)
+  else if (key === 'data') values[key] = typeof value === 'string' ? value : JSON.stringify(value)
+  else if (shape === 'flag') values[key] = booleanOf(name, value) || undefined
+  else values[key] = key === 'worker' && value === true ? true : textOf(name, value)
+}
+
+function itemsOf(name: string, { key, shape, entry }: OptionColumn, value: unknown): string[] {
+  if (entry !== undefined) return [`${entry}=${textOf(name, value)}`]
+  if (shape === 'map' && isObject(value)) {
+    return Object.entries(value).map(([one, text]) => `${one}=${textOf(name, text)}`)
+  }
+  const texts = [value].flat().map((one) => textOf(name, one))
+  // Other values may hold commas.
+  return key === 'label' ? texts.flatMap((text) => text.split(/\s*,\s*(?=[^,=]+=)/)) : texts
+}
+
+function textOf(name: string, value: unknown): string {
+  if (isRawJSON(value)) return value.rawJSON
+  if (typeof value === 'string' || typeof value === 'boolean') return String(value).trim()
+  throw wrong(name, value, 'a text', 'write it as the value of its option, in quotes')
+}
+
+function booleanOf(name: string, value: unknown): boolean {
+  const text = textOf(name, value)
+  if (/^(true|yes|1|false|no|0)$/i.test(text)) return /^[ty1]/i.test(text)
+  throw wrong(name, value, 'true or false', 'write true or false')
+}
+
+/** Nothing is guessed, so 007 and long ids stay as written. Values of JSON have their own type. */
+function typed(name: string, value: unknown, as: ValueType): unknown {
+  if (typeof value !== 'string' || as === 'text') return value
+  if (isBlank(value)) return null
+  if (as === 'boolean') return booleanOf(name, value)
+  let parsed: unknown
+  try {
+    parsed = exactJson(value)
+  } catch {
+    // Refused below.
+  }
+  if (as === 'json' ? parsed !== undefined : isRawJSON(parsed)) return parsed
+  if (as === 'json') throw wrong(name, value, 'JSON', 'put names and texts in "double quotes"')
+  throw wrong(
+    name,
+    value,
+    'a number',
+    'write it as 1234.5, without leading zeros, or keep it as text',
+  )
+}
+
+const wrong = (name: string, value: unknown, what: string, remedy: string): UsageError =>
+  new UsageError(`${name}: ${JSON.stringify(value).slice(0, 60)} is not ${what}`, '', remedy)

@@ -1,0 +1,88 @@
+// If this breaks, a file of tasks that was saved in an ordinary way is misread, or a refusal names
+// the wrong line.
+
+import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
+import { test } from 'node:test'
+import { readRows } from './rows.ts'
+
+async function read(file: string | Buffer, chunkBytes = 65_536): Promise<string[]> {
+  const bytes = Buffer.from(file)
+  const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, at) =>
+    bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes),
+  )
+  const seen: string[] = []
+  try {
+    for await (const rows of readRows(Readable.from(chunks), () => {})) {
+      for (const row of rows) {
+        const text = 'fault' in row ? row.fault : JSON.stringify(Object.fromEntries(row.cells))
+        seen.push(`${row.line} ${text}`)
+      }
+    }
+  } catch (error) {
+    seen.push(`stop ${(error as Error).message}`)
+  }
+  return seen
+}
+
+test('CSV gives the same rows however it was saved, and wherever its chunks end', async () => {
+  const clean = 'id,note,name\n007,,Zoë\n2,"a ""b"", c",x\n'
+  const semicolons = 'id;note;name\r\n007;;Zoë\r\n2;"a ""b"", c";x'
+  const tabs = '\uFEFFid\tnote\tname\r\n007\t\tZoë\r\n2\t"a ""b"", c"\tx\r\n'
+  const files = [
+    clean,
+    `\uFEFF${clean}`,
+    clean.replaceAll('\n', '\r'),
+    clean.replaceAll('\n', ',,\n') + ',,,,\n \n',
+    '"id" , note, name\n 007 , , Zoë\n2, "a ""b"", c" ,x\n',
+    semicolons,
+    Buffer.from(tabs, 'utf16le'),
+    Buffer.from(tabs, 'utf16le').swap16(),
+  ]
+  const rows = [
+    '{"id":"007","note":"","name":"Zoë"}',
+    '{"id":"2","note":"a \\"b\\", c","name":"x"}',
+  ]
+  for (const chunkBytes of [1, 65_536]) {
+    for (const file of files) {
+      assert.deepEqual(await read(file, chunkBytes), [`2 ${rows[0]}`, `3 ${rows[1]}`])
+    }
+    assert.deepEqual(await read('sep=;\r\na,b;c\r\n1,5;2', chunkBytes), ['3 {"a,b":"1,5","c":"2"}'])
+  }
+})
+
+test('a faulty row of CSV has its own line, and hides no other row', async () => {
+  const lines = ['', 'a,b', '1,"x\r\ny"', '', '2', '3,4,5', '6,5" disk', '7,café']
+  const seen = await read(
+    Buffer.from([...lines, '8,ok', '9,"open', '10,"z"'].join('\r\n'), 'latin1'),
+  )
+  const expected = [
+    /^3 {"a":"1","b":"x\\r\\ny"}/,
+    /^6 it has 1 values for 2/,
+    /^7 it has 3 values for 2/,
+    /^8 {"a":"6","b":"5\\" disk"}/,
+    /^9 it is not UTF-8/,
+    /^10 {"a":"8"/,
+    /^stop line 11: a quote is not closed/,
+  ]
+  assert.equal(seen.length, expected.length, seen.join('\n'))
+  for (const [at, pattern] of expected.entries()) assert.match(seen[at] ?? '', pattern)
+})
+
+test('JSON Lines keep the digits of their numbers', async () => {
+  const exact = '{"id":9007199254740993,"sum":[1.10]}'
+  const seen = await read(`\uFEFF${exact}\r\n\r\n{id: 1}\r\n[]\r\n{}`, 1)
+  assert.deepEqual(
+    seen.map((row) => row.replace(/(not JSON|an object).*/, '$1')),
+    [`1 ${exact}`, '3 it is not JSON', '4 it is not an object', '5 {}'],
+  )
+})
+
+test('other formats and endless rows are refused by name', async () => {
+  assert.deepEqual(await read('[\n {"id": 1}\n]'), ['stop the file is not JSON Lines'])
+  assert.deepEqual(await read('PK\u0003\u0004…'), ['stop the file is not text'])
+  assert.match(
+    (await read(`{"a":"${'x'.repeat(2_100_000)}`, 1 << 20)).join(),
+    /^stop line 1: .* more/,
+  )
+})

@@ -1,0 +1,213 @@
+// Reads CSV or JSON Lines as a stream of rows, each with its line.
+// Does not: know what a column means (columns.ts).
+
+import { finished } from 'node:stream/promises'
+import { CsvError, Parser } from 'csv-parse'
+import { errorMessage, UsageError } from '../failure.ts'
+
+/** Of CSV always text. A number of JSON is a `JSON.rawJSON`, so that it keeps its digits. */
+export type Cells = readonly (readonly [column: string, value: unknown])[]
+
+export type Row =
+  | { readonly line: number; readonly cells: Cells }
+  | { readonly line: number; readonly fault: string }
+
+/** A quote that is never closed would make the rest of the file one row. */
+const rowCharsMax = 2_000_000
+
+type Texts = AsyncIterable<string>
+
+/**
+ * Yields the rows of each chunk together. Throws a UsageError where it cannot go on, after the rows
+ * before. `onHeader` is called for CSV, before the first row.
+ */
+export async function* readRows(
+  bytes: AsyncIterable<Uint8Array>,
+  onHeader: (columns: readonly string[]) => void,
+): AsyncGenerator<Row[]> {
+  const rest = decoded(bytes)
+  let head = ''
+  // Excel's "sep=" may come before the header.
+  while (!/^\s*(\{|"?sep=.*[\r\n]+.+[\r\n]|(?!"?sep=)\S.*[\r\n])/i.test(head)) {
+    const next = await rest.next()
+    if (next.done) break
+    head += next.value
+    if (head.length > rowCharsMax) break
+  }
+  const texts = (async function* () {
+    yield head
+    yield* rest
+  })()
+  if (/^(PK\p{Cc}|[^\n]*\0)/u.test(head)) {
+    const why = 'it may be a workbook, an archive, or UTF-16 without a byte-order mark'
+    throw new UsageError('the file is not text', why, 'save it as "CSV UTF-8"')
+  }
+  if (/^\s*(\[\s*([{\]]|$)|\{\s*[\r\n])/.test(head)) {
+    const remedy = `convert it: jq -c '${head.trimStart().startsWith('[') ? '.[]' : '.'}' FILE`
+    throw new UsageError('the file is not JSON Lines', 'each line must be one whole object', remedy)
+  }
+  yield* /^\s*\{/.test(head) ? jsonRows(texts) : csvRows(texts, delimiterOf(head), onHeader)
+}
+
+/** As `readText`, but bytes that are not valid become U+FFFD, so that only their row is refused. */
+async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let start = Buffer.alloc(0)
+  for await (const chunk of chunks) {
+    if (decoder !== undefined) {
+      yield decoder.decode(chunk, { stream: true })
+      continue
+    }
+    start = Buffer.concat([start, chunk])
+    if (start.length < 2) continue
+    const mark = start.readUInt16BE()
+    decoder = new TextDecoder(mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8')
+    yield decoder.decode(start, { stream: true })
+  }
+  yield decoder?.decode() ?? start.toString()
+}
+
+const notUtf8 =
+  'it is not UTF-8; save the file as "CSV UTF-8", or convert it: iconv -f cp1252 -t utf-8'
+
+const tooLong = (line: number): UsageError =>
+  new UsageError(
+    `line ${line}: the row has more than ${rowCharsMax} characters`,
+    'a closing quote or the line ends may be missing',
+    'correct it; keep large data in a store, and send a reference',
+  )
+
+// ----------------------------------------------------------------------------------- JSON Lines
+
+async function* jsonRows(texts: Texts): AsyncGenerator<Row[]> {
+  let open = ''
+  let line = 1
+  for await (const text of texts) {
+    // A carriage return at the very end may be half of a line end.
+    const lines = (open + text).split(/\r\n|\n|\r(?!$)/)
+    open = lines.pop() ?? ''
+    yield lines.flatMap((one, at) => jsonRow(one, line + at))
+    line += lines.length
+    if (open.length > rowCharsMax) throw tooLong(line)
+  }
+  yield jsonRow(open, line)
+}
+
+/** TypeScript does not declare these yet. */
+export const { rawJSON, isRawJSON } = JSON as unknown as {
+  rawJSON: (text: string) => unknown
+  isRawJSON: (value: unknown) => value is { readonly rawJSON: string }
+}
+
+export const exactJson = (text: string): unknown =>
+  JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
+    typeof value === 'number' ? rawJSON(context?.source ?? '') : value,
+  )
+
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !isRawJSON(value)
+
+function jsonRow(text: string, line: number): Row[] {
+  if (text.trim() === '') return []
+  if (text.includes('\uFFFD')) return [{ line, fault: notUtf8 }]
+  const remedy = 'write one object on each line, with names and texts in "double quotes"'
+  try {
+    const value = exactJson(text.trim())
+    if (isObject(value)) return [{ line, cells: Object.entries(value) }]
+    return [{ line, fault: `it is not an object; ${remedy}` }]
+  } catch (error) {
+    return [{ line, fault: `it is not JSON: ${errorMessage(error)}; ${remedy}` }]
+  }
+}
+
+// ------------------------------------------------------------------------------------------ CSV
+
+const separatorLine = /^\s*"?sep=([^\r\n])/i
+
+/** The one that the file names, or else the commonest in its header. */
+function delimiterOf(head: string): string {
+  const [header = ''] = /.+/.exec(head.trimStart().replaceAll(/"[^"]*"/g, '')) ?? []
+  const countOf = (delimiter: string): number => header.split(delimiter).length
+  const [commonest = ','] = [',', ';', '\t', '|'].sort((a, b) => countOf(b) - countOf(a))
+  return separatorLine.exec(head)?.[1] ?? commonest
+}
+
+async function* csvRows(
+  texts: Texts,
+  delimiter: string,
+  onHeader: (columns: readonly string[]) => void,
+): AsyncGenerator<Row[]> {
+  let columns: readonly string[] | undefined
+  for await (const records of csvRecords(texts, delimiter)) {
+    yield records.flatMap(({ line, values, fault }): Row[] => {
+      if (columns !== undefined) return [fault ? { line, fault } : csvRow(line, columns, values)]
+      if (separatorLine.test(values.join(delimiter))) return []
+      if (fault) throw new UsageError(`line ${line} is no header`, fault, 'correct the file')
+      columns = values.map((name) => name.trim())
+      onHeader(columns.filter((name) => name !== ''))
+      return []
+    })
+  }
+}
+
+function csvRow(line: number, columns: readonly string[], values: readonly string[]): Row {
+  const hasStray = values.some((value, at) => value !== '' && !columns[at])
+  const lacksSome = columns.slice(values.length).some((name) => name !== '')
+  if (!hasStray && !lacksSome) {
+    return {
+      line,
+      cells: columns.flatMap((name, at) => (name ? [[name, values[at]] as const] : [])),
+    }
+  }
+  const named = columns.filter(Boolean).length
+  const counts = `it has ${values.length} values for ${named} named columns`
+  return { line, fault: `${counts}; give one for each, and quote those that hold the separator` }
+}
+
+interface CsvRecord {
+  readonly line: number
+  readonly values: readonly string[]
+  readonly fault: string | undefined
+}
+
+/** Without those that are blank. */
+async function* csvRecords(texts: Texts, delimiter: string): AsyncGenerator<CsvRecord[]> {
+  const records: CsvRecord[] = []
+  let line = 1
+  const onRecord = (values: string[]): null => {
+    const text = values.join('')
+    const fault = text.includes('\uFFFD') ? notUtf8 : undefined
+    if (text !== '') records.push({ line, values, fault })
+    // The parser's own count takes a quoted CRLF for two lines.
+    line += 1 + (text.match(/\r\n?|\n/g)?.length ?? 0)
+    return null
+  }
+  const parser = new Parser({
+    delimiter,
+    record_delimiter: ['\r\n', '\n', '\r'],
+    // A quote within a value is text. With `trim`, text after a closing quote is still an error, so
+    // a quote that was left open does not join two rows in silence.
+    relax_quotes: true,
+    trim: true,
+    relax_column_count: true,
+    max_record_size: rowCharsMax,
+    // A stream that fails drops what it has buffered, so the records bypass it.
+    on_record: onRecord,
+  })
+  const ended = finished(parser.resume()).catch((error: unknown) => error)
+  for await (const text of texts) {
+    const error = await new Promise((resolve) => parser.write(text, resolve))
+    yield records.splice(0)
+    if (error) break
+  }
+  parser.end()
+  const error = await ended
+  yield records
+  if (error === undefined) return
+  if (error instanceof CsvError && error.code === 'CSV_MAX_RECORD_SIZE') throw tooLong(line)
+  throw new UsageError(
+    `line ${line}: a quote is not closed, or text follows it`,
+    'it is not clear where the next row begins',
+    'put quotes around the whole value, and double those within it',
+  )
+}

@@ -1,0 +1,115 @@
+// Sends the tasks of a file to the cluster, and gives each its own outcome.
+
+import { richStatus, type Status } from '#proto'
+import { type FieldViolation, SchedulerError } from '#sdk'
+import type { Session } from '../session.ts'
+import type { RowTask } from './row-task.ts'
+
+export type Outcome = 'created' | 'existing' | SchedulerError
+
+const batchCountMax = 500
+/** Beyond this many tasks in a call, the server counts those that exist against a quota too. */
+const batchCountNearQuota = 100
+/** Half of what a request may have. */
+const batchBytesMax = 2 << 20
+/** Only the call for a single task can check without creating. */
+const checksAtOnce = 32
+const retryMs = 200
+
+/** These are the fault of a row. Any other error would meet the next rows too, and ends the run. */
+const refusals =
+  /^(INVALID_ARGUMENT|OUT_OF_RANGE|TASK_\w+|DEDUPE_KEY_HELD|REQUEST_REUSED|QUEUE_DRAINING)$/
+
+const isRefusal = (error: unknown): error is SchedulerError =>
+  error instanceof SchedulerError && refusals.test(error.code)
+
+export class Sender {
+  private readonly session: Session
+  private countMax: number
+
+  constructor(session: Session) {
+    this.session = session
+    this.countMax = session.given.dryRun ? checksAtOnce : batchCountMax
+  }
+
+  /**
+   * Settles as many of the first tasks as fit one request. One request at a time keeps the order of
+   * the file for tasks with an ordering key.
+   */
+  async sendSome(all: readonly RowTask[]): Promise<Outcome[]> {
+    let bytes = 0
+    const tasks = all
+      .slice(0, this.countMax)
+      .filter(({ roughBytes }, at) => (bytes += roughBytes) <= batchBytesMax || at === 0)
+    if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
+    try {
+      return await this.create(tasks)
+    } catch (error) {
+      const isFull = error instanceof SchedulerError && error.code === 'OVERLOADED'
+      if (!isFull || tasks.length <= batchCountNearQuota) throw error
+      this.countMax = batchCountNearQuota
+      return await this.sendSome(all)
+    }
+  }
+
+  private async check({ task }: RowTask): Promise<Outcome> {
+    const { call, namespace } = this.session
+    try {
+      await call('CreateTask', { task: { ...task, namespace }, validateOnly: true })
+      return 'created'
+    } catch (error) {
+      if (isRefusal(error)) return error
+      throw error
+    }
+  }
+
+  private async create(tasks: readonly RowTask[]): Promise<Outcome[]> {
+    try {
+      return await this.createTogether(tasks)
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      if (tasks.length === 1) return [error]
+      // A draining queue refuses the whole request, with the tasks of other queues.
+      const half = tasks.length >> 1
+      return [
+        ...(await this.create(tasks.slice(0, half))),
+        ...(await this.create(tasks.slice(half))),
+      ]
+    }
+  }
+
+  /** The client repeats a call that fails as a whole, but not single tasks that found no leader. */
+  private async createTogether(tasks: readonly RowTask[]): Promise<Outcome[]> {
+    const { call, namespace, settings, interrupted } = this.session
+    const untilMs = performance.now() + settings.timeoutMs
+    const outcomes = new Map<RowTask, Outcome>()
+    for (let open = tasks; ; open = open.filter((one) => !outcomes.has(one))) {
+      const { results } = await call('BatchCreateTasks', {
+        namespace,
+        tasks: open.map(({ task }) => task),
+        requestIds: open.map(({ requestId }) => requestId),
+      })
+      let failure: SchedulerError | undefined
+      for (const [at, { error, existing }] of results.entries()) {
+        const outcome = error ? errorOf(error) : existing ? 'existing' : 'created'
+        if (typeof outcome === 'string' || isRefusal(outcome))
+          outcomes.set(open[at] as RowTask, outcome)
+        else failure = outcome
+      }
+      if (failure === undefined) return tasks.map((one) => outcomes.get(one) as Outcome)
+      const isOver = failure.tryAgain === 'no' || performance.now() > untilMs
+      if (isOver || (await interrupted(retryMs))) throw failure
+    }
+  }
+}
+
+function errorOf(status: Status): SchedulerError {
+  const { message, details } = richStatus(status)
+  const info = details.find((detail) => detail.type === 'ErrorInfo')
+  const violations: FieldViolation[] = details.flatMap((detail) =>
+    detail.type === 'BadRequest' ? detail.fieldViolations : [],
+  )
+  const { reason = 'UNKNOWN', metadata = {} } = info ?? {}
+  const tryAgain = (metadata['try_again'] ?? 'no') === 'no' ? 'no' : 'sameRequestId'
+  return new SchedulerError(reason, message, { tryAgain, violations, metadata, answered: true })
+}
