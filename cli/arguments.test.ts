@@ -16,7 +16,8 @@ const local: ReadonlySet<string> = new Set([
   ...['certificate node', 'certificate client', 'completion', '__complete'],
   ...['context use', 'context set', 'context delete', 'backup verify', 'backup restore'],
   ...['import crontab', 'import kubernetes', 'import eventbridge', 'import cloud-scheduler'],
-  ...['import bullmq', 'import quartz', 'join'],
+  ...['import bullmq', 'import quartz', 'import celery', 'import vercel', 'import github-actions'],
+  'join',
 ])
 
 /** Without these a command has nothing to do, and says so. */
