@@ -110,7 +110,7 @@ async function sendAll(tasks: LineTask[], sender: Sender, tally: Tally): Promise
 }
 
 const remedies: Readonly<Record<string, string>> = {
-  TASK_EXISTS: 'give the row another id, or leave it out',
+  TASK_EXISTS: 'give the row another id, or add --if-exists keep or replace',
   REQUEST_REUSED: 'the row was created with another time; change that task with "task update"',
 }
 
@@ -163,8 +163,8 @@ class Tally {
     const { out, given } = this.session
     this.replaceLine('')
     if (existing > 0) {
-      this.note('a row that equals an earlier one, in this file or in an earlier run, or that has')
-      this.note('its dedupe key, creates no task; to repeat a run, add a new --request-id')
+      this.note('existed: the row equals one of this file or an earlier run, or has the id or the')
+      this.note('dedupe key of a task; to create equal rows again, add a new --request-id')
     }
     if (failure === undefined || created + existing + refused > 0) {
       const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
