@@ -138,9 +138,10 @@ test('a node that started unrestored is restored alone', { timeout: 300_000 }, a
   assert.ok(declined.code !== 0 && !declined.text.includes('restored for cluster'), declined.text)
   assert.equal((await restore(first.configPath, 'y\n')).code, 0)
 
-  second.start()
-  await second.event('warning', (line) => JSON.stringify(line).includes('waits for node 1'))
+  // In this order, the unrestored node introduces itself before it is asked.
   first.start()
+  await first.event('warning', (line) => JSON.stringify(line).includes('waits for node 2'))
+  second.start()
   assert.equal(await first.ended(), 78)
   assert.match(first.lastLines(), /node 2 was not restored/)
   await restored.killAll()
