@@ -1,5 +1,6 @@
 // `npm run package`: the npm packages, and what a machine without npm installs, in dist/packages/.
-// For each architecture a tarball, a Debian package and, on request, an OCI image of the same.
+// For each architecture a tarball, a Debian package, a wheel and, on request, an OCI image of the
+// same; and the wheel of the Python client.
 // Owns: the command line, the order of the steps, the tarball.  Does not: compile (build.ts).
 
 import { createHash } from 'node:crypto'
@@ -37,6 +38,7 @@ import { makeImage } from './package-image.ts'
 import { writeManuals } from './package-manuals.ts'
 import { packageFolders, packLibrary, packServer } from './package-npm.ts'
 import { unitTemplate } from './package-units.ts'
+import { packClientWheel, packServerWheel } from './package-wheels.ts'
 import { root, runSteps, seconds, type Step } from './steps.ts'
 
 const usage = `usage: npm run package -- [--arch x64] [--arch arm64] [--image] [--npm] [--quick]
@@ -54,9 +56,18 @@ interface Options {
   readonly isBuilt: boolean
 }
 
+/** The commands in bin/, and the module that each starts. */
+const programs = {
+  schedctl: 'bin/schedctl.js',
+  schedd: 'bin/schedd.js',
+  'schedd-testing': 'testkit/main.js',
+}
+
 function packageSteps(options: Options): Step[] {
+  const isNpmOnly = options.architectures.length === 0
   return [
     ...(options.isBuilt ? [step('empty dist/packages/', emptyPackages)] : buildSteps()),
+    ...(isNpmOnly ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
     ...options.architectures.flatMap((architecture) => stepsOf(architecture, options)),
     step('npm: schedd', () => packServer(options.isQuick)),
     ...libraries.map((each) => step(`npm: ${manifestOf(each).name}`, () => packLibrary(each))),
@@ -76,6 +87,7 @@ function stepsOf(architecture: Architecture, { hasImage, isQuick }: Options): St
     own('dependencies and broker drivers', gatherDependencies),
     own('manual, man pages, completion, licences', writeManuals),
     own('tarball', makeTarball),
+    own('wheel', (each) => packServerWheel(each, Object.keys(programs))),
     own('Debian package', makeDebianPackage),
     ...(hasImage ? [own('OCI image', makeImage)] : []),
   ]
@@ -105,7 +117,7 @@ function emptyPackages(): string {
 
 function gatherProgram({ architecture, home }: Target): string {
   mkdirSync(home, { recursive: true })
-  const others = [...packageFolders, commonJsFolder, 'testkit']
+  const others = [...packageFolders, commonJsFolder]
   for (const path of readdirSync(dist).filter((name) => !others.includes(name))) {
     copy(join(dist, path), join(home, path), (file) => !file.endsWith('.d.ts'))
   }
@@ -114,18 +126,18 @@ function gatherProgram({ architecture, home }: Target): string {
   }
   const unit = readFileSync(join(root, 'deploy/schedd.service'), 'utf8')
   write(join(home, 'deploy/schedd@.service'), unitTemplate(unit))
-  for (const name of ['schedctl', 'schedd']) {
+  for (const [name, module] of Object.entries(programs)) {
     const lines = [
       '#!/bin/sh',
       `# Starts ${name} on the Node that came with it, from wherever a link leads here.`,
       'home=$(dirname "$(dirname "$(readlink -f "$0")")")',
       '# The home of the user schedd is the data directory, which must hold nothing else.',
       '[ "$HOME" != /var/lib/schedd ] || export NODE_DISABLE_COMPILE_CACHE=1',
-      `exec "$home/${nodePath(architecture)}/bin/node" "$home/bin/${name}.js" "$@"`,
+      `exec "$home/${nodePath(architecture)}/bin/node" "$home/${module}" "$@"`,
     ]
     write(join(home, 'bin', name), `${lines.join('\n')}\n`, 0o755)
     // Its first line would look for a Node in the path.
-    chmodSync(join(home, 'bin', `${name}.js`), 0o644)
+    chmodSync(join(home, module), 0o644)
   }
   return ''
 }

@@ -1,6 +1,6 @@
 // If this breaks, the Python package cannot be installed, has wrong types, or fails its own tests
 // (clients/python/tests) as it is installed.
-// Covers: clients/python/ docs/guides/python.md
+// Covers: clients/python/ docs/guides/python.md scripts/package-wheels.ts scripts/package-zip.ts
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { after, describe, test, type TestContext } from 'node:test'
 import { makeCa, makeNodeCertificate } from '#engine'
+import { packClientWheel } from '../../scripts/package-wheels.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
@@ -102,6 +103,29 @@ describe('the Python package', { concurrency: 2 }, () => {
     await run([ruff, 'check', '--no-cache'], { cwd })
     await run([ruff, 'format', '--diff', '--no-cache'], { cwd })
     await run([python, '-m', 'mypy', '--cache-dir', '/dev/null'], { cwd })
+  })
+
+  test('is the same wheel from `npm run package` as from flit', async (t) => {
+    const python = await pythonFor(t, 'recent')
+    if (python === undefined) return
+    const [ours, flits] = [join(scratch, 'ours'), join(scratch, 'flits')]
+    packClientWheel(ours)
+    mkdirSync(flits)
+    const build = `from flit_core import buildapi; buildapi.build_wheel('${flits}')`
+    await run([python, '-c', build], { cwd: pythonClient })
+    const contentsIn = async (folder: string): Promise<unknown> => {
+      const [wheel = ''] = globSync(join(folder, '*.whl'))
+      await run([python, '-m', 'zipfile', '-e', wheel, folder])
+      const files = globSync('{schedd/**/*.*,*-info/{METADATA,*.txt,*/LICENSE}}', { cwd: folder })
+      const linesOf = (file: string): string[] =>
+        readFileSync(join(folder, file), 'utf8')
+          .split('\n')
+          .filter((line) => line !== '' && !line.startsWith('Import-Name:'))
+          .map((line) => line.replace(/^Metadata-Version: .*/, ''))
+          .sort()
+      return [basename(wheel), Object.fromEntries(files.map((file) => [file, linesOf(file)]))]
+    }
+    assert.deepEqual(await contentsIn(ours), await contentsIn(flits))
   })
 
   test('installs from a wheel and from a git URL, and passes its tests', async (t) => {

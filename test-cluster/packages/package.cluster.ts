@@ -23,10 +23,12 @@ import { promisify } from 'node:util'
 import { parse } from 'yaml'
 import { parseConfig, version } from '#engine'
 import { freePorts } from '#engine/kernel/free-ports'
+import { claimPorts } from '../cli/dev-ports.ts'
 import { clusterFor, within } from '../rig/cluster-fixture.ts'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { installed } from '../servers/installed.ts'
 import { MissingTool, orSkip } from '../servers/missing-tool.ts'
+import { pythonFor } from '../servers/python.ts'
 import { allPackages, root, withBuild } from './built.ts'
 
 const run = promisify(execFile)
@@ -181,6 +183,44 @@ async function installsClient(machine: Machine): Promise<void> {
   assert.match(readFileSync(join(client, 'README.md'), 'utf8'), /npm install \.\/schedd-client/)
 }
 
+/** Starts a program that ends with the test, and returns its first line that matches. */
+async function lineOf(t: TestContext, command: readonly string[], machine: Machine, line: RegExp) {
+  const [program = '', ...args] = command
+  const { root: cwd, env } = machine
+  const child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const ended = new Promise((resolve) => child.once('close', resolve))
+  t.after(() => child.kill('SIGTERM') && ended)
+  for await (const said of createInterface(child.stdout)) if (line.test(said)) return said
+  throw new Error(`${program} ended with ${String(await ended)}`)
+}
+
+async function testClockMoves(t: TestContext, bin: string, machine: Machine): Promise<string> {
+  const command = [join(bin, 'schedd-testing'), '--start-time', '2030-01-01T00:00:00Z']
+  const { url } = JSON.parse(await lineOf(t, command, machine, /url/)) as { readonly url: string }
+  const headers = { 'content-type': 'application/json' }
+  const init = { method: 'POST', headers, body: '{"duration":"30d"}' }
+  const answer = await fetch(`${url}/v1/testing/clock:advance`, init)
+  assert.match(await answer.text(), /2030-01-31/)
+  return url
+}
+
+async function pipInstalls(t: TestContext, machine: Machine): Promise<void> {
+  const python = await pythonFor(t, 'oldest')
+  if (python === undefined) return
+  const bin = join(machine.root, 'venv/bin')
+  await run(python, ['-m', 'venv', '--without-pip', dirname(bin)])
+  const pip = ['-m', 'pip', '--python', join(bin, 'python'), 'install', '--isolated', '--no-index']
+  await run(python, [...pip, '--no-compile', ...globSync(join(machine.packages, '*.whl'))])
+  const port = await claimPorts(t)
+  const dev = [join(bin, 'schedd'), 'dev', '--nodes', '1', '--port', `${port}`]
+  const dashboard = /http:\/\/[\d.:]+/
+  const ofDev = dashboard.exec(await lineOf(t, dev, machine, dashboard))?.[0] ?? ''
+  for (const url of [ofDev, await testClockMoves(t, bin, machine)]) {
+    const script = `import schedd; print(schedd.Client('${url}').tasks.create(worker='a').queue)`
+    assert.equal((await run(join(bin, 'python'), ['-c', script])).stdout, 'default\n')
+  }
+}
+
 test('a machine without npm and Node runs the packages', withBuild, async (t) => {
   const machine = await orSkip(t, install(t))
   if (machine === undefined) return
@@ -194,6 +234,12 @@ test('a machine without npm and Node runs the packages', withBuild, async (t) =>
   await t.test('drivers, manual pages, completion and licence are there', () => holdsAll(machine))
 
   await t.test('an application installs the SDK from its package', () => installsClient(machine))
+
+  await t.test('the tarball has the test cluster', async (t) => {
+    await testClockMoves(t, join(machine.tarball, 'bin'), machine)
+  })
+
+  await t.test('pip installs the client and both servers', (t) => pipInstalls(t, machine))
 
   await t.test('the image runs a node, not as root', (t) => imageRuns(t, machine))
 
