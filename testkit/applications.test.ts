@@ -78,6 +78,17 @@ test("an operator's queue, edit and pause stay, and so does a queue with tasks",
   assert.match(changes[2]?.warnings[0] ?? '', /was not made by the application shop/)
   assert.equal((await client.schedules.get('shop:a')).state, 'PAUSED')
   assert.equal((await client.queues.get('theirs')).maxTasks, 5)
+  const mailer = {
+    application: 'mailer',
+    revision: '1',
+    resources: [queue('ours', { maxTasks: 7 })],
+  }
+  assert.deepEqual(said((await client.call('DeclareApplication', mailer)).changes), ['ours UPDATE'])
+  assert.deepEqual((await declare('2', queue('ours'), schedule('a', '0 6 * * *'))).done, [])
+  const once = {
+    schedule: { ...schedule('a').schedule, completion: { deleteAfter: { seconds: 1 } } },
+  }
+  await assert.rejects(declare('3', once), /completion.*run it again/)
   const stranger = { schedule: { ...schedule('a').schedule, scheduleId: 'other' } }
   await assert.rejects(declare('3', stranger), /schedule_id.*"shop:"/)
 })

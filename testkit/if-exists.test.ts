@@ -40,6 +40,13 @@ test('an ended task makes room, a running one does not, and retries count anew',
   const { assignments } = await client.call('LeaseTasks', { workerId: 'w', queues: ['default'] })
   assert.equal(assignments.length, 1)
   await assert.rejects(client.createTask({ ...replace, worker }), { code: 'TASK_IN_FLIGHT' })
+  // Its handler runs on after a cancel, and what it did is unknown.
+  await client.cancelTask('a')
+  await assert.rejects(client.createTask({ ...replace, worker }), { code: 'TASK_IN_FLIGHT' })
+  const report = { taskId: 'a', leaseToken: assignments[0]?.attempt?.leaseToken ?? '' }
+  await assert.rejects(client.call('CompleteTask', { report }), { code: 'STALE_LEASE' })
+  await assert.rejects(client.createTask(twice), { code: 'TASK_DELIVERED' })
+  await client.createTask({ ...replace, worker })
 })
 
 test('a late retry of a replacement undoes neither a later one nor a deletion', async (t) => {
@@ -48,8 +55,12 @@ test('a late retry of a replacement undoes neither a later one nor a deletion', 
     client.createTask({ ...replace, worker, delayMs: dayMs, payload }, { requestId: payload })
   await put('first')
   await put('second')
-  await client.cancelTask('a')
+  const { etag } = await client.getTask('a')
+  await client.cancelTask('a', { requestId: 'cancel' })
   await put('third')
+  await client.cancelTask('a', { requestId: 'cancel' })
+  await client.updateTask('a', { priority: 1 })
+  await assert.rejects(client.cancelTask('a', { etag }), { code: 'VERSION_MISMATCH' })
   await put('first')
   await put('second')
   assert.equal(textOf(await client.getTask('a')), 'third')

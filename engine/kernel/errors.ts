@@ -41,7 +41,7 @@ export const errorTable = {
   TASK_NOT_COMPLETED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** An attempt of the task is running. */
   TASK_IN_FLIGHT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A webhook or broker got the task under this id, and would take another one for a repeat. */
+  /** A receiver may have got the task under this id, and would take another one for a repeat. */
   TASK_DELIVERED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** Another task holds the dedupe key; the metadata names it. */
   DEDUPE_KEY_HELD: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },

@@ -251,12 +251,15 @@ function setTimer(state: State, timer: DueRow): void {
 
 export interface NewTask extends tasks.InitialFields {
   readonly extra?: TaskExtra | undefined
+  /** Absent: 1. */
+  readonly version?: number
 }
 
 export function insertTask(state: State, fresh: NewTask): TaskRecord {
   assertDefinition(fresh.definition)
   const task = tasks.initialTask(fresh, { number: takeNumber(state), atMs: state.atMs })
   if (fresh.extra !== undefined) task.extra = fresh.extra
+  if (fresh.version !== undefined) task.version = fresh.version
   addTask(state, task)
   return task
 }

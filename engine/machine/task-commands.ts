@@ -47,6 +47,7 @@ import {
   removeTask,
   type State,
 } from './state.ts'
+import type { AttemptOutcome } from './states.ts'
 import { dueAtMs, hasEnded, isWaiting, plainTask } from './tasks.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
@@ -95,19 +96,41 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   if (remembered(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
   if (task !== undefined) {
     failIfInDoubt(state, task)
-    const { version } = task
-    if (!isWaiting(task) && !hasEnded(task)) return { ok: false, code: 'TASK_IN_FLIGHT', version }
-    if (task.state === 'COMPLETED' && definition.extra?.handler === undefined) {
+    const { version, lease } = task
+    // Also the lease of a cancelled task, whose handler has not stopped yet (LEASE-7).
+    if (lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
+    if (definition.extra?.handler === undefined && mayHaveArrived(task)) {
       return { ok: false, code: 'TASK_DELIVERED', version }
     }
   }
   rememberRequest(state, { key, hash, memoryMs })
-  if (task !== undefined && isWaiting(task)) {
-    redefine(state, task, { definition, hash, resetsRetries: task.state === 'RETRYING' })
+  if (task === undefined) return insertNew(state, command)
+  if (task.state === 'PENDING' && task.attempts.length === 0) {
+    redefine(state, task, { definition, hash })
     return ok(task.version)
   }
-  if (task !== undefined) removeTask(state, task)
-  return insertNew(state, command)
+  // A new record, so that neither its retry policy nor a worker's dedupe counts the old attempts.
+  if (!hasEnded(task)) cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
+  removeTask(state, task)
+  // Etags and late retries that were meant for the old task must not change this one.
+  const version = task.version + 1
+  const requests = withRequest(task.requests, { hash, version, attempt: 0 })
+  insertTask(state, { key, definition, requests, origin: undefined, version })
+  return ok(version)
+}
+
+const refusedOutcomes: readonly AttemptOutcome[] = [
+  'FAILED_RETRYABLE',
+  'FAILED_PERMANENT',
+  'THROTTLED',
+  'TARGET_DISABLED',
+  'NOT_SENT',
+]
+
+/** Whether a receiver may have processed it, and so remembers its idempotency key. */
+function mayHaveArrived({ attempts, endReason }: TaskRecord): boolean {
+  if (endReason === 'OUTCOME_UNKNOWN') return true
+  return attempts.some(({ outcome }) => !refusedOutcomes.includes(outcome))
 }
 
 /** Another task holds the dedupe key. */

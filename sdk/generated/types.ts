@@ -2969,10 +2969,11 @@ export type IfExists =
   /** That task stays as it is, also if it has ended, and is the response. */
   | 'KEEP'
   /**
-   * A task that waits takes the new definition, and its attempts count anew; one that has ended
-   * makes room for a new one. Refused with TASK_IN_FLIGHT during an attempt, and with
-   * TASK_DELIVERED if it is COMPLETED and the new target is a webhook or a broker: the id is their
-   * idempotency key, so they would take the task for a repeat.
+   * A task that waits for its first attempt takes the new definition. Any other makes room for a
+   * new one, and is cancelled first if it waits for a retry. Refused with TASK_IN_FLIGHT during an
+   * attempt, and with TASK_DELIVERED if the new target is a webhook or a broker and an attempt
+   * succeeded or has an unknown outcome: the id is their idempotency key, so they would take the
+   * task for a repeat.
    */
   | 'REPLACE'
 

@@ -23,7 +23,7 @@ import { onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
-import { type ConfigKind, configKinds, type Deletion, labelsOf } from './config-kinds.ts'
+import { type ConfigKind, configKinds, type Deletion, labelsOf, textOf } from './config-kinds.ts'
 import { changeOf, deletionOf, givenOf } from './config-service.ts'
 
 type Change = MessageOutputs['ResourceChange']
@@ -33,6 +33,8 @@ const applicationLabel = 'schedd/application'
 const revisionLabel = 'schedd/revision'
 /** A hash of the declaration that the resource was last written from. */
 const declaredLabel = 'schedd/declared'
+/** Its value for a queue that was declared by its id alone. */
+const bare = 'id'
 const namePattern = /^[A-Za-z0-9_.-]{1,63}$/
 const workersNamedMax = 10
 const schedulesPerRead = 32
@@ -40,6 +42,11 @@ const schedulesPerRead = 32
 interface Application {
   readonly namespace: string
   readonly name: string
+}
+
+interface Write extends GivenResource {
+  /** Of the resource when it was found to differ; '': there was none. */
+  readonly seenEtag: string
 }
 
 interface Existing extends Deletion {
@@ -92,11 +99,16 @@ function declaredOf(
     if (!namePattern.test(request[field])) v.add(field, 'must be 1 to 63 of [A-Za-z0-9_.-]')
   }
   const given = givenOf(v, request.resources, namespace)
-  for (const { kind, id, path } of given) {
+  for (const { kind, id, path, message } of given) {
     if (kind.field !== 'queue' && kind.field !== 'schedule') {
       v.add(path, 'is not for an application to declare; use ApplyResources')
     } else if (kind.field === 'schedule' && !(id.startsWith(`${name}:`) && id !== `${name}:`)) {
       v.add(`${path}.schedule_id`, `must be "${name}:" followed by a name`)
+    } else if (message['completion']) {
+      v.add(
+        `${path}.completion`,
+        'would delete the schedule, and the next declaration would run it again',
+      )
     }
   }
   return given
@@ -143,20 +155,26 @@ const kinds = Object.fromEntries(configKinds.map((kind) => [kind.field, kind])) 
 function compare(declared: readonly GivenResource[], existing: readonly Existing[], name: string) {
   const nameOf = ({ kind, id }: GivenResource | Existing): string => `${kind.field} ${id}`
   const left = new Map(existing.map((one) => [nameOf(one), one]))
-  const [missing, changed, foreign] = [[], [], []] as [GivenResource[], GivenResource[], Change[]]
+  const [missing, changed, foreign] = [[], [], []] as [Write[], Write[], Change[]]
   for (const given of declared) {
     const found = left.get(nameOf(given))
     left.delete(nameOf(given))
     const json = toJson(given.kind.message, given.message) as object
-    const digest = hash53(JSON.stringify([json, given.keys], sortedKeys)).toString(36)
+    const isNamed = Object.keys(json).every((field) => ['queueId', 'namespace'].includes(field))
+    const isBare = isNamed && given.keys.length === 0
+    const digest = isBare
+      ? bare
+      : hash53(JSON.stringify([json, given.keys], sortedKeys)).toString(36)
     const labels = { ...labelsOf(given.message), [applicationLabel]: name, [declaredLabel]: digest }
-    const stamped = { ...given, message: { ...given.message, labels } }
-    const isBare = Object.keys(json).every((field) => ['queueId', 'namespace'].includes(field))
+    const stamped = { ...given, message: { ...given.message, labels }, seenEtag: found?.etag ?? '' }
     const owner = found?.labels[applicationLabel]
     // The queue `default` exists without a record until somebody gives it settings.
     if (found === undefined || (found.etag === '' && !isBare)) missing.push(stamped)
     else if (owner === name && found.labels[declaredLabel] !== digest) changed.push(stamped)
-    else if (owner !== name && !isBare) foreign.push(ofAnother(given, name, owner))
+    else if (owner === name || isBare) continue
+    // Whose settings a shared queue has must not depend on which application started first.
+    else if (found.labels[declaredLabel] === bare) changed.push(stamped)
+    else foreign.push(ofAnother(given, name, owner))
   }
   const undeclared = [...left.values()].filter(
     ({ labels, id }) =>
@@ -183,7 +201,7 @@ function changeTo({ kind, id }: GivenResource, action: Change['action']): Change
 }
 
 async function carryOut(
-  given: GivenResource[],
+  given: Write[],
   deletions: readonly Deletion[],
   { context, namespace, call }: { context: Context; namespace: string; call: CallContext },
 ): Promise<Change[]> {
@@ -199,7 +217,11 @@ async function carryOut(
     )
   }
   const { applier } = context
-  const plans = await applier.check(given, namespace, call)
+  const seen = new Map(given.map(({ path, seenEtag }) => [path, seenEtag]))
+  // What was written meanwhile may be somebody else's by now. The next call looks at it again.
+  const plans = (await applier.check(given, namespace, call)).filter(
+    ({ given: { path }, before }) => textOf(before, 'etag') === seen.get(path),
+  )
   const errors = await applier.carryOut({ plans, deletions, namespace, requestId: '' }, call)
   const changes = [...plans.map(changeOf), ...deletions.map(deletionOf)]
   return changes.map((change, at) => ({ ...change, error: errors[at] ?? null }))

@@ -131,12 +131,12 @@ export function accepted(outcome: Outcome | undefined, key: string): Accepted {
 const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   TASK_EXISTS: 'exists already; choose another task_id',
   TASK_DELIVERED:
-    'was delivered, and its id is the idempotency key: a receiver would take a replacement for a ' +
-    'repeat; choose another task_id',
+    'may have been delivered, and its id is the idempotency key: a receiver would take a ' +
+    'replacement for a repeat; choose another task_id',
   TASK_ENDED: 'has ended and can not be changed any more',
   TASK_NOT_ENDED: 'has not ended; use force to cancel it first',
   TASK_NOT_FAILED: 'is not FAILED: only a dead letter can be retried',
-  TASK_IN_FLIGHT: 'has an attempt under way; wait for its end, or cancel the task',
+  TASK_IN_FLIGHT: 'has an attempt under way; wait for its end',
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }
 
