@@ -162,6 +162,8 @@ class Tally {
     const { created, existing, refused } = this.counts
     const { out, given } = this.session
     this.replaceLine('')
+    // Often the export that should have written it has failed.
+    if (!failure && created + existing + refused === 0) this.note('warning: the file has no rows')
     if (existing > 0) {
       this.note('existed: the row equals one of this file or an earlier run, or has the id or the')
       this.note('dedupe key of a task; to create equal rows again, add a new --request-id')

@@ -119,6 +119,18 @@ const checks: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
     }
   },
 
+  'a full queue ends the run, and the next one goes on': async ({ client, run }) => {
+    await client.queues.create({ queueId: 'small', maxTasks: 150 })
+    const lines = ['id', ...Array.from({ length: 220 }, (_, at) => `small-${at}`), '']
+    const options = '--worker a --in 1h --queue small --timeout 3s'
+    const full = await run(lines, options)
+    has(full, { code: 6, out: '100 created, 0 existed, 0 refused\n' })
+    assert.match(full.log, /raise the quota/)
+    await client.queues.update('small', { maxTasks: 230 })
+    has(await run(lines, options), { code: 0, out: '120 created, 100 existed, 0 refused\n' })
+    assert.match((await run([], options)).log, /the file has no rows/)
+  },
+
   'TASKFILE-1: after an interruption, rows without ids are not created twice': async (fixture) => {
     const { client, start, run } = fixture
     const count = async () => (await client.countTasks({ labelSelector: 'run=1' })).count
