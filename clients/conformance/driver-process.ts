@@ -60,9 +60,10 @@ export class DriverProcess {
     return { id, reply }
   }
 
-  async kill(): Promise<void> {
-    this.child.kill('SIGKILL')
-    await this.ended
+  /** Resolves with the exit code, or the signal. */
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<unknown> {
+    this.child.kill(signal)
+    return await this.ended
   }
 
   /** Resolves with the exit code. */

@@ -1,0 +1,96 @@
+// What a producer sends. These cases run before any worker, with tasks that are due in an hour.
+
+import assert from 'node:assert/strict'
+import type { Task } from '#sdk'
+import type { Cases, Scene } from './program.ts'
+
+const inMs = 3_600_000
+
+export const jsonOf = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
+
+type Definition = Pick<Task, 'queue' | 'priority' | 'callbacks' | 'concurrencyKey' | 'retry'> &
+  Pick<Task, 'attemptTimeoutMs' | 'startDeadlineMs' | 'worker' | 'payload' | 'contentType'>
+
+function assertIsCharge(task: Definition, customer: string): void {
+  assert.deepEqual([task.worker?.handler, task.contentType], ['charge', 'application/json'])
+  assert.deepEqual(jsonOf(task.payload), { customer })
+  assert.deepEqual([task.queue, task.priority, task.concurrencyKey], ['billing', 3, customer])
+  assert.deepEqual([task.attemptTimeoutMs, task.startDeadlineMs], [45_000, 3_600_000])
+  assert.deepEqual(task.retry?.waitsMs, [100, 200])
+  assert.deepEqual(
+    task.callbacks.map((one) => [one.events.toSorted(), one.worker?.handler, one.includePayload]),
+    [[['DEAD_LETTER', 'MISSED'], 'charge:failure', true]],
+  )
+}
+
+export const producerCases: Cases<Scene> = {
+  async 'a job without options is a task without options'({ producer, admin }) {
+    const options = { inMs, labels: { team: 'a' } }
+    const task = await admin.getTask(await producer.enqueue('add', { a: 1, b: 2 }, options))
+    const input = { worker: { handler: 'add' }, payload: { a: 1, b: 2 }, delayMs: inMs }
+    const plain = await admin.getTask((await admin.createTask(input)).taskId)
+    const same = ['queue', 'worker', 'contentType', 'priority', 'retry', 'callbacks'] as const
+    const more = ['attemptTimeoutMs', 'startDeadlineMs', 'deliveryGuarantee'] as const
+    for (const field of [...same, ...more]) assert.deepEqual(task[field], plain[field], field)
+    assert.deepEqual([jsonOf(task.payload), task.labels], [{ a: 1, b: 2 }, { team: 'a' }])
+    const delayMs = Number(task.scheduleTime) - Number(task.createTime)
+    assert.ok(Math.abs(delayMs - inMs) < 60_000, `it is due after ${delayMs} ms`)
+  },
+
+  async 'the options of a job and its failure callback are in its task'({ producer, admin }) {
+    const taskId = await producer.enqueue('charge', { customer: 'ada' }, { inMs })
+    assertIsCharge(await admin.getTask(taskId), 'ada')
+  },
+
+  async 'no input is an empty payload'({ producer, admin }) {
+    const task = await admin.getTask(await producer.enqueue('ping', undefined, { inMs }))
+    assert.equal(task.payload.length, 0)
+  },
+
+  async 'bad input is refused by its field, and nothing is sent'({ producer, admin, unique }) {
+    if (producer.program.isTyped) return
+    const command = { input: { a: 1, b: 'two' }, taskId: unique }
+    const { code, fields = [], message } = await producer.refusal('enqueue', 'add', command)
+    assert.equal(code, 'INVALID_ARGUMENT')
+    assert.match(fields.join(), /^(\w+\.)?b$/, message)
+    await assert.rejects(admin.getTask(unique), { code: 'TASK_NOT_FOUND' })
+  },
+
+  async 'an id that is taken is refused, kept or replaced'({ producer, admin, unique: taskId }) {
+    const stored = async () => jsonOf((await admin.getTask(taskId)).payload)
+    assert.equal(await producer.enqueue('add', { a: 1, b: 1 }, { taskId, inMs }), taskId)
+    const again = { input: { a: 2, b: 2 }, taskId, inMs }
+    assert.equal((await producer.refusal('enqueue', 'add', again)).code, 'TASK_EXISTS')
+    assert.equal(await producer.enqueue('add', undefined, { ...again, ifExists: 'keep' }), taskId)
+    assert.deepEqual(await stored(), { a: 1, b: 1 })
+    await producer.enqueue('add', undefined, { ...again, ifExists: 'replace' })
+    assert.deepEqual(await stored(), { a: 2, b: 2 })
+  },
+
+  async 'cancel says whether it did, and the result is then JobFailed'({ producer, unique }) {
+    const taskId = await producer.enqueue('add', { a: 1, b: 2 }, { inMs })
+    const early = await producer.refusal('result', 'add', { taskId, timeoutMs: 50 })
+    assert.equal(early.code, 'DEADLINE_EXCEEDED')
+    const cancel = async (id: string) =>
+      (await producer.ask('cancel', 'add', { taskId: id }))['cancelled']
+    const answers = [await cancel(taskId), await cancel(taskId), await cancel(unique)]
+    assert.deepEqual(answers, [true, false, false])
+    const { code, state, endReason } = await producer.refusal('result', 'add', { taskId })
+    assert.deepEqual([code, state, endReason], ['JOB_FAILED', 'CANCELLED', 'CANCELLED_BY_REQUEST'])
+  },
+
+  async 'a schedule for a customer is replaced and deleted'({ producer, admin, unique }) {
+    const schedule = (cron: string, customer: string) => {
+      const fields = { scheduleId: unique, cron, timeZone: 'Asia/Tokyo', input: { customer } }
+      return producer.ask('schedule', 'charge', fields)
+    }
+    await schedule('0 9 1 1 *', 'ada')
+    await schedule('0 9 2 1 *', 'bob')
+    const { cron, timeZone, task } = await admin.schedules.get(unique)
+    assert.deepEqual([cron, timeZone], [['0 9 2 1 *'], 'Asia/Tokyo'])
+    assertIsCharge(task, 'bob')
+    await producer.ask('unschedule', 'charge', { scheduleId: unique })
+    await producer.ask('unschedule', 'charge', { scheduleId: unique })
+    await assert.rejects(admin.schedules.get(unique), { code: 'SCHEDULE_NOT_FOUND' })
+  },
+}

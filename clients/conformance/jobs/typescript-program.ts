@@ -1,0 +1,136 @@
+// The jobs of README.md in TypeScript, and the commands of a producer.
+
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { z } from 'zod'
+import { application, job, JobFailed, type JobUpdate, NonRetryableError } from '#sdk'
+import type { Job, SchedulerError } from '#sdk'
+
+const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
+
+const time = z.iso.datetime({ offset: true }).transform((text) => new Date(text))
+
+const jobs = [
+  job('add', { input: z.object({ a: z.int(), b: z.int() }), run: ({ a, b }) => ({ sum: a + b }) }),
+  job('later', {
+    input: z.object({ at: time }),
+    output: z.object({ at: z.coerce.date() }),
+    run: ({ at }) => ({ at: new Date(at.getTime() + 3_600_000) }),
+  }),
+  job('repeat', { input: z.object({ count: z.int() }), run: ({ count }) => 'x'.repeat(count) }),
+  job('ping', {
+    schedule: {
+      monthly: { day: 31, at: '09:00', shortMonths: 'last-day' },
+      timeZone: 'Europe/Berlin',
+    },
+    run: () => {},
+  }),
+  job('charge', {
+    input: z.object({ customer: z.string() }),
+    queue: 'billing',
+    retry: { after: ['100ms', '200ms'] },
+    timeout: '45s',
+    priority: 3,
+    startDeadline: '1h',
+    concurrencyKey: ({ customer }) => customer,
+    run({ customer }) {
+      throw new Error(`the card of ${customer} was declined`)
+    },
+    onFailure({ customer }, { taskId, state, endReason, message }) {
+      write({ event: 'failure', customer, taskId, state, endReason, message })
+    },
+  }),
+  job('report', {
+    input: z.object({ millis: z.int() }),
+    async run({ millis }, { log, progress, signal }) {
+      log.info('read', { rows: 3 })
+      log.warning('odd')
+      progress({ done: 1, total: 2, message: 'half' })
+      await sleep(millis, undefined, { signal })
+      log.info('done')
+    },
+  }),
+  job('double', {
+    input: z.object({ n: z.int() }),
+    batch: { size: 3, wait: '2s' },
+    runBatch: (items) =>
+      items.map(({ input: { n } }) =>
+        n < 0 ? new NonRetryableError('negative') : { value: 2 * n, size: items.length },
+      ),
+  }),
+]
+const app = application({ name: 'conformance-typescript', jobs })
+
+interface Command {
+  readonly id: number
+  readonly op: keyof typeof operations
+  readonly job: string
+  readonly input: unknown
+  readonly inputs: unknown[]
+  readonly taskId: string
+  readonly ifExists?: 'keep' | 'replace'
+  readonly inMs?: number
+  readonly labels?: Record<string, string>
+  readonly timeoutMs?: number
+  readonly lines: number
+  readonly scheduleId: string
+  readonly cron: string
+  readonly timeZone: string
+}
+
+type Named = Job<unknown, unknown, unknown, unknown>
+
+const operations = {
+  async enqueue(named: Named, { input, taskId: id, ifExists, inMs, labels }: Command) {
+    return { taskId: (await named.enqueue(input, { id, ifExists, in: inMs, labels })).id }
+  },
+  async enqueueMany(named: Named, { inputs }: Command) {
+    return { taskIds: (await named.enqueueMany(inputs)).map(({ id }) => id) }
+  },
+  async result(named: Named, { taskId, timeoutMs }: Command) {
+    return { value: await named.handle(taskId).result({ timeout: timeoutMs }) }
+  },
+  async cancel(named: Named, { taskId }: Command) {
+    return { cancelled: await named.handle(taskId).cancel() }
+  },
+  async watch(named: Named, command: Command) {
+    const lines: JobUpdate['lines'][number][] = []
+    let last: JobUpdate | undefined
+    for await (last of named.handle(command.taskId).watch()) {
+      lines.push(...last.lines)
+      if (last.progress !== undefined && lines.length >= command.lines) break
+    }
+    const said = lines.map(({ level, message }) => ({ level, message }))
+    return { state: last?.state, progress: last?.progress, lines: said }
+  },
+  async schedule(named: Named, { scheduleId, cron, timeZone, input }: Command) {
+    await named.schedule(scheduleId, { cron, timeZone }, input)
+    return {}
+  },
+  async unschedule(named: Named, { scheduleId }: Command) {
+    await named.unschedule(scheduleId)
+    return {}
+  },
+}
+
+function errorOf(error: JobFailed | SchedulerError): object {
+  const { message } = error
+  if (error instanceof JobFailed) {
+    const { errorType, state, endReason } = error
+    return { code: 'JOB_FAILED', message, errorType, state, endReason }
+  }
+  return { code: error.code, message, fields: error.violations?.map(({ field }) => field) }
+}
+
+if (process.argv.at(-1) === 'work') await app.work()
+else {
+  for await (const line of createInterface({ input: process.stdin })) {
+    const command = JSON.parse(line) as Command
+    const named = jobs.find(({ name }) => name === command.job) as unknown as Named
+    operations[command.op](named, command).then(
+      (ok) => write({ id: command.id, ok }),
+      (error: SchedulerError) => write({ id: command.id, error: errorOf(error) }),
+    )
+  }
+  await app.close()
+}

@@ -1,0 +1,31 @@
+// If this breaks, a job means something else in one language than in another.
+// Covers: sdk/jobs/ clients/conformance/jobs/ clients/python/ clients/go/
+
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { type Program, runJobConformance } from '../../clients/conformance/jobs/suite.ts'
+
+const clients = join(import.meta.dirname, '../../clients')
+
+/** Undefined: its tools are missing, and it has skipped its test. */
+type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
+
+const languages: Readonly<Record<string, Prepare>> = {
+  typescript() {
+    const args = [join(clients, 'conformance/jobs/typescript-program.ts')]
+    return Promise.resolve({ command: process.execPath, args, protocol: 'grpc' })
+  },
+}
+
+test('the job layers pass the conformance suite', async (t) => {
+  const chosen = process.env['LANGUAGES']?.split(',') ?? Object.keys(languages)
+  const programs: Program[] = []
+  for (const [language, prepare] of Object.entries(languages)) {
+    if (!chosen.includes(language)) continue
+    await t.test(`the ${language} program is at hand`, async (own) => {
+      const program = await prepare(own)
+      if (program !== undefined) programs.push({ ...program, language })
+    })
+  }
+  await runJobConformance(t, programs)
+})
