@@ -75,6 +75,7 @@ import { securityOf } from './security.ts'
 import { StickyShard } from './sticky-shard.ts'
 import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
 import { overridesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
+import { followTaskLog, readTaskLog, type TaskLog, type TaskLogOptions } from './task-log.ts'
 import { tracedBatch, tracedCreate, withTrace } from './task-tracing.ts'
 import {
   pageOf,
@@ -296,6 +297,16 @@ export class SchedulerClient {
   async getTaskResult(taskId: string, options: ReadOptions = {}): Promise<TaskResult> {
     const request = { ...this.calls.readScope(options), taskId }
     return taskResultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
+  }
+
+  /** What the task's handler has logged, in the attempts that are kept and the one in flight. */
+  taskLog(taskId: string, options: TaskLogOptions = {}): Promise<TaskLog> {
+    return readTaskLog(this.calls, taskId, options)
+  }
+
+  /** Yields the log so far, and then each change until the task ends. Outlasts outages. */
+  followTaskLog(taskId: string, options: TaskLogOptions = {}): AsyncGenerator<TaskLog, void> {
+    return followTaskLog(this.calls, taskId, options)
   }
 
   /** Why the task has or has not run, and what has to happen for it to run. */

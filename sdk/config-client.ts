@@ -108,14 +108,18 @@ export class ConfigClient {
       (method, message, named) => this.calls.call(method, message, { ...rest, ...named }),
       requestId === undefined ? request : { ...request, requestId },
     )
-    return changes.map((change) => ({
-      kind: shortName('RESOURCE_KIND_', change.kind),
-      id: change.resourceId,
-      action: shortName('CHANGE_ACTION_', change.action),
-      fields: change.fields.map(({ path, oldValue: from, newValue: to }) => ({ path, from, to })),
-      error: change.error?.message,
-      warnings: change.warnings,
-    }))
+    return changes.map(changeOf)
+  }
+}
+
+export function changeOf(change: MessageOutputs['ResourceChange']): ResourceChange {
+  return {
+    kind: shortName('RESOURCE_KIND_', change.kind),
+    id: change.resourceId,
+    action: shortName('CHANGE_ACTION_', change.action),
+    fields: change.fields.map(({ path, oldValue: from, newValue: to }) => ({ path, from, to })),
+    error: change.error?.message,
+    warnings: change.warnings,
   }
 }
 

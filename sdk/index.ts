@@ -73,3 +73,33 @@ export {
   type SnoozeOptions,
 } from './worker-outcomes.ts'
 export type * from './worker-types.ts'
+export { batched, type BatchHandler, type BatchItem, type BatchOptions } from './worker-batch.ts'
+export type { TaskLog, TaskLogOptions } from './task-log.ts'
+export {
+  type Application,
+  application,
+  type ApplicationOptions,
+  type MissingHandlers,
+  type RunningApplication,
+  type WorkArguments,
+  type WorkSettings,
+} from './jobs/application.ts'
+export type { ApplicationLog, DeclareResult } from './jobs/declarer.ts'
+export { type Implementation, type Job, job } from './jobs/job.ts'
+export { JobFailed } from './jobs/job-failed.ts'
+export type { JobHandle, JobUpdate, ResultOptions } from './jobs/job-handle.ts'
+export type {
+  Duration,
+  EnqueueOptions,
+  FailureHandler,
+  JobBatch,
+  JobContext,
+  JobItem,
+  JobPolicy,
+  JobRetry,
+  JobScheduleOptions,
+  JobSettings,
+  Monthly,
+  When,
+} from './jobs/job-types.ts'
+export { type StandardSchema, unchecked } from './jobs/standard-schema.ts'

@@ -60,6 +60,30 @@ export async function pause(ms: number, budget: Budget, wasSent: boolean): Promi
   })
 }
 
+export interface RepeatOptions {
+  readonly signal?: AbortSignal | undefined
+  /** On the monotonic clock. Default: never. */
+  readonly endsMs?: number
+  readonly onFailure?: (error: SchedulerError) => void
+}
+
+const repeatAfterMs = 500
+
+/** Repeats a harmless call whose own retries have run out, for as long as another try may help. */
+export async function persistently<T>(call: () => Promise<T>, options: RepeatOptions): Promise<T> {
+  const { signal, endsMs = Infinity, onFailure } = options
+  for (;;) {
+    try {
+      return await call()
+    } catch (error) {
+      const mayHelp = error instanceof SchedulerError && error.tryAgain !== 'no'
+      if (!mayHelp || signal?.aborted || monotonicMs() >= endsMs) throw error
+      onFailure?.(error)
+      await pause(repeatAfterMs, { endsMs, signal, requestId: '' }, false)
+    }
+  }
+}
+
 function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error))
 }

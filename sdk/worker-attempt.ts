@@ -1,8 +1,7 @@
 // One attempt on a worker: runs its handler, and holds the outcome until a node has accepted it.
 
-import { inspect } from 'node:util'
-import type { MessageOutputs } from '../proto/index.ts'
-import { cutText, encodeResult } from './base/handler-result.ts'
+import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
+import { encodeResult } from './base/handler-result.ts'
 import { inProcessSpan, type Processing } from './base/tracing.ts'
 import { taskOf } from './generated/from-wire.ts'
 import {
@@ -14,19 +13,28 @@ import {
   type ReportedOutcome,
   Snooze,
 } from './worker-outcomes.ts'
+import { AttemptOutput, logOf, textOf } from './worker-output.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 /** Longer attempts are reported as RUNNING; for shorter ones that is not worth a write. */
 const shownAfterMs = 1_000
-const progressBytesMax = 1_024
 /** A handler that still runs this long after it was told to stop is overdue. */
 export const overdueAfterMs = 5_000
 
-export type Handlers = Readonly<Record<string, WorkerHandler<never>>>
+/** What the client's own wrappers of handlers tell the worker. */
+export interface HandlerTraits {
+  /** It reads `payloadBytes`, and has its own words for a malformed payload. */
+  readonly decodesPayload?: boolean
+  /** `flush` runs what has been collected. */
+  readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
+}
+
+export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
 
 interface Reporting {
   readonly started: () => void
-  readonly progress: () => void
+  /** Returns false if there is no stream. */
+  readonly progress: (progress: MessageInputs['AttemptProgress']) => boolean
   readonly overdue: (reason: AttemptAborted) => void
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
 }
@@ -47,9 +55,8 @@ export class WorkerAttempt {
   isOverdue = false
   private onOverdue: Reporting['overdue'] | undefined
   private overdueTimer: NodeJS.Timeout | undefined
-  /** The newest progress that has not been sent yet. */
-  progress: string | undefined
-  isReportingProgress = false
+  /** Undefined until the handler logs or reports progress. */
+  output: AttemptOutput | undefined
 
   constructor(assignment: MessageOutputs['WorkerAssignment']) {
     this.assignment = assignment
@@ -79,8 +86,8 @@ export class WorkerAttempt {
     const shown = setTimeout(report.started, shownAfterMs)
     this.onOverdue = report.overdue
     try {
-      const task = workerTaskOf(this.assignment)
-      const handler = handlerOf(handlers, task.worker?.handler ?? '')
+      const handler = handlerOf(handlers, this.assignment.task?.target?.worker?.handler ?? '')
+      const task = workerTaskOf(this.assignment, handler)
       const context = this.context(report.progress)
       const result = await inProcessSpan(
         () => processingOf(task, context),
@@ -92,6 +99,7 @@ export class WorkerAttempt {
       return outcomeOfError(error, this.abortReason?.cause)
     } finally {
       clearTimeout(shown)
+      this.output?.close()
       clearTimeout(this.overdueTimer)
       this.onOverdue = undefined
       this.isOverdue = false
@@ -125,8 +133,14 @@ export class WorkerAttempt {
     }
   }
 
-  private context(reportProgress: () => void): WorkerContext {
+  private context(send: Reporting['progress']): WorkerContext {
     const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
+    const output = (): AttemptOutput => {
+      this.output ??= new AttemptOutput(send)
+      // A callback may outlive its handler.
+      if (this.outcome !== undefined) this.output.close()
+      return this.output
+    }
     return {
       signal: this.controller.signal,
       attemptNumber: attempt?.attemptNumber ?? 1,
@@ -134,20 +148,10 @@ export class WorkerAttempt {
       idempotencyKey,
       fencingToken: Number(this.leaseToken),
       traceContext: task?.traceContext ?? undefined,
-      heartbeat: (progress) => {
-        this.progress = cutText(textOf(progress), progressBytesMax)
-        reportProgress()
-      },
+      heartbeat: (progress) => output().setProgress({ message: textOf(progress) }, true),
+      progress: (progress) => output().setProgress(progress),
+      log: logOf(output),
     }
-  }
-}
-
-/** Never throws: a report of progress must not fail the work that it is about. */
-function textOf(progress: unknown): string {
-  try {
-    return typeof progress === 'string' ? progress : (JSON.stringify(progress) ?? '')
-  } catch {
-    return inspect(progress)
   }
 }
 
@@ -157,10 +161,13 @@ export function logFailure(error: unknown, attempt: FailedAttempt): void {
   console.error(`schedd worker: ${what}:`, error)
 }
 
-function workerTaskOf(assignment: MessageOutputs['WorkerAssignment']): WorkerTask<never> {
+function workerTaskOf(
+  assignment: MessageOutputs['WorkerAssignment'],
+  { decodesPayload }: HandlerTraits,
+): WorkerTask<never> {
   if (assignment.task === null) throw new NonRetryableError('the assignment has no task')
   const task = taskOf(assignment.task)
-  const payload = decodedPayload(task.payload, task.contentType)
+  const payload = decodesPayload ? undefined : decodedPayload(task.payload, task.contentType)
   return { ...task, payload: payload as never, payloadBytes: task.payload }
 }
 
@@ -178,7 +185,7 @@ function processingOf(task: WorkerTask<never>, context: WorkerContext): Processi
   }
 }
 
-function handlerOf(handlers: Handlers, name: string): WorkerHandler<never> {
+function handlerOf(handlers: Handlers, name: string): Handlers[string] {
   const handler = Object.hasOwn(handlers, name) ? handlers[name] : handlers['*']
   if (handler !== undefined) return handler
   const [only, ...others] = Object.keys(handlers)

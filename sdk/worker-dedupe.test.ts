@@ -10,7 +10,8 @@ const task = { taskId: 'a', payload: { to: 'x' } } as unknown as WorkerTask<{ to
 
 function attempt(fencingToken: number, signal = new AbortController().signal): WorkerContext {
   const context = { attemptNumber: 1, lastAttempt: false, heartbeat: () => {} }
-  return { ...context, signal, fencingToken, idempotencyKey: 'a' }
+  const log = { debug() {}, info() {}, warning() {}, error() {} }
+  return { ...context, log, progress() {}, signal, fencingToken, idempotencyKey: 'a' }
 }
 
 test('a result is that of all later attempts, whatever it is', async () => {

@@ -35,7 +35,25 @@ export interface WorkerContext {
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | undefined
   /** Reports progress, up to 1 KiB: text, or anything else as JSON. Leases last without it. */
   readonly heartbeat: (progress: string | number | object) => void
+  /** Replaces the attempt's progress. Cheap: at most one report a second is sent. */
+  readonly progress: (progress: Progress) => void
+  /** The attempt's log on the server, which keeps the last 200 lines. Never throws or blocks. */
+  readonly log: Log
 }
+
+export interface Progress {
+  readonly done?: number
+  readonly total?: number
+  /** Up to 1 KiB. */
+  readonly message?: string
+}
+
+/** Written after the message as `key=value`. */
+export type LogFields = Readonly<Record<string, unknown>> | Error
+
+export type Log = Readonly<
+  Record<'debug' | 'info' | 'warning' | 'error', (message: string, fields?: LogFields) => void>
+>
 
 /**
  * Runs one attempt. The return value (text, bytes, JSON or a `fetch` response) is the task's

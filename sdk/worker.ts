@@ -62,6 +62,8 @@ const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unk
 /** A stream that lasted this long resets the reconnect backoff. */
 const steadyMs = 5_000
 
+type ReportKind = 'started' | 'progress' | 'outcome'
+
 type State = 'new' | 'running' | 'draining' | 'stopped'
 
 /**
@@ -79,7 +81,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** By task and token: running attempts, and finished ones that no node has acknowledged. */
   private readonly attempts = new Map<string, WorkerAttempt>()
   /** Unacknowledged reports on the current stream, by sequence number. */
-  private readonly reports = new Map<string, { readonly attempt: WorkerAttempt; isEnd: boolean }>()
+  private readonly reports = new Map<
+    string,
+    { readonly attempt: WorkerAttempt; kind: ReportKind }
+  >()
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -106,6 +111,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     if (Object.keys(handlers).length === 0) {
       throw invalidArgument('handlers', 'are needed: one for each name, or "*" for all')
+    }
+    for (const [name, { batch }] of Object.entries(handlers as Handlers)) {
+      if (batch === undefined || batch.size <= concurrency) continue
+      const why = `of ${concurrency} leaves no room for a batch of ${name}`
+      throw invalidArgument('concurrency', `${why}: give at least ${batch.size}`)
     }
     this.options = options
     this.concurrency = concurrency
@@ -209,7 +219,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.stream = undefined
     this.credits = 0
     this.reports.clear()
-    for (const attempt of this.attempts.values()) attempt.isReportingProgress = false
+    for (const attempt of this.attempts.values()) attempt.output?.settle(false)
     if (this.state === 'stopped') return
     // The node is shutting down or unresponsive.
     connection.avoid()
@@ -292,8 +302,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.running += 1
     const { handlers } = this.options as { handlers: object }
     const outcome = await attempt.run(handlers as Handlers, {
-      started: () => this.report(attempt, { started: {} }),
-      progress: () => this.reportProgress(attempt),
+      started: () => this.report(attempt, 'started', { started: {} }),
+      progress: (progress) => this.report(attempt, 'progress', { progress }),
       overdue: (reason) => this.overdue(attempt, reason),
       failed: this.options.onHandlerError ?? logFailure,
     })
@@ -318,37 +328,31 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Does nothing while the handler runs (CLIENT-12). */
   private reportOutcome(attempt: WorkerAttempt): void {
-    if (attempt.outcome !== undefined) this.report(attempt, attempt.outcome, true)
+    if (attempt.outcome !== undefined) this.report(attempt, 'outcome', attempt.outcome)
   }
 
-  /** One progress report is in flight at a time; of later updates only the newest is sent. */
-  private reportProgress(attempt: WorkerAttempt): void {
-    const { progress } = attempt
-    if (progress === undefined || attempt.isReportingProgress || this.stream === undefined) return
-    attempt.progress = undefined
-    attempt.isReportingProgress = true
-    this.report(attempt, { progress: { progress } })
-  }
-
-  private report(attempt: WorkerAttempt, outcome: object, isEnd = false): void {
-    if (this.stream === undefined) return
+  private report(attempt: WorkerAttempt, kind: ReportKind, content: object): boolean {
+    if (this.stream === undefined) return false
     this.sequence += 1
     const sequence = String(this.sequence)
     const { taskId, leaseToken } = attempt
-    this.reports.set(sequence, { attempt, isEnd })
-    this.stream.write({ report: { sequence, report: { taskId, leaseToken }, ...outcome } })
+    this.reports.set(sequence, { attempt, kind })
+    const lastProgress = (kind === 'outcome' && attempt.output?.unconfirmed) || null
+    const report = { taskId, leaseToken, lastProgress }
+    this.stream.write({ report: { sequence, report, ...content } })
+    return true
   }
 
   private reported({ sequence, error: status }: ReportResult): void {
     const pending = this.reports.get(sequence)
     this.reports.delete(sequence)
     if (pending === undefined) return
-    const { attempt, isEnd } = pending
+    const { attempt, kind } = pending
     const error = status && errorOfItem(status, {}, '')
-    if (!isEnd) {
-      attempt.isReportingProgress = false
+    if (kind !== 'outcome') {
       if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
-      this.reportProgress(attempt)
+      // What is refused for good is not sent again.
+      if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
     } else if (error === null) this.forget(attempt)
     else this.refused(attempt, error)
   }
@@ -401,6 +405,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     this.state = 'draining'
     this.stream?.write({ drain: {} })
+    for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
     // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
     const isIdle = async (): Promise<void> => {
       await this.stream?.caughtUp()
@@ -420,6 +425,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** A lease that expires would use up an attempt. But a cancelled task has to keep its place. */
   private abandon(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) return
+    attempt.output?.close()
     attempt.outcome = abandoned(this.options.leaseTtlMs ?? leaseTtlMsDefault)
     if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)
     else this.reportOutcome(attempt)

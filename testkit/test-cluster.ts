@@ -2,7 +2,8 @@
 
 import { systemClock } from '#base/clock'
 import { shown } from '#proto/read'
-import { SchedulerClient, Worker, type WorkerSettings } from '#sdk'
+import { type Application, type ApplicationLog, type Job, SchedulerClient } from '#sdk'
+import { type WorkArguments, Worker, type WorkerSettings } from '#sdk'
 import { HandlerServer } from './handler-server.ts'
 import { linkToNode, type NodeLink } from './node-thread.ts'
 import { settingsOf } from './settings.ts'
@@ -29,6 +30,13 @@ function warnOfFakeTurns(): void {
       "'queueMicrotask'] }) or vi.useFakeTimers({ toFake: ['Date', 'setTimeout', " +
       "'clearTimeout'] }).",
   )
+}
+
+/** A batch is collected in real time, during which the clock waits. */
+const batchWaitMsMax = 100
+
+const logTrouble: ApplicationLog = (level, message) => {
+  if (level !== 'INFO') console.warn(`@schedd/testing: ${message}`)
 }
 
 class OpenCluster implements TestCluster {
@@ -77,6 +85,17 @@ class OpenCluster implements TestCluster {
     this.workers.push(worker)
     await worker.start()
     return worker
+  }
+
+  async work<Jobs extends readonly Job[]>(
+    app: Application<Jobs>,
+    ...[options]: WorkArguments<Jobs>
+  ): Promise<void> {
+    this.assertOpen()
+    // It keeps this client after the close, so that a late job cannot reach a real cluster.
+    app.use(this.client)
+    const settings = [{ batchWaitMax: batchWaitMsMax, log: logTrouble, ...options }]
+    this.workers.push(await app.start(...(settings as WorkArguments<Jobs>)))
   }
 
   close(): Promise<void> {

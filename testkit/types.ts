@@ -1,6 +1,6 @@
 // The types of `@schedd/testing`.
 
-import type { SchedulerClient, Worker, WorkerSettings } from '#sdk'
+import type { Application, Job, SchedulerClient, WorkArguments, Worker, WorkerSettings } from '#sdk'
 
 /** A text with a unit, such as `90s`, `1h30m` or `30d`, or milliseconds. */
 export type Duration = string | number
@@ -53,6 +53,11 @@ export interface TestCluster extends AsyncDisposable {
   startWorker<Payloads extends object = Record<string, unknown>>(
     settings: WorkerSettings<Payloads>,
   ): Promise<Worker<Payloads>>
+  /** Connects the application's jobs to this cluster, declares it, and runs it until the close. */
+  work<Jobs extends readonly Job[]>(
+    app: Application<Jobs>,
+    ...options: WorkArguments<Jobs>
+  ): Promise<void>
   /** Ends the cluster with its client, workers and handlers, and forgets all its data. */
   close(): Promise<void>
 }

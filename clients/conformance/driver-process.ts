@@ -60,9 +60,13 @@ export class DriverProcess {
     return { id, reply }
   }
 
-  /** Resolves with the exit code, or the signal. */
-  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<unknown> {
-    this.child.kill(signal)
+  async kill(): Promise<void> {
+    await this.signal('SIGKILL')
+  }
+
+  /** Resolves with the exit code, or the signal that ended it. */
+  async signal(name: NodeJS.Signals): Promise<unknown> {
+    this.child.kill(name)
     return await this.ended
   }
 

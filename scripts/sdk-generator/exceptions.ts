@@ -129,6 +129,7 @@ const tasks: Readonly<Record<string, View>> = {
   InFlightAttempt: { output: 'InFlightAttempt', fields: { leaseToken: token } },
   AttemptError: { output: 'AttemptError', fields: { kind: { ...text, always: true } } },
   Attempt: { output: 'Attempt', fields: { leaseToken: token, outcome: text } },
+  LogLine: { output: 'LogLine', fields: { level: always } },
   DeadLetter: {
     output: 'DeadLetter',
     fields: { task: always, reason: { ...text, always: true }, deadLetterTime: 'since' },

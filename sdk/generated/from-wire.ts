@@ -56,6 +56,7 @@ import type {
   LatePeriod,
   LateTasksCondition,
   Limit,
+  LogLine,
   MatchingTime,
   MessageOfTask,
   MissedRunsCondition,
@@ -359,6 +360,16 @@ export function attemptOf(wire: MessageOutputs['Attempt']): Attempt {
     progress: wire.progress,
     done: wire.done,
     total: wire.total,
+  }
+}
+
+export function logLineOf(wire: MessageOutputs['LogLine']): LogLine {
+  return {
+    lineNumber: wire.lineNumber,
+    time: dateOf(wire.time),
+    level: shortName('LOG_LEVEL_', wire.level),
+    message: wire.message,
+    attemptNumber: wire.attemptNumber,
   }
 }
 

@@ -1651,6 +1651,27 @@ export interface Attempt {
   readonly total: number
 }
 
+/**
+ * A line that a handler has logged. An attempt keeps its last 200 lines and 16,384 characters;
+ * once another attempt has ended, 2,048 characters. A snoozed attempt leaves no record, and so no
+ * log.
+ */
+export interface LogLine {
+  /**
+   * Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice is
+   * kept once; a gap shows where lines were dropped. 0: the next number.
+   */
+  readonly lineNumber: number
+  /** When it was written, by the worker's clock. Unset: when it arrived. */
+  readonly time: Date | undefined
+  /** Default INFO. */
+  readonly level: LogLevel
+  /** At most 2,048 characters; truncated, not refused. */
+  readonly message: string
+  /** The attempt that wrote it. */
+  readonly attemptNumber: number
+}
+
 /** A FAILED task of a queue, with the details of its failure. */
 export interface DeadLetter {
   /** The task, in the view asked for. */
@@ -3283,6 +3304,17 @@ export type AttemptOutcome =
   | 'SNOOZED'
   /** The executor gave it back before it started; this does not count as an attempt. */
   | 'RELEASED'
+
+/** How much a line of a log matters. */
+export type LogLevel =
+  /** Detail for those who look for a fault. */
+  | 'DEBUG'
+  /** The normal course. */
+  | 'INFO'
+  /** Something is odd, and the work goes on. */
+  | 'WARNING'
+  /** Something failed. */
+  | 'ERROR'
 
 /** The state of a queue. */
 export type QueueState =

@@ -5,14 +5,12 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type Program, runJobConformance } from '../../clients/conformance/jobs/suite.ts'
 
-const clients = join(import.meta.dirname, '../../clients')
-
 /** Undefined: its tools are missing, and it has skipped its test. */
 type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
 
 const languages: Readonly<Record<string, Prepare>> = {
   typescript() {
-    const args = [join(clients, 'conformance/jobs/typescript-program.ts')]
+    const args = [join(import.meta.dirname, '../../clients/conformance/jobs/typescript-program.ts')]
     return Promise.resolve({ command: process.execPath, args, protocol: 'grpc' })
   },
 }

@@ -103,7 +103,7 @@ async function runWorker(t: TestContext, own: Producer, stage: Stage): Promise<v
   await t.test('finishes its job after SIGTERM, and exits with 0', async () => {
     const taskId = await own.enqueue('report', { millis: 2_500 })
     await own.ask('watch', 'report', { taskId, lines: 2 })
-    assert.equal(await within(waitMsMax, 'the exit', worker.kill('SIGTERM')), 0)
+    assert.equal(await within(waitMsMax, 'the exit', worker.signal('SIGTERM')), 0)
     const { state, attemptCount } = await admin.getTask(taskId)
     assert.deepEqual([state, attemptCount], ['COMPLETED', 1])
   })

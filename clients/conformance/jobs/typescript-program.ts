@@ -8,21 +8,17 @@ import type { Job, SchedulerError } from '#sdk'
 
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
 
-const time = z.iso.datetime({ offset: true }).transform((text) => new Date(text))
-
 const jobs = [
   job('add', { input: z.object({ a: z.int(), b: z.int() }), run: ({ a, b }) => ({ sum: a + b }) }),
   job('later', {
-    input: z.object({ at: time }),
-    output: z.object({ at: z.coerce.date() }),
+    input: z.object({ at: z.date() }),
+    output: z.object({ at: z.date() }),
     run: ({ at }) => ({ at: new Date(at.getTime() + 3_600_000) }),
   }),
   job('repeat', { input: z.object({ count: z.int() }), run: ({ count }) => 'x'.repeat(count) }),
   job('ping', {
-    schedule: {
-      monthly: { day: 31, at: '09:00', shortMonths: 'last-day' },
-      timeZone: 'Europe/Berlin',
-    },
+    monthly: { day: 31, at: '09:00', shortMonths: 'last-day' },
+    timeZone: 'Europe/Berlin',
     run: () => {},
   }),
   job('charge', {
@@ -78,7 +74,7 @@ interface Command {
   readonly timeZone: string
 }
 
-type Named = Job<unknown, unknown, unknown, unknown>
+type Named = Job<string, unknown>
 
 const operations = {
   async enqueue(named: Named, { input, taskId: id, ifExists, inMs, labels }: Command) {
@@ -132,5 +128,5 @@ else {
       (error: SchedulerError) => write({ id: command.id, error: errorOf(error) }),
     )
   }
-  await app.close()
+  app.close()
 }

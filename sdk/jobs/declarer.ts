@@ -1,0 +1,93 @@
+// Tells the cluster which queues and schedules an application's code has. When a change is safe is
+// for the server to decide (RESOURCE-8); this only asks, and says what happened.
+
+import { createHash } from 'node:crypto'
+import type { SchedulerClient } from '../client.ts'
+import { changeOf, type ResourceChange } from '../config-client.ts'
+import type { LogLevel, QueueSettings } from '../generated/types.ts'
+import type { CallOptions } from '../options.ts'
+import { wireQueueOf } from '../queue-client.ts'
+import type { Resource } from '../resource-parts.ts'
+import { wireScheduleOf } from '../schedule-codec.ts'
+import { hasSchedule } from './job-options.ts'
+import type { Job } from './job.ts'
+
+export type ApplicationLog = (level: LogLevel, message: string) => void
+
+export interface DeclareResult {
+  /** What was done, or failed. What was as declared already is left out. */
+  readonly changes: readonly ResourceChange[]
+  /** The changes and removals that wait until no worker of another revision is left. */
+  readonly deferred: readonly ResourceChange[]
+}
+
+export interface Declarable {
+  readonly name: string
+  readonly jobs: readonly Job[]
+  readonly queues: Readonly<Record<string, QueueSettings>>
+}
+
+export class Declarer {
+  /** The same in all instances that declare the same. */
+  readonly revision: string
+  private readonly application: string
+  private readonly resources: Resource[]
+  /** What the last declaration logged, which the next one would mostly repeat. */
+  private said = new Set<string>()
+
+  private constructor(application: string, resources: Resource[]) {
+    this.application = application
+    this.resources = resources
+    const json = JSON.stringify(resources)
+    this.revision = createHash('sha256').update(json).digest('hex').slice(0, 16)
+  }
+
+  static async of({ name, jobs, queues }: Declarable): Promise<Declarer> {
+    const queueIds = new Set([...jobs.map(({ queue }) => queue), ...Object.keys(queues)])
+    const resources: Resource[] = [...queueIds].sort().map((queueId) => {
+      const settings = Object.hasOwn(queues, queueId) ? queues[queueId] : undefined
+      return { queue: { ...(settings && wireQueueOf(settings).queue), queueId } }
+    })
+    for (const job of jobs.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      const declaration = job['declaration']
+      if (!hasSchedule(declaration)) continue
+      const [id, input] = [`${name}:${job.name}`, declaration.scheduleInput]
+      const schedule = await job['scheduleOf'](id, declaration, input, 'scheduleInput')
+      resources.push({ schedule: wireScheduleOf(schedule) })
+    }
+    return new Declarer(name, resources)
+  }
+
+  async declare(
+    client: SchedulerClient,
+    log: ApplicationLog,
+    options: CallOptions = {},
+  ): Promise<DeclareResult> {
+    const { application, revision, resources } = this
+    const request = { namespace: client['namespace'], application, revision, resources }
+    const answer = await client.call('DeclareApplication', request, options)
+    const [changes, deferred] = [answer.changes.map(changeOf), answer.deferred.map(changeOf)]
+    const lines = [
+      ...changes.flatMap(linesOf),
+      ...deferred.map((change): Line => {
+        return ['INFO', `waits to ${actionOf(change)} until workers of other revisions have gone`]
+      }),
+    ]
+    for (const [level, text] of lines) if (!this.said.has(text)) log(level, text)
+    this.said = new Set(lines.map(([, text]) => text))
+    return { changes, deferred }
+  }
+}
+
+type Line = readonly [LogLevel, string]
+
+const nameOf = ({ kind, id }: ResourceChange): string => `the ${kind.toLowerCase()} ${id}`
+const actionOf = (one: ResourceChange): string => `${one.action.toLowerCase()} ${nameOf(one)}`
+
+function linesOf(change: ResourceChange): Line[] {
+  const { action, error, warnings } = change
+  const lines = warnings.map((warning): Line => ['WARNING', `${nameOf(change)}: ${warning}`])
+  if (error !== undefined) lines.unshift(['ERROR', `could not ${actionOf(change)}: ${error}`])
+  else if (action !== 'NONE') lines.unshift(['INFO', `${action.toLowerCase()}d ${nameOf(change)}`])
+  return lines
+}

@@ -1,0 +1,262 @@
+// A job: a name, the types of input and result, and a policy. This is its producer's side, which
+// makes ordinary tasks and schedules of it.
+
+import { apiLimits, namePatterns, shown } from '../../proto/index.ts'
+import type { SchedulerClient } from '../client.ts'
+import { invalidArgument, SchedulerError } from '../errors.ts'
+import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
+import { withoutUnset } from '../wire-values.ts'
+import { type HandleOwner, JobHandle } from './job-handle.ts'
+import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
+import { hasSchedule, msIn, policyOf, scheduleSettingsOf, taskOptionsOf } from './job-options.ts'
+import type { EnqueueOptions, FailureHandler, JobBatch, JobContext } from './job-types.ts'
+import type { JobItem, JobScheduleOptions, JobSettings } from './job-types.ts'
+import { violationsText, write } from './json-values.ts'
+import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
+
+/** What a job needs of its application. */
+export interface JobOwner {
+  readonly name: string
+  readonly client: SchedulerClient
+}
+
+export const failureHandlerOf = (job: string): string => `${job}:failure`
+
+/**
+ * Producers give a `Given` and get a `Result`. `Missing` is the handlers that the declaration left
+ * for `app.work({ handlers })` to give; `unknown` if there are none.
+ */
+export class Job<Name extends string = string, Given = never, Result = unknown, Missing = unknown> {
+  readonly name: Name
+  readonly queue: string
+  /** Only a type; see {@link Implementation}. */
+  declare readonly '~missing'?: Missing
+  private readonly declaration: Declaration
+  private readonly template: TaskInput
+  private readonly handles: HandleOwner
+  private owner: JobOwner | undefined
+
+  constructor(name: Name, declaration: Declaration) {
+    checkJob(name, declaration)
+    const { queue, atMostOnce, onFailure, hasFailureHandler, output } = declaration
+    this.name = name
+    this.queue = queue || 'default'
+    this.declaration = declaration
+    const callback: CallbackInput = {
+      events: ['DEAD_LETTER', 'MISSED'],
+      worker: { handler: failureHandlerOf(name) },
+      includePayload: true,
+    }
+    this.template = withoutUnset<TaskInput>({
+      ...policyOf(declaration),
+      worker: { handler: name },
+      queue,
+      deliveryGuarantee: atMostOnce ? 'AT_MOST_ONCE' : undefined,
+      callbacks: onFailure || hasFailureHandler ? [callback] : undefined,
+    })
+    this.handles = { name, output, client: () => this.client() }
+  }
+
+  /** Checks the input, and resolves once the job is stored. */
+  async enqueue(input: Given, options?: EnqueueOptions): Promise<JobHandle<Result>> {
+    const { taskId } = await this.client().submitTask(await this.taskOf(input, options, 'input'))
+    return this.handle(taskId)
+  }
+
+  /**
+   * Checks all inputs before it sends any. If the server refuses some, the others are stored, and
+   * the error's `violations` name each that it refused.
+   */
+  async enqueueMany(
+    inputs: readonly Given[],
+    options?: Omit<EnqueueOptions, 'id'> | ((input: Given, index: number) => EnqueueOptions),
+  ): Promise<JobHandle<Result>[]> {
+    if (!Array.isArray(inputs as unknown)) throw invalidArgument('inputs', 'must be a list')
+    if (typeof options === 'object' && 'id' in options) {
+      throw invalidArgument('id', 'names one job: give a function that returns the options of each')
+    }
+    const tasks = inputs.map(async (input, at) => {
+      const own = typeof options === 'function' ? options(input, at) : options
+      return await this.taskOf(input, own, `inputs[${at}]`)
+    })
+    const all = await Promise.all(tasks)
+    const results = await this.client().batchCreateTasks(all)
+    const violations = results.flatMap(({ error }, at) =>
+      error ? { field: `inputs[${at}]`, description: error.message } : [],
+    )
+    const cause = results.find(({ error }) => error)?.error
+    if (cause === undefined) return results.map(({ taskId }) => this.handle(taskId))
+    const count = `${violations.length} of ${inputs.length} jobs were not confirmed`
+    const message = `${count}: ${violationsText(violations)}`
+    throw new SchedulerError(cause.code, message, { tryAgain: 'no', violations, cause })
+  }
+
+  /** The task that `enqueue` would create, as for the outbox's `enqueueTasks`. */
+  toTask(input: Given, options?: EnqueueOptions): Promise<TaskInput> {
+    return this.taskOf(input, options, 'input')
+  }
+
+  handle(id: string): JobHandle<Result> {
+    return new JobHandle(this.handles, id)
+  }
+
+  /** Creates or replaces a schedule of this job, as for one customer. No deploy removes it. */
+  async schedule(id: string, when: JobScheduleOptions, input: Given): Promise<void> {
+    checkScheduleOptions(when, '')
+    await this.client().schedules.apply(await this.scheduleOf(id, when, input, 'input'))
+  }
+
+  /** Deletes that schedule, if it is there. With `cancelRuns`, its unfinished runs end too. */
+  async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<void> {
+    const cancelTasks = options.cancelRuns ?? false
+    await this.client().schedules.delete(id, { allowMissing: true, cancelTasks })
+  }
+
+  private async scheduleOf(
+    scheduleId: string,
+    when: JobScheduleOptions,
+    input: unknown,
+    field: string,
+  ): Promise<ScheduleInput & { readonly scheduleId: string }> {
+    const { labels = {} } = when
+    const task = await this.taskOf(input, { labels }, field)
+    return { ...scheduleSettingsOf(when), scheduleId, labels, task }
+  }
+
+  private async taskOf(
+    input: unknown,
+    options: EnqueueOptions | undefined,
+    root: string,
+  ): Promise<TaskInput> {
+    const own = options && taskOptionsOf(options)
+    const checked = await write(input, this.declaration.input)
+    if (!checked.ok) {
+      const violations = checked.violations.map(({ field, description }) => ({
+        field: `${root}${/^[^[]/.test(field) ? '.' : ''}${field}`,
+        description,
+      }))
+      const message = `the input does not fit the job ${this.name}: ${violationsText(violations)}`
+      throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
+    }
+    const { concurrencyKey: key = '' } = this.declaration
+    const concurrencyKey = typeof key === 'string' ? key : key(checked.value)
+    const contentType = checked.json === '' ? '' : 'application/json'
+    const task = { ...this.template, payload: checked.json, contentType, concurrencyKey, ...own }
+    if (own?.callbacks === undefined) return task
+    return { ...task, callbacks: [...own.callbacks, ...(this.template.callbacks ?? [])] }
+  }
+
+  private client(): SchedulerClient {
+    if (this.owner !== undefined) return this.owner.client
+    const mend = 'list it in application({ name, jobs }), and import that module first'
+    throw invalidArgument('job', `${this.name} belongs to no application: ${mend}`)
+  }
+}
+
+function checkJob(name: string, declaration: Declaration): void {
+  const isName = (text: string): boolean => namePatterns.handler.test(text)
+  if (typeof name !== 'string' || !isName(name) || !isName(failureHandlerOf(name))) {
+    throw invalidArgument('name', `${shown(name)} must be 1 to 120 of [A-Za-z0-9_.:~-]`)
+  }
+  if (name.endsWith(failureHandlerOf(''))) {
+    throw invalidArgument('name', `${shown(name)} is that of a failure handler: choose another`)
+  }
+  checkDeclaration(declaration, name)
+  if (hasSchedule(declaration)) scheduleSettingsOf(declaration)
+  const { batch, once, timeout = apiLimits.attemptTimeoutMsDefault } = declaration
+  if (batch === undefined) return
+  if (once) throw invalidArgument(`${name}.once`, 'is a transaction for one job: not with batch')
+  if (msIn(batch.wait, `${name}.batch.wait`) >= msIn(timeout, 'timeout')) {
+    const why = 'counts towards the timeout, and leaves no time to run: give a longer timeout'
+    throw invalidArgument(`${name}.batch.wait`, why)
+  }
+}
+
+// ---- from a declaration to its types
+
+type Schema = StandardSchema | undefined
+type Awaitable<T> = T | Promise<T>
+
+/** Stands for the return type of a handler that was not given. */
+interface NotGiven {
+  readonly '~notGiven': true
+}
+
+type IsGiven<Returned> = 0 extends 1 & Returned
+  ? true
+  : [Returned, NotGiven] extends [NotGiven, Returned]
+    ? false
+    : true
+
+/** Without a schema, the type of the handler's parameter decides. */
+type InputFor<In, Plain> = In extends StandardSchema ? OutputOf<In> : Plain
+type GivenFor<In, Plain> = In extends StandardSchema ? InputOf<In> : KeptByJson<Plain>
+
+type Run<Input, Out, Returned, Transaction> = (
+  input: Input,
+  context: JobContext<Transaction>,
+) => Out extends StandardSchema ? Awaitable<InputOf<Out>> : Returned
+
+type RunBatch<Input, Out, Returned> = (
+  items: readonly JobItem<Input>[],
+) => Out extends StandardSchema ? Awaitable<readonly (InputOf<Out> | Error)[]> : Returned
+
+type ResultFor<Out, Returned, Batch> = Out extends StandardSchema
+  ? OutputOf<Out>
+  : IsGiven<Returned> extends false
+    ? unknown
+    : AfterJson<Batch extends JobBatch ? ItemOf<Awaited<Returned>> : Awaited<Returned>>
+
+type ItemOf<List> = List extends readonly (infer Item)[] ? Exclude<Item, Error> : never
+
+type MissingRun<Input, Out, Batch, Transaction> = Batch extends JobBatch
+  ? { readonly runBatch: RunBatch<Input, Out, Awaitable<readonly unknown[]>> }
+  : { readonly run: Run<Input, Out, unknown, Transaction> }
+
+/** The handlers that a job's declaration leaves open: `Implementation<typeof charge>`. */
+export type Implementation<J extends Job> = Required<J>['~missing']
+
+/**
+ * Declares a job. Give its handlers here, or to `app.work({ handlers })` if producers should not
+ * import them. It can be enqueued once an `application` lists it.
+ */
+export function job<
+  Name extends string,
+  In extends Schema = undefined,
+  Out extends Schema = undefined,
+  Plain = void,
+  Returned = NotGiven,
+  Transaction = undefined,
+  Batch extends JobBatch | undefined = undefined,
+  HasFailureHandler extends boolean = false,
+>(
+  name: Name,
+  options?: JobSettings<NoInfer<GivenFor<In, Plain>>, NoInfer<InputFor<In, Plain>>, Transaction> & {
+    /** Checked by `enqueue`, and again before the handler. Any Standard Schema. */
+    readonly input?: In
+    /** Checked after the handler, and again by `result`. Default: the handler's type, as JSON. */
+    readonly output?: Out
+    readonly run?: Run<InputFor<In, Plain>, Out, Returned, Transaction>
+    readonly batch?: Batch
+    /** With `batch`, instead of `run`: returns one result or error for each item, in order. */
+    readonly runBatch?: RunBatch<InputFor<In, Plain>, Out, Returned>
+    /** Runs when the job has failed for good, has expired, or was skipped by its schedule. */
+    readonly onFailure?: FailureHandler<NoInfer<InputFor<In, Plain>>>
+    /** Says that `onFailure` is given elsewhere. */
+    readonly hasFailureHandler?: HasFailureHandler
+  },
+): NoInfer<
+  Job<
+    Name,
+    GivenFor<In, Plain>,
+    ResultFor<Out, Returned, Batch>,
+    (IsGiven<Returned> extends true
+      ? unknown
+      : MissingRun<InputFor<In, Plain>, Out, Batch, Transaction>) &
+      (HasFailureHandler extends true
+        ? { readonly onFailure: FailureHandler<InputFor<In, Plain>> }
+        : unknown)
+  >
+> {
+  return new Job(name, (options ?? {}) as Declaration)
+}

@@ -1,0 +1,142 @@
+// How a job's input and result travel: as JSON of the form that the schema accepts.
+//   CLIENT-22. The sender checks what the receiver will read, not what it was given. So a value
+//       that JSON cannot carry is refused where it was written, and no transform runs twice on it.
+
+import type { FieldViolation } from '../errors.ts'
+import type { Issue, StandardSchema } from './standard-schema.ts'
+
+export type Checked =
+  /** `value` is in the schema's output form. `json` is empty for no value. */
+  | { readonly ok: true; readonly value: unknown; readonly json: string }
+  /** `field` is empty for the value as a whole. */
+  | { readonly ok: false; readonly violations: readonly FieldViolation[] }
+
+const refused = (field: string, description: string): Checked => ({
+  ok: false,
+  violations: [{ field, description }],
+})
+
+export function write(
+  given: unknown,
+  schema: StandardSchema | undefined,
+): Checked | Promise<Checked> {
+  const lost = lostInJson(given, 0)
+  if (lost !== undefined) return refused(fieldOf(lost.path), `${lost.what}, which JSON cannot hold`)
+  const json = JSON.stringify(given) ?? ''
+  return schema === undefined ? { ok: true, value: given, json } : read(json, schema)
+}
+
+export async function read(json: string, schema: StandardSchema | undefined): Promise<Checked> {
+  const root: { value?: unknown } = {}
+  try {
+    if (json !== '') root.value = JSON.parse(json)
+  } catch (error) {
+    return refused('', `it is not JSON (${(error as Error).message})`)
+  }
+  if (schema === undefined) return { ok: true, value: root.value, json }
+  const standard = schema['~standard']
+  let result = await standard.validate(root.value)
+  if (result.issues === undefined) return { ok: true, value: result.value, json }
+  let { issues } = result
+  // A schema that stops at its first issue needs a round for each Date.
+  while (result.issues !== undefined && reviveDates(root, result.issues)) {
+    result = await standard.validate(root.value)
+    // A text that is no better as a Date keeps its own complaint.
+    const earlier = issues
+    issues = (result.issues ?? []).map((one) => earlier.find(isAtPathOf(one)) ?? one)
+  }
+  for (const other of isNothing(root.value) ? [undefined, {}] : []) {
+    if (result.issues !== undefined) result = await standard.validate(other)
+  }
+  if (result.issues === undefined) return { ok: true, value: result.value, json }
+  const violations = issues.map((one) => ({
+    field: fieldOf(keysOf(one)),
+    description: one.message,
+  }))
+  return { ok: false, violations }
+}
+
+/** As `items[2].price: must be positive`. */
+export function violationsText(violations: readonly FieldViolation[]): string {
+  const shown = violations.slice(0, 5)
+  const texts = shown.map(({ field, description }) => `${field && `${field}: `}${description}`)
+  const more = violations.length - shown.length
+  return texts.join('; ') + (more > 0 ? `; and ${more} more` : '')
+}
+
+/** Languages differ in how they write "no input". */
+const isNothing = (value: unknown): boolean => value == null || JSON.stringify(value) === '{}'
+
+const keysOf = ({ path = [] }: Issue): PropertyKey[] =>
+  path.map((step) => (typeof step === 'object' ? step.key : step))
+
+const isAtPathOf = (issue: Issue) => (other: Issue) =>
+  fieldOf(keysOf(issue)) === fieldOf(keysOf(other))
+
+function fieldOf(keys: readonly PropertyKey[]): string {
+  const steps = keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
+  return steps.join('').replace(/^\./, '')
+}
+
+type Holder = Record<PropertyKey, unknown>
+
+const isHolder = (value: unknown): value is Holder => typeof value === 'object' && value !== null
+
+const rfc3339 = /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?$/
+
+/**
+ * Turns the times that the schema has refused as text into Dates, and says whether there were any.
+ * The standard has no way to ask a schema where it wants a Date, but its issues tell.
+ */
+function reviveDates(root: Holder, issues: readonly Issue[]): boolean {
+  let count = 0
+  const revive = (holder: Holder, key: PropertyKey, depth: number): void => {
+    const value = holder[key]
+    if (typeof value === 'string' && rfc3339.test(value) && !Number.isNaN(Date.parse(value))) {
+      holder[key] = new Date(value)
+      count += 1
+    } else if (isHolder(value) && depth < depthMax) {
+      // The issue of a union names the union, and not the field inside.
+      for (const inner of Object.keys(value)) revive(value, inner, depth + 1)
+    }
+  }
+  for (const issue of issues) {
+    const keys = ['value', ...keysOf(issue)]
+    const last = keys.pop() as PropertyKey
+    const holder = keys.reduce<unknown>((at, key) => (isHolder(at) ? at[key] : undefined), root)
+    if (isHolder(holder) && Object.hasOwn(holder, last)) revive(holder, last, 0)
+  }
+  return count > 0
+}
+
+const depthMax = 100
+
+interface Loss {
+  readonly path: PropertyKey[]
+  readonly what: string
+}
+
+/** The first value that `JSON.stringify` would refuse, or turn into `null` or `{}` in silence. */
+function lostInJson(value: unknown, depth: number): Loss | undefined {
+  const what = depth > depthMax ? 'is circular or too deep' : whatIsLost(value)
+  if (what !== undefined) return { path: [], what }
+  if (!isHolder(value) || 'toJSON' in value) return undefined
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+    const loss = lostInJson(value[key], depth + 1)
+    if (loss === undefined) continue
+    // The path into a circle has no end.
+    if (loss.path.unshift(key) > 8) loss.path.pop()
+    return loss
+  }
+  return undefined
+}
+
+function whatIsLost(value: unknown): string | undefined {
+  const type = typeof value
+  if (type === 'number') return Number.isFinite(value) ? undefined : `is ${String(value)}`
+  if (type === 'bigint' || type === 'function' || type === 'symbol') return `is a ${type}`
+  if (!isHolder(value) || Array.isArray(value)) return undefined
+  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  if (kind === 'Date') return Number.isNaN(Number(value)) ? 'is an invalid Date' : undefined
+  return kind === 'Object' || 'toJSON' in value ? undefined : `is of the class ${kind}`
+}

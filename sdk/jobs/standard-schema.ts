@@ -1,0 +1,44 @@
+// The part of Standard Schema (standardschema.dev) that jobs use. zod, valibot and others implement
+// it, so the client depends on none of them.
+
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1
+    readonly vendor: string
+    readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined
+  }
+}
+
+export type Validation<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] }
+
+export interface Issue {
+  readonly message: string
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
+}
+
+/** What a schema accepts: before defaults and transforms. */
+export type InputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['input']
+export type OutputOf<S extends StandardSchema> = NonNullable<S['~standard']['types']>['output']
+
+/** What is left of a value after `JSON.stringify` and `JSON.parse`: a Date becomes a string. */
+export type AfterJson<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends string | number | boolean | null | undefined | void
+    ? T
+    : T extends object
+      ? { [Key in keyof T]: AfterJson<T[Key]> }
+      : T
+
+/** T, unless JSON would change it, which only a schema can undo. */
+export type KeptByJson<T> = [AfterJson<T>] extends [T]
+  ? T
+  : { readonly 'JSON changes this type, so the job needs a schema': never }
+
+/** Gives a job the type of its input or output without a schema. Nothing is checked at run time. */
+export function unchecked<T>(): StandardSchema<KeptByJson<T>, T> {
+  const validate = (value: unknown): Validation<T> => ({ value: value as T })
+  return { '~standard': { version: 1, vendor: 'schedd', validate } }
+}

@@ -1,0 +1,52 @@
+// Reads and follows what a task's handler has logged.
+
+import type { Calls } from './calls.ts'
+import type { NamespaceOptions } from './client-types.ts'
+import { answered } from './errors.ts'
+import { logLineOf, taskOf } from './generated/from-wire.ts'
+import type { LogLine, Task } from './generated/types.ts'
+import { persistently } from './retries.ts'
+import { wireDuration } from './wire-values.ts'
+
+export interface TaskLogOptions extends NamespaceOptions {
+  /** Of an earlier answer: only later lines are returned. */
+  readonly cursor?: string
+}
+
+export interface TaskLog {
+  /** Oldest first. */
+  readonly lines: readonly LogLine[]
+  readonly cursor: string
+  /** Its `inFlightAttempt` has the progress. */
+  readonly task: Task
+  /** The task has ended: no more lines will come. */
+  readonly ended: boolean
+}
+
+/** One long poll stays well within the timeout of an attempt. */
+const pollMs = 3_000
+
+export async function readTaskLog(
+  calls: Calls,
+  taskId: string,
+  options: TaskLogOptions,
+  waitMs = 0,
+): Promise<TaskLog> {
+  const wait = wireDuration(waitMs, 'waitMs')
+  const request = { ...calls.scope(options), taskId, cursor: options.cursor ?? '', wait }
+  const { lines, cursor, task, ended } = await calls.call('GetTaskLog', request, options)
+  return { lines: lines.map(logLineOf), cursor, task: taskOf(answered(task, 'GetTaskLog')), ended }
+}
+
+export async function* followTaskLog(
+  calls: Calls,
+  taskId: string,
+  options: TaskLogOptions,
+): AsyncGenerator<TaskLog, void, undefined> {
+  for (let cursor = options.cursor ?? '', ended = false; !ended; ) {
+    const read = (): Promise<TaskLog> => readTaskLog(calls, taskId, { ...options, cursor }, pollMs)
+    const log = await persistently(read, { signal: options.signal })
+    if (log.cursor !== cursor || log.ended) yield log
+    ;({ cursor, ended } = log)
+  }
+}

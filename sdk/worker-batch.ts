@@ -1,0 +1,93 @@
+// Handlers that take many tasks at once. To the worker each task stays an attempt of its own, with
+// its lease, timeout and signal; only the call is shared.
+
+import { invalidArgument } from './errors.ts'
+import { elsewhere, shape, whole } from './shape.ts'
+import type { HandlerTraits } from './worker-attempt.ts'
+import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
+
+export interface BatchItem<Payload = unknown> {
+  readonly task: WorkerTask<Payload>
+  readonly context: WorkerContext
+}
+
+export interface BatchOptions {
+  /** The most tasks in one call. The worker's `concurrency` has to be at least this. */
+  readonly size: number
+  /** How long the first task waits for more. It counts towards the task's timeout. */
+  readonly waitMs: number
+}
+
+/** One result or error for each item, in their order. A throw fails them all. */
+export type BatchHandler<Payload = unknown, Result = unknown> = (
+  items: readonly BatchItem<Payload>[],
+) => Promise<readonly (Result | Error)[]> | readonly (Result | Error)[]
+
+interface Waiting<Payload> extends BatchItem<Payload> {
+  readonly settle: (outcome: unknown) => void
+  readonly leave: () => void
+}
+
+const waitMsMax = 86_400_000
+
+/** Makes a worker's handler of one that takes up to `size` tasks, each with its own outcome. */
+export function batched<Payload = unknown, Result = unknown>(
+  handler: BatchHandler<Payload, Result>,
+  options: BatchOptions,
+): WorkerHandler<Payload, Result> {
+  checkBatch(options)
+  const waiting = new Set<Waiting<Payload>>()
+  let timer: NodeJS.Timeout | undefined
+  const flush = (): void => {
+    clearTimeout(timer)
+    const batch = [...waiting]
+    waiting.clear()
+    for (const { context, leave } of batch) context.signal.removeEventListener('abort', leave)
+    if (batch.length > 0) void runBatch(handler, batch)
+  }
+  const collect: WorkerHandler<Payload, Result> = (task, context) =>
+    new Promise<Result>((resolve, reject) => {
+      context.signal.throwIfAborted()
+      const settle = (outcome: unknown): void =>
+        outcome instanceof Error ? reject(outcome) : resolve(outcome as Result)
+      const leave = (): void => {
+        waiting.delete(item)
+        if (waiting.size === 0) clearTimeout(timer)
+        settle(context.signal.reason)
+      }
+      const item = { task, context, settle, leave }
+      context.signal.addEventListener('abort', leave)
+      waiting.add(item)
+      if (waiting.size >= options.size) flush()
+      else if (waiting.size === 1) timer = setTimeout(flush, options.waitMs)
+    })
+  return Object.assign(collect, { batch: { size: options.size, flush } } satisfies HandlerTraits)
+}
+
+async function runBatch<Payload>(
+  handler: BatchHandler<Payload>,
+  batch: readonly Waiting<Payload>[],
+): Promise<void> {
+  try {
+    const outcomes: unknown = await handler(batch.map(({ task, context }) => ({ task, context })))
+    if (!Array.isArray(outcomes) || outcomes.length !== batch.length) {
+      const what = Array.isArray(outcomes) ? `a list of ${outcomes.length}` : 'no list'
+      const mend = 'return one result or error for each, in their order'
+      throw new Error(`the batch handler returned ${what} for ${batch.length} tasks: ${mend}`)
+    }
+    for (const [at, { settle }] of batch.entries()) settle(outcomes[at])
+  } catch (thrown) {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown))
+    for (const { settle } of batch) settle(error)
+  }
+}
+
+const checkNames = shape<BatchOptions>({ size: whole, waitMs: elsewhere })
+
+function checkBatch(options: BatchOptions): void {
+  checkNames(options, '')
+  if (!(options.size >= 1)) throw invalidArgument('size', 'must be 1 or more')
+  if (!(options.waitMs >= 0 && options.waitMs <= waitMsMax)) {
+    throw invalidArgument('waitMs', `must be 0 to ${waitMsMax}`)
+  }
+}

@@ -1,0 +1,146 @@
+// The log and the progress of one attempt, until a node has them.
+//   CLIENT-21. A line stays buffered until a node has confirmed it, or newer lines need its room.
+//       Its number makes sending it again harmless.
+
+import { inspect } from 'node:util'
+import type { MessageInputs } from '../proto/index.ts'
+import { wallMs } from './base/clock.ts'
+import { cutText } from './base/handler-result.ts'
+import type { LogLevel } from './generated/types.ts'
+import { wireTime } from './wire-values.ts'
+import type { Log, LogFields, Progress } from './worker-types.ts'
+
+type Report = MessageInputs['AttemptProgress']
+type Line = MessageInputs['LogLine'] & { readonly lineNumber: number; readonly message: string }
+
+/** The server keeps no more than this. */
+const linesMax = 200
+const logCharsMax = 16_384
+const lineCharsMax = 2_048
+const progressBytesMax = 1_024
+
+/** A handler that ends sooner sends everything with its outcome, which costs no write. */
+const firstReportMs = 200
+const reportEveryMs = 1_000
+
+export class AttemptOutput {
+  /** Returns false if there is no stream. */
+  private readonly send: (report: Report) => boolean
+  private lines: Line[] = []
+  private lineCount = 0
+  private chars = 0
+  private progress = { progress: '', done: 0, total: 0 }
+  private hasNews = false
+  /** The last line of the report in flight. Undefined: none is in flight. */
+  private sentThrough: number | undefined
+  private timer: NodeJS.Timeout | undefined
+  private delayMs = firstReportMs
+  private isUrgent = false
+  private isClosed = false
+
+  constructor(send: (report: Report) => boolean) {
+    this.send = send
+  }
+
+  write(level: LogLevel, text: string): void {
+    if (this.isClosed) return
+    this.lineCount += 1
+    const message = text.slice(0, lineCharsMax).toWellFormed()
+    const time = wireTime(new Date(wallMs()), 'time')
+    this.lines.push({ lineNumber: this.lineCount, time, level: `LOG_LEVEL_${level}`, message })
+    this.chars += message.length
+    while (this.lines.length > linesMax || this.chars > logCharsMax) this.dropOldest()
+    this.changed()
+  }
+
+  /** An urgent report waits only for the one in flight. */
+  setProgress(given: Progress | undefined, isUrgent = false): void {
+    if (this.isClosed) return
+    const { done, total, message = '' } = given ?? {}
+    const progress = cutText(textOf(message), progressBytesMax)
+    this.progress = { progress, done: countOf(done), total: countOf(total) }
+    this.isUrgent ||= isUrgent
+    this.changed()
+  }
+
+  /** The report in flight has been answered, or was lost with its stream. */
+  settle(isStored: boolean): void {
+    const { sentThrough } = this
+    if (sentThrough === undefined) return
+    this.sentThrough = undefined
+    while (isStored && (this.lines[0]?.lineNumber ?? Infinity) <= sentThrough) this.dropOldest()
+    if (!this.isClosed && (this.hasNews || !isStored)) this.changed()
+  }
+
+  /** The handler has ended: what is left goes with its outcome. */
+  close(): void {
+    this.isClosed = true
+    clearTimeout(this.timer)
+  }
+
+  get unconfirmed(): Report {
+    return { ...this.progress, log: [...this.lines] }
+  }
+
+  private dropOldest(): void {
+    this.chars -= this.lines.shift()?.message.length ?? 0
+  }
+
+  private changed(): void {
+    this.hasNews = true
+    if (this.sentThrough !== undefined) return
+    if (this.isUrgent) this.flush()
+    else this.timer ??= setTimeout(() => this.flush(), this.delayMs).unref()
+  }
+
+  private flush(): void {
+    clearTimeout(this.timer)
+    this.timer = undefined
+    this.delayMs = reportEveryMs
+    this.hasNews = false
+    this.isUrgent = false
+    this.sentThrough = this.lineCount
+    if (!this.send(this.unconfirmed)) this.settle(false)
+  }
+}
+
+const countOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
+
+/** `output` is called at the first line, so that a silent handler costs nothing. */
+export function logOf(output: () => AttemptOutput): Log {
+  return {
+    debug: (message, fields) => output().write('DEBUG', lineOf(message, fields)),
+    info: (message, fields) => output().write('INFO', lineOf(message, fields)),
+    warning: (message, fields) => output().write('WARNING', lineOf(message, fields)),
+    error: (message, fields) => output().write('ERROR', lineOf(message, fields)),
+  }
+}
+
+function lineOf(message: unknown, fields: LogFields | undefined): string {
+  const text = textOf(message)
+  if (fields === undefined) return text
+  // As in `log.error('failed', error)`.
+  if (typeof fields !== 'object' || fields instanceof Error) return `${text} ${textOf(fields)}`
+  try {
+    const pairs = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`)
+    return [text, ...pairs].join(' ')
+  } catch {
+    return `${text} ${inspect(fields)}`
+  }
+}
+
+function fieldText(value: unknown): string {
+  if (typeof value !== 'string' && !(value instanceof Error)) return textOf(value)
+  const text = String(value)
+  return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
+}
+
+/** Never throws: a report must not fail the work that it is about. */
+export function textOf(value: unknown): string {
+  try {
+    if (typeof value === 'string' || value instanceof Error) return String(value)
+    return JSON.stringify(value) ?? ''
+  } catch {
+    return inspect(value)
+  }
+}
