@@ -83,7 +83,8 @@ test('the policy for retries comes back as it was given', () => {
     ignoreRetryAfter: true,
     rules: [{ statuses: [404, [500, 599]], kinds: ['DNS'], errorTypes: ['E'], action: 'FAIL' }],
   } as const
-  assert.deepEqual(throughWire({ webhook, retry }).retry, retry)
+  assert.deepEqual(throughWire({ webhook, retry }).retry, { ...retry, waitsMs: [] })
+  assert.throws(() => wireTaskOf({ webhook, ifExists: 'KEEP' }), /ifExists: needs a taskId/)
 })
 
 test('a time is never earlier than it was meant', () => {

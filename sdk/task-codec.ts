@@ -25,6 +25,9 @@ export function wireTaskOf(
   checkTaskInput(input, '')
   const task = taskToWire(input)
   // With a key the server picks the id, so that the task lands on the key's shard.
+  if (input.ifExists && input.ifExists !== 'FAIL' && !input.taskId) {
+    throw invalidArgument('ifExists', 'needs a taskId; for a dedupe key there is dedupe.onConflict')
+  }
   if (!input.dedupe && !input.orderingKey) task.taskId ||= idFromRequestId(requestId)
   return task as WireTask & { readonly taskId: string }
 }
