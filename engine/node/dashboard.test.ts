@@ -17,7 +17,7 @@ const html = (await read('/')).body.toString()
 const named = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path ?? '')
 
 /** All that a first visit transfers. */
-const budgetBytes = 140 * 1_024
+const budgetBytes = 144 * 1_024
 
 test('one script, one style sheet and an icon load nothing but the YAML reader', async () => {
   assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { assertKnown } from '#engine/cluster/metadata/feature-levels'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { toJson } from '#proto'
 import { applyResources } from '#sdk'
 import { ruleOf } from '../access/roles.ts'
 import { apply, asking, exported, told, wrongOf } from '../testing/config-fixture.ts'
@@ -50,7 +51,10 @@ test('a rule is exported without its alerts, and applies where its channel is mi
   await f.addDeadLetter('a')
   await f.after(0)
   const file = await exported(f.cluster)
-  assert.doesNotMatch(JSON.stringify(file), /alerts|127.0.0.1/)
+  assert.doesNotMatch(
+    JSON.stringify(file.map((one) => toJson('Resource', one))),
+    /alerts|127.0.0.1/,
+  )
   assert.deepEqual(told(await apply(f.cluster, file)), ['r NONE'])
   const elsewhere = await ScheduleFixture.start(t)
   const [made] = await apply(elsewhere, file)

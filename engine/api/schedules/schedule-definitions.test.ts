@@ -90,7 +90,7 @@ test('instalments on the 31st: short months are named, and only the runs left ar
     assert.partialDeepStrictEqual(made.warnings, [{ field: 'schedule.spec.cron[0]' }])
     assert.equal(made.schedule?.nextTimes.length, 2)
   }
-  assert.match((await explained(fixture, 'SHORT_MONTHS')) ?? '', /February, April.* write L/)
+  assert.match((await explained(fixture, 'SHORT_MONTHS')) ?? '', /February, April.* short_months/)
   for (const request of [{ scheduleId: 's' }, { schedule }]) {
     const { nextTimes, explanations } = await fixture.schedules<Explained>(
       'ExplainSchedule',
