@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
+	"maps"
 	"runtime/debug"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -17,6 +18,8 @@ const (
 	leaseMarginParts = 10
 	// Only the answer to a heartbeat tells of a cancellation, so they come this often for long leases.
 	heartbeatIntervalMax = 5 * time.Second
+	// New progress and log lines bring the next heartbeat forward, to this long after the last.
+	notesInterval = time.Second
 	// A node before 0.6.0 does not time an attempt out by itself. It hears of a handler that goes on
 	// this long after its timeout.
 	timeoutGrace = 250 * time.Millisecond
@@ -63,7 +66,8 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			LastAttempt:    leased.LastAttempt,
 			IdempotencyKey: leased.IdempotencyKey,
 			FencingToken:   leased.Attempt.LeaseToken,
-			progress:       make(chan string, 1),
+			worker:         w,
+			notes:          newNotes(),
 		},
 	}
 }
@@ -188,7 +192,7 @@ func logFailure(job *Job, err error) {
 	if panicked, ok := err.(*panicError); ok {
 		fields = append(fields, "stack", string(panicked.stack))
 	}
-	slog.Error("schedd worker: a handler has failed", fields...)
+	job.processLogger().Error("schedd worker: a handler has failed", fields...)
 }
 
 // leaseLeft counts from when a renewal was sent, so it ends before another worker can get the task.
@@ -202,13 +206,14 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	interval := min(a.worker.config.LeaseTTL/heartbeatsPerLease, heartbeatIntervalMax)
 	expiry := time.AfterFunc(a.leaseLeft(a.askedAt), func() { abort(ErrLeaseLost) })
 	defer expiry.Stop()
-	for sentAt := a.askedAt; sleep(ctx, time.Until(sentAt.Add(interval))); {
+	isOlderNode := false
+	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval)); {
 		fields := object{}
-		select {
-		case text := <-a.job.progress:
-			fields["progress"] = object{"progress": text}
-		default:
+		unsent, version := a.job.notes.unsent()
+		if unsent != nil && isOlderNode {
+			unsent = &attemptProgress{Progress: unsent.Progress}
 		}
+		fields["progress"] = unsent
 		r := a.worker.client.newReport(a.taskID, a.name, report{":heartbeat", fields})
 		// A silent node must leave time to renew the lease at another.
 		r.attemptTimeout = min(interval, a.worker.client.config.AttemptTimeout)
@@ -219,9 +224,16 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		}
 		tries := a.worker.client.newTries()
 		err := tries.run(ctx, r, &answer)
+		if err != nil && err.Code == ErrInvalidArgument && unsent != nil && !isOlderNode {
+			// Nodes before 0.6.0 take only text. The lease must not run out over that.
+			a.worker.config.OnError(fmt.Errorf("the log and counts of task %s are left out: %w", a.taskID, err))
+			isOlderNode = true
+			continue
+		}
 		sentAt = tries.sentAt
 		switch {
 		case err == nil:
+			a.job.notes.confirm(version)
 			expiry.Reset(a.leaseLeft(sentAt))
 			if cause := stopReasons[answer.StopReason]; cause != nil || answer.CancelRequested {
 				a.isCancelled.Store(cause != ErrRunReplaced)
@@ -240,6 +252,19 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	}
 }
 
+// awaitHeartbeat waits until one is due, or the handler has news. It returns false if ctx ends.
+func (a *attempt) awaitHeartbeat(ctx context.Context, dueAt time.Time) bool {
+	if !sleep(ctx, min(notesInterval, time.Until(dueAt))) {
+		return false
+	}
+	select {
+	case <-a.job.notes.changed:
+	case <-time.After(time.Until(dueAt)):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
 var stopReasons = map[string]error{
 	"REVOCATION_REASON_CANCELLED":  ErrTaskCancelled,
 	"REVOCATION_REASON_TERMINATED": ErrRunTerminated,
@@ -251,13 +276,20 @@ var stopReasons = map[string]error{
 // token makes that safe. handling is the handler's context.
 func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
+	name := maps.Clone(a.name)
+	unsent, _ := a.job.notes.unsent()
 	for fallbacksLeft := fallbacksMax; !a.isRevoked.Load(); {
-		r := w.client.newReport(a.taskID, a.name, outcome)
+		name["lastProgress"] = unsent
+		r := w.client.newReport(a.taskID, name, outcome)
 		err := w.client.newTries().run(w.reporting, r, &struct{}{})
 		// A node that has cancelled the attempt, or timed it out, is expected to say so.
 		isEnded := a.isCancelled.Load() || context.Cause(handling) == ErrAttemptTimedOut
 		if err == nil || isOver(err) && isEnded {
 			return
+		}
+		if err.Code == ErrInvalidArgument && unsent != nil && strings.Contains(err.Message, "lastProgress") {
+			unsent = nil // Nodes before 0.6.0 refuse the field.
+			continue
 		}
 		if err.Code == ErrInvalidArgument && fallbacksLeft > 0 {
 			if fallback, change := fallbackFor(outcome, err.Message); change != "" {

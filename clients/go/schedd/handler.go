@@ -44,19 +44,9 @@ type Job struct {
 	// writes of an attempt that was presumed dead.
 	FencingToken int64
 
-	progress chan string
-}
-
-// SetProgress shows up to 1 KiB of text with the task, from the next heartbeat on. It never blocks.
-func (j *Job) SetProgress(text string) {
-	// The channel holds the newest text only. It is nil in a Job that a test has made.
-	for j.progress != nil {
-		select {
-		case j.progress <- clip(text, progressBytesMax):
-			return
-		case <-j.progress:
-		}
-	}
+	// Both are nil in a Job that a test has made.
+	worker *Worker
+	notes  *notes
 }
 
 // JSONHandler decodes the payload for a handler. A payload that does not fit fails permanently.

@@ -1418,6 +1418,40 @@ type QueueFilter struct {
 	IDPrefix string `api:"queueIdPrefix"`
 }
 
+// LogLine is a line that a handler has logged. An attempt keeps its last 200 lines and 16,384
+// characters; once another attempt has ended, 2,048 characters. A snoozed attempt leaves no
+// record, and so no log.
+type LogLine struct {
+	// Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice
+	// is kept once; a gap shows where lines were dropped. 0: the next number.
+	LineNumber int
+	// When it was written, by the worker's clock. Unset: when it arrived.
+	Time time.Time
+	// Default INFO.
+	Level LogLevel
+	// At most 2,048 characters; truncated, not refused.
+	Message string
+
+	// The server sets the remaining fields, and ignores them in requests.
+
+	// The attempt that wrote it.
+	AttemptNumber int
+}
+
+// LogLevel says how much a line of a log matters. Empty: INFO.
+type LogLevel string
+
+const (
+	// Detail for those who look for a fault.
+	LogLevelDebug LogLevel = "LOG_LEVEL_DEBUG"
+	// The normal course.
+	LogLevelInfo LogLevel = "LOG_LEVEL_INFO"
+	// Something is odd, and the work goes on.
+	LogLevelWarning LogLevel = "LOG_LEVEL_WARNING"
+	// Something failed.
+	LogLevelError LogLevel = "LOG_LEVEL_ERROR"
+)
+
 // scheduleFields are all that an update can change.
 var scheduleFields = []string{
 	"description", "labels", "metadata", "spec", "taskTemplate", "overlapPolicy",

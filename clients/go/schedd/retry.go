@@ -28,6 +28,19 @@ func (c *Client) call(ctx context.Context, r *request, answer any) error {
 	return nil
 }
 
+// outlast repeats a call through an outage of any length, until it is settled or ctx ends.
+func outlast(ctx context.Context, call func() error) error {
+	for {
+		err := call()
+		if failure := (*Error)(nil); !errors.As(err, &failure) || failure.TryAgain == TryAgainNo {
+			return err
+		}
+		if !sleep(ctx, backoffMax) {
+			return err
+		}
+	}
+}
+
 func (c *Client) withDeadline(ctx context.Context, wait time.Duration) (context.Context, func()) {
 	if _, ok := ctx.Deadline(); ok {
 		return ctx, func() {}

@@ -37,13 +37,15 @@ const (
 	pauseMax   = 250 * time.Millisecond
 )
 
-// WorkerConfig describes a worker. Only Handlers is required.
+// WorkerConfig describes a worker. Only Handlers, or Batches, is required.
 type WorkerConfig struct {
 	// Handlers by name; "*" takes all others. A sole handler also runs tasks that name none.
 	Handlers map[string]Handler
+	// Batches are handlers that take many tasks at once, by name. An item's Input is its payload.
+	Batches map[string]BatchHandler[[]byte, any]
 	// Queues are by default only "default".
 	Queues []string
-	// Concurrency is how many handlers run at a time. Default 10.
+	// Concurrency is how many tasks run at a time, and at least the size of a batch. Default 10.
 	Concurrency int
 	// LeaseTTL is how long the worker may be out of reach before others get its tasks. It sends
 	// four heartbeats in this time, and at least one in 5 s, which also tell it of cancellations.
@@ -53,14 +55,21 @@ type WorkerConfig struct {
 	StopTimeout time.Duration
 	// ID names the worker in the history of its tasks. Default: host, process id and a random part.
 	ID string
+	// Labels are shown in the list of workers.
+	Labels map[string]string
+	// Logger also gets what handlers write to [Job.Log]. Default: [slog.Default].
+	Logger *slog.Logger
 	// OnError is told of errors that the worker survives, such as a lost node or a handler that
-	// ignores its context. It is called from several goroutines. Default: a warning through log/slog.
+	// ignores its context. It is called from several goroutines. Default: a warning to Logger.
 	OnError func(error)
 	// OnHandlerError is told of each error or panic with which a handler fails its attempt. The
 	// error of a panic has a method Stack() []byte. It is called from several goroutines. Default:
-	// an error through log/slog, with the task, the handler and the stack of a panic.
+	// an error to Logger, with the task, the handler and the stack of a panic.
 	OnHandlerError func(job *Job, err error)
 }
+
+// logger looks for the default each time, since a program may set that after its start.
+func (c *WorkerConfig) logger() *slog.Logger { return cmp.Or(c.Logger, slog.Default()) }
 
 // Worker runs the tasks whose target is a worker. It fails over between nodes and keeps its leases.
 type Worker struct {
@@ -93,7 +102,7 @@ func newStage() stage {
 
 // NewWorker checks the configuration. [Worker.Run] starts the worker.
 func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
-	config.Handlers = maps.Clone(config.Handlers)
+	config.Labels = maps.Clone(config.Labels)
 	config.Concurrency = cmp.Or(config.Concurrency, defaultConcurrency)
 	config.LeaseTTL = cmp.Or(config.LeaseTTL, defaultLeaseTTL)
 	config.StopTimeout = cmp.Or(config.StopTimeout, defaultStopTimeout)
@@ -102,24 +111,39 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 		config.Queues = []string{"default"}
 	}
 	if config.OnError == nil {
-		config.OnError = func(err error) { slog.Warn("schedd worker", "error", err) }
+		config.OnError = func(err error) { config.logger().Warn("schedd worker", "error", err) }
 	}
 	if config.OnHandlerError == nil {
 		config.OnHandlerError = logFailure
 	}
 	switch {
-	case len(config.Handlers) == 0:
+	case len(config.Handlers)+len(config.Batches) == 0:
 		return nil, invalid("Handlers", `are needed: one for each name, or "*" for all`)
 	case config.Concurrency < 1 || config.Concurrency > concurrencyMax:
 		return nil, invalid("Concurrency", fmt.Sprintf("must be 1 to %d", concurrencyMax))
 	case config.LeaseTTL < leaseTTLMin || config.LeaseTTL > leaseTTLMax:
 		return nil, invalid("LeaseTTL", "must be 5 seconds to 12 hours")
 	}
+	handlers := map[string]Handler{}
 	for name, handler := range config.Handlers {
 		if handler == nil {
 			return nil, invalid("Handlers", fmt.Sprintf("%q is nil", name))
 		}
+		handlers[name] = handler
 	}
+	for name, batch := range config.Batches {
+		if handlers[name] != nil {
+			return nil, invalid("Batches", fmt.Sprintf("%q is also in Handlers: leave one out", name))
+		}
+		batches, err := newCollector(name, batch, config.Concurrency)
+		if err != nil {
+			return nil, err
+		}
+		handlers[name] = func(ctx context.Context, job *Job) (any, error) {
+			return batches.run(ctx, job, job.Task.Payload)
+		}
+	}
+	config.Handlers = handlers
 	return &Worker{
 		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
@@ -238,7 +262,7 @@ func (w *Worker) takeSlots() int {
 // then returns the tasks whose assignment was lost. sentAt is when the last try began.
 func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Time, _ error) {
 	fields := object{
-		"workerId": w.config.ID, "queues": w.config.Queues,
+		"workerId": w.config.ID, "queues": w.config.Queues, "labels": w.config.Labels,
 		"maxTasks": count, "wait": leaseWait, "leaseTtl": w.config.LeaseTTL,
 	}
 	if w.config.Handlers["*"] == nil {

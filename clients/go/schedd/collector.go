@@ -1,0 +1,140 @@
+// Handlers that take many tasks at once. To the worker each task stays an attempt of its own, with
+// its lease, timeout and context; only the call is shared.
+
+package schedd
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// BatchHandler runs many tasks in one call.
+type BatchHandler[In, Out any] struct {
+	// Size is the most tasks in a call. The worker's Concurrency has to be at least this.
+	Size int
+	// Wait is how long a task waits for more, but no more than half of its timeout, towards which
+	// the time counts. A worker that stops does not wait.
+	Wait time.Duration
+	// Handle returns an outcome for each item, in their order. An error or a panic fails them all.
+	// ctx ends when the contexts of all items have.
+	Handle func(ctx context.Context, items []BatchItem[In]) ([]Outcome[Out], error)
+}
+
+// BatchItem is one task of a batch.
+type BatchItem[In any] struct {
+	// Context ends as that of a [Handler] does.
+	Context context.Context
+	Job     *Job
+	Input   In
+}
+
+// Outcome is what a [Handler] would return for one item of a batch.
+type Outcome[Out any] struct {
+	Result Out
+	Err    error
+}
+
+// collector gathers the tasks of one handler in one worker.
+type collector[In, Out any] struct {
+	BatchHandler[In, Out]
+	mutex   sync.Mutex
+	waiting []*member[In, Out]
+}
+
+type member[In, Out any] struct {
+	item    BatchItem[In]
+	outcome chan Outcome[Out]
+}
+
+func newCollector[In, Out any](name string, batch BatchHandler[In, Out], concurrency int) (*collector[In, Out], error) {
+	switch {
+	case batch.Handle == nil:
+		return nil, invalid("Handle", fmt.Sprintf("is nil for the batches of %s", name))
+	case batch.Size < 1:
+		return nil, invalid("Size", fmt.Sprintf("must be at least 1 for the batches of %s", name))
+	case batch.Wait < time.Millisecond:
+		return nil, invalid("Wait", fmt.Sprintf("must be at least time.Millisecond for the batches of %s", name))
+	case batch.Size > concurrency:
+		const format = "of %d leaves no room for a batch of %s: give at least %d"
+		return nil, invalid("Concurrency", fmt.Sprintf(format, concurrency, name, batch.Size))
+	}
+	return &collector[In, Out]{BatchHandler: batch}, nil
+}
+
+// run makes a task part of the next batch, and returns its outcome.
+func (c *collector[In, Out]) run(ctx context.Context, job *Job, input In) (Out, error) {
+	own := &member[In, Out]{BatchItem[In]{ctx, job, input}, make(chan Outcome[Out], 1)}
+	c.mutex.Lock()
+	if c.waiting = append(c.waiting, own); len(c.waiting) == c.Size {
+		c.start()
+	}
+	c.mutex.Unlock()
+
+	// A task that waited until its timeout would never run, in any attempt.
+	deadline, _ := ctx.Deadline()
+	select {
+	case outcome := <-own.outcome:
+		return outcome.Result, outcome.Err
+	case <-time.After(min(c.Wait, time.Until(deadline)/2)):
+	case <-job.worker.leasing.Done():
+	case <-ctx.Done():
+	}
+	c.mutex.Lock()
+	if at := slices.Index(c.waiting, own); at >= 0 && ctx.Err() != nil {
+		c.waiting = slices.Delete(c.waiting, at, at+1)
+		own.outcome <- Outcome[Out]{Err: ctx.Err()}
+	} else if at >= 0 {
+		c.start()
+	}
+	c.mutex.Unlock()
+	outcome := <-own.outcome
+	return outcome.Result, outcome.Err
+}
+
+// start needs the mutex.
+func (c *collector[In, Out]) start() {
+	go c.call(c.waiting)
+	c.waiting = nil
+}
+
+func (c *collector[In, Out]) call(members []*member[In, Out]) {
+	ctx, abort := context.WithCancelCause(context.WithoutCancel(members[0].item.Context))
+	defer abort(nil)
+	items := make([]BatchItem[In], len(members))
+	var stoppedCount atomic.Int64
+	for i, member := range members {
+		items[i] = member.item
+		defer context.AfterFunc(member.item.Context, func() {
+			if stoppedCount.Add(1) == int64(len(members)) {
+				abort(context.Cause(member.item.Context))
+			}
+		})()
+	}
+
+	var outcomes []Outcome[Out]
+	var err error
+	hasReturned := false
+	// Deferred, so that a panic and runtime.Goexit have an outcome too.
+	defer func() {
+		if !hasReturned {
+			err = &panicError{recover(), debug.Stack()}
+		} else if err == nil && len(outcomes) != len(members) {
+			const format = "the handler returned %d outcomes for a batch of %d: it has to return one for each item"
+			err = fmt.Errorf(format, len(outcomes), len(members))
+		}
+		for i, member := range members {
+			if err != nil {
+				member.outcome <- Outcome[Out]{Err: err}
+			} else {
+				member.outcome <- outcomes[i]
+			}
+		}
+	}()
+	outcomes, err = c.Handle(ctx, items)
+	hasReturned = true
+}
