@@ -46,7 +46,7 @@ test('go test passes, against a node with mutual TLS and API keys', async (t) =>
   const cluster = await clusterFor(t, { nodes: 1, shards: 2, tls, access: { rootKeyFile } })
   await cluster.start()
   const output = await go.run(
-    'go test -count=1 -v ./schedd ./webhook ./internal/protojson',
+    'go test -count=1 -v ./schedd ./webhook ./internal/protojson ./internal/strictjson',
     module,
     {
       SCHEDD_TEST_ENDPOINT: `https://${cluster.nodes[0]?.admin}`,

@@ -1,4 +1,5 @@
-// Package schedd is a client of the schedd task scheduler. It creates tasks and schedules, manages
+// Package schedd is a client of the schedd task scheduler. Begin with [Define], for typed jobs, and
+// [Application], which runs them. Beneath these, a [Client] creates tasks and schedules, manages
 // queues and dead letters, and runs workers. Package webhook receives tasks over HTTP.
 //
 // A call is retried on other nodes until its context ends. A write keeps its request id over all
@@ -11,6 +12,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
+	"strings"
 	"time"
 )
 
@@ -43,6 +46,17 @@ type Config struct {
 	// OnWarning is told of the warnings of calls that succeed, from their goroutines. Default: each
 	// is logged once through log/slog.
 	OnWarning func(Warning)
+}
+
+// ConfigFromEnv reads SCHEDD_ENDPOINTS (with commas; default http://127.0.0.1:7402), SCHEDD_API_KEY
+// and SCHEDD_NAMESPACE.
+func ConfigFromEnv() Config {
+	endpoints := cmp.Or(os.Getenv("SCHEDD_ENDPOINTS"), "http://127.0.0.1:7402")
+	return Config{
+		Endpoints: strings.Fields(strings.ReplaceAll(endpoints, ",", " ")),
+		APIKey:    os.Getenv("SCHEDD_API_KEY"),
+		Namespace: os.Getenv("SCHEDD_NAMESPACE"),
+	}
 }
 
 // Client talks to a cluster. It is safe for concurrent use, and one is enough for a process.

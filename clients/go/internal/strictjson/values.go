@@ -1,0 +1,85 @@
+// Searches a Go value for the part that is invalid, or that JSON cannot hold.
+
+package strictjson
+
+import (
+	"encoding/json"
+	"fmt"
+	"iter"
+	"reflect"
+)
+
+type validator interface{ Validate() error }
+
+// validate checks the parts first, so that a method can rely on them.
+func validate(value reflect.Value, path string) *Misfit {
+	for value.Kind() == reflect.Pointer {
+		value = value.Elem()
+	}
+	if !value.IsValid() || !value.CanInterface() {
+		return nil
+	}
+	for at, part := range parts(value, path) {
+		if misfit := validate(part, at); misfit != nil {
+			return misfit
+		}
+	}
+	if !has[validator](value.Type()) {
+		return nil
+	}
+	if !value.CanAddr() {
+		copied := reflect.New(value.Type()).Elem()
+		copied.Set(value)
+		value = copied
+	}
+	if err := value.Addr().Interface().(validator).Validate(); err != nil {
+		return &Misfit{path, err}
+	}
+	return nil
+}
+
+// searchDepthMax ends the search in a value that contains itself.
+const searchDepthMax = 16
+
+// unwritable finds the innermost part that json.Marshal refuses.
+func unwritable(value reflect.Value, path string, err error, depth int) *Misfit {
+	for at, part := range parts(value, path) {
+		if depth == searchDepthMax || !part.CanInterface() {
+			continue
+		}
+		if _, err := json.Marshal(part.Interface()); err != nil {
+			return unwritable(part, at, err, depth+1)
+		}
+	}
+	return &Misfit{path, err}
+}
+
+// parts yields what a value contains, by path.
+func parts(value reflect.Value, path string) iter.Seq2[string, reflect.Value] {
+	return func(yield func(string, reflect.Value) bool) {
+		switch kind := value.Kind(); {
+		case kind == reflect.Pointer || kind == reflect.Interface:
+			_ = value.IsNil() || yield(path, value.Elem())
+		case readsItself(value.Type()) || value.Type() == reflect.TypeFor[[]byte]():
+		case kind == reflect.Struct:
+			for _, field := range fieldsOf(value.Type()) {
+				part, err := value.FieldByIndexErr(field.index)
+				// An optional field that was left out has nothing to check.
+				isAbsent := err != nil || field.isOptional && part.IsZero()
+				if !isAbsent && !yield(join(path, field.name), part) {
+					return
+				}
+			}
+		case kind == reflect.Slice || kind == reflect.Array:
+			for i := 0; i < value.Len() && yield(fmt.Sprintf("%s[%d]", path, i), value.Index(i)); {
+				i++
+			}
+		case kind == reflect.Map:
+			for key, part := range value.Seq2() {
+				if !yield(join(path, fmt.Sprint(key)), part) {
+					return
+				}
+			}
+		}
+	}
+}
