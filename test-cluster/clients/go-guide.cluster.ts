@@ -15,7 +15,7 @@ import { offlineNamespaces } from '../chaos/programs.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { missingLine, root } from '../manual/page.ts'
-import { type Go, goFor } from '../servers/go.ts'
+import { type Go, goFor, testServerIn } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { blocksOf, programOf } from './go-blocks.ts'
 
@@ -47,6 +47,7 @@ test('a Go project', async (t) => {
     SCHEDD_REPOSITORY: `file://${scratch}/repository`,
     SCHEDD_ENDPOINTS: cluster.nodes.map(({ admin }) => `http://${admin}`).join(),
     SCHEDD_API_KEY: '',
+    SCHEDD_TESTING_BIN: testServerIn(scratch),
     WEBHOOK_SECRET: secret,
     SCHEDD_WEBHOOK_SECRET: secret,
     SCHEDCTL_ENDPOINTS: cluster.endpoints.join(),
@@ -94,14 +95,20 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
   const [port] = await freePorts(1)
   const admin = cluster.nodes[0]?.admin ?? ''
   const page = guide.replaceAll('127.0.0.1:7402', admin).replaceAll(':8080', `:${port}`)
-  const [first, ...snippets] = blocksOf(page, 'go')
-  assert.ok(first !== undefined && snippets.length > 0)
-  for (const [name, code] of Object.entries({ first: first.code, rest: programOf(snippets) })) {
-    mkdirSync(join(folder, name))
-    writeFileSync(join(folder, name, 'main.go'), code)
+  // Whole files make up the application `shop`. The other blocks may use what these declare.
+  const blocks = blocksOf(page, 'go')
+  const files = blocks.filter(({ code }) => code.startsWith('package '))
+  const snippets = blocks.filter((block) => !files.includes(block))
+  for (const name of ['shop', 'rest']) mkdirSync(join(folder, name))
+  for (const [at, { code }] of files.entries()) {
+    const name = `file${at}${code.includes('func Test') ? '_test' : ''}.go`
+    writeFileSync(join(folder, 'shop', name), code)
+    writeFileSync(join(folder, 'rest', name), code.replace('func main()', 'func work()'))
   }
-  await go.run('go build -o bin/ ./first ./rest', folder)
-  await start(t, project, 'first').prints(first.output)
+  writeFileSync(join(folder, 'rest/main.go'), programOf(snippets))
+  const tested = await go.run('go build -o bin/ ./shop ./rest; go test -v ./shop', folder)
+  assert.match(tested, /--- PASS/)
+  const shop = start(t, project, 'shop')
   const schedctl = `schedctl() { '${process.execPath}' '${join(root, 'cli/main.ts')}' "$@"; }`
   for (const [at, { isRun, trigger, output }] of snippets.entries()) {
     if (!isRun) continue
@@ -110,6 +117,8 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
     await program.prints(output)
     if (trigger === '') await program.succeeds()
   }
+  shop.child.kill('SIGTERM')
+  await shop.succeeds()
 }
 
 async function runExamples(t: TestContext, project: Project): Promise<void> {

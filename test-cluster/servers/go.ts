@@ -2,6 +2,7 @@
 // Owns: its environment, in which nothing is downloaded and the race detector is on if it can be.
 
 import { execFile, spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { condaPackages } from './conda-packages.ts'
@@ -11,6 +12,16 @@ export interface Go {
   readonly env: NodeJS.ProcessEnv
   /** Runs a shell script and returns its output. Rejects with the output if it fails. */
   run(script: string, cwd: string, env?: NodeJS.ProcessEnv): Promise<string>
+}
+
+/** Writes a program that runs this checkout's `schedd-testing`, for SCHEDD_TESTING_BIN. */
+export function testServerIn(folder: string): string {
+  const [path, main] = [
+    join(folder, 'schedd-testing'),
+    join(import.meta.dirname, '../../testkit/main.ts'),
+  ]
+  writeFileSync(path, `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 })
+  return path
 }
 
 /** Undefined: Go cannot be had here, so the test is skipped and has to return. */

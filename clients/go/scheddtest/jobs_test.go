@@ -1,0 +1,245 @@
+// If a test in here fails, jobs go wrong beside a retry, a timeout, a cancellation, a panic or a
+// deploy. The conformance suite for jobs has what all languages share.
+
+package scheddtest_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"schedd.invalid/schedd.git/clients/go/schedd"
+	"schedd.invalid/schedd.git/clients/go/scheddtest"
+	"schedd.invalid/schedd.git/clients/go/webhook"
+)
+
+type none = schedd.None
+
+const day = 24 * time.Hour
+
+var oneAttempt = schedd.RetryPolicy{MaxAttempts: 1}
+
+// The cases share a cluster and run one after another, each with an application of its own.
+func TestJobs(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster := scheddtest.Start(t, "--start-time", "2030-01-01T00:00:00Z")
+	for _, one := range []struct {
+		name string
+		run  func(*testing.T, *scheddtest.Cluster, *schedd.Application)
+	}{
+		{"dunning", dunning}, {"monthly", monthly}, {"misfits", misfits}, {"logs", logs}, {"batches", batches},
+		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"deploy", deploy},
+	} {
+		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
+	}
+}
+
+func dunning(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	charge := schedd.Define[int64, none]("charge", schedd.JobOptions{
+		Queue: "billing", Retry: schedd.RetryPolicy{Waits: []time.Duration{day, 3 * day}}, HasFailureHandler: true,
+	})
+	told := make(chan string, 10)
+	charge.Handle(app, func(context.Context, *schedd.Job, int64) (none, error) { panic("no card") })
+	charge.OnFailure(app, func(_ context.Context, job *schedd.Job, id int64, failure *schedd.JobFailed) error {
+		if job.Attempt == 1 {
+			return schedd.RetryAfter(time.Hour, errors.New("the mail is down"))
+		}
+		told <- fmt.Sprint(id, " ", failure.AttemptCount, " ", failure.ErrorType, " ", failure)
+		return nil
+	})
+	cluster.Work(app)
+	run := must(charge.Enqueue(t.Context(), app.Client, math.MaxInt64, schedd.EnqueueOptions{ID: "c-1", In: day}))
+	cluster.Advance(5 * day)
+	expect(t, len(told), "0")
+	expect(t, errorOf(run.Result(t.Context())), "the job charge (c-1) has failed: panic: no card")
+	cluster.Advance(2 * time.Hour)
+	expect(t, len(told), "1")
+	expect(t, <-told, "9223372036854775807 3 panic the job charge (c-1) has failed: panic: no card")
+}
+
+func monthly(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	when := schedd.When{Monthly: schedd.Monthly{Day: 31, At: "09:30", ShortMonths: schedd.ShortMonthsLastDay}}
+	bill := schedd.Define[string, none]("bill").Scheduled(when, "all")
+	var runs []string
+	bill.Handle(app, func(_ context.Context, job *schedd.Job, who string) (none, error) {
+		runs = append(runs, who+job.Task.NominalTime.Format(" Jan 2 15:04"))
+		return none{}, nil
+	})
+	cluster.Work(app)
+	cluster.AdvanceTo(time.Date(2030, 3, 1, 0, 0, 0, 0, time.UTC))
+	expect(t, runs, "[all Jan 31 09:30 all Feb 28 09:30]")
+}
+
+func misfits(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	type older struct{ Of float64 }
+	type newer struct{ Of, By float64 }
+	divide := schedd.Define[newer, float64]("divide")
+	divide.Handle(app, func(_ context.Context, _ *schedd.Job, in newer) (float64, error) { return in.Of / in.By, nil })
+	cluster.Work(app)
+	ctx, client := t.Context(), app.Client
+	var failed *schedd.JobFailed
+	errors.As(errorOf(must(schedd.Define[older, float64]("divide").Enqueue(ctx, client, older{1})).Result(ctx)), &failed)
+	expect(t, []any{failed.ErrorType, failed.Message}, "[InvalidPayload the payload does not fit the job divide: By: is missing]")
+	errors.As(errorOf(must(divide.Enqueue(ctx, client, newer{1, 0})).Result(ctx)), &failed)
+	expect(t, []any{failed.ErrorType, failed.AttemptCount}, "[InvalidResult 1]")
+	err := errorOf(must(schedd.Define[newer, string]("divide").Enqueue(ctx, client, newer{1, 2})).Result(ctx))
+	expect(t, errors.Is(err, schedd.ErrInvalidResult), "true")
+}
+
+func logs(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	process := &strings.Builder{}
+	app.Worker.Logger = slog.New(slog.NewTextHandler(process, nil))
+	slow := schedd.Define[none, none]("slow", schedd.JobOptions{Timeout: 2 * time.Second, Retry: oneAttempt})
+	slow.Handle(app, func(ctx context.Context, job *schedd.Job, _ none) (none, error) {
+		job.Log().With("level", 1).WithGroup("file").Debug("opened", "name", "a b")
+		job.ReportProgress(schedd.Progress{Done: math.NaN(), Total: 2})
+		<-ctx.Done()
+		job.Log().Error("gave up", "why", context.Cause(ctx))
+		return none{}, ctx.Err()
+	})
+	cluster.Work(app)
+	var seen []any
+	for update, err := range must(slow.Enqueue(t.Context(), app.Client, none{}, schedd.EnqueueOptions{ID: "s"})).Watch(t.Context()) {
+		for _, line := range must(update, err).Lines {
+			seen = append(seen, update.Ended, update.Progress().Total, line.Level, line.Message)
+		}
+	}
+	expect(t, seen, `[false 2 LOG_LEVEL_DEBUG opened level=1 file.name="a b" `+
+		`true 0 LOG_LEVEL_ERROR gave up why="the attempt took longer than the task allows"]`)
+	logged := process.String()
+	expect(t, []bool{strings.Contains(logged, "opened"), strings.Contains(logged, `"gave up" task=s attempt=1`)}, "[false true]")
+}
+
+func batches(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	app.BatchWaitMax = time.Minute
+	act := schedd.Define[string, none]("act", schedd.JobOptions{Retry: oneAttempt})
+	act.HandleBatch(app, schedd.BatchHandler[string, none]{Size: 2, Wait: time.Minute,
+		Handle: func(_ context.Context, items []schedd.BatchItem[string]) ([]schedd.Outcome[none], error) {
+			switch items[0].Input {
+			case "panic":
+				panic("at once")
+			case "error":
+				return nil, errors.New("no database")
+			}
+			return make([]schedd.Outcome[none], 1), nil
+		}})
+	cluster.Work(app)
+	for input, want := range map[string]string{
+		"panic": "panic: at once", "error": "no database",
+		"short": "the handler returned 1 outcomes for a batch of 2: it has to return one for each item",
+	} {
+		for _, run := range must(act.EnqueueMany(t.Context(), app.Client, []string{input, input})) {
+			expect(t, errorOf(run.Result(t.Context())).(*schedd.JobFailed).Message, want)
+		}
+	}
+	// One that is alone runs before its timeout.
+	task := must(act.Task("alone"))
+	task.AttemptTimeout = 2 * time.Second
+	expect(t, errorOf(act.ByID(app.Client, must(app.Client.Tasks.Create(t.Context(), task)).ID).Result(t.Context())), "<nil>")
+}
+
+func stopsOfABatch(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	count := schedd.Define[none, int]("count", schedd.JobOptions{Timeout: time.Hour})
+	count.HandleBatch(app, schedd.BatchHandler[none, int]{Size: 3, Wait: time.Hour,
+		Handle: func(_ context.Context, items []schedd.BatchItem[none]) (all []schedd.Outcome[int], _ error) {
+			for range items {
+				all = append(all, schedd.Outcome[int]{Result: len(items)})
+			}
+			return all, nil
+		}})
+	app.Client, app.Worker.LeaseTTL = cluster.Client, 5*time.Second
+	ctx, ended := t.Context(), make(chan error)
+	working, stop := context.WithCancel(ctx)
+	go func() { ended <- app.Run(working) }()
+	runs := must(count.EnqueueMany(ctx, app.Client, make([]none, 2)))
+	for _, run := range runs {
+		must(app.Client.Tasks.Wait(ctx, run.ID, schedd.TaskRunning))
+	}
+	expect(t, must(runs[0].Cancel(ctx)), "true")
+	// The attempt is shown until the worker has let go of it.
+	for must(app.Client.Tasks.Get(ctx, runs[0].ID)).InFlightAttempt != nil {
+		time.Sleep(50 * time.Millisecond)
+	}
+	stop()
+	expect(t, must(runs[1].Result(ctx)), "1")
+	expect(t, <-ended, "<nil>")
+}
+
+func plainBatch(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	app.Worker.Batches = map[string]schedd.BatchHandler[[]byte, any]{"echo": {Size: 5, Wait: time.Millisecond,
+		Handle: func(_ context.Context, items []schedd.BatchItem[[]byte]) ([]schedd.Outcome[any], error) {
+			return []schedd.Outcome[any]{{Result: items[0].Input}}, nil
+		}}}
+	cluster.Work(app)
+	must(app.Client.Tasks.Create(t.Context(), schedd.Task{ID: "e", Target: schedd.ToWorker("echo"), Payload: []byte("hi")}))
+	cluster.Advance(0)
+	expect(t, string(must(app.Client.Tasks.Get(t.Context(), "e")).Result.Data), "hi")
+}
+
+// losingStore loses its first answer, as a connection that breaks after the commit does.
+type losingStore struct {
+	webhook.MemoryStore
+	hasLost bool
+}
+
+func (s *losingStore) Once(ctx context.Context, key string, token int64, work webhook.Work) (string, error) {
+	answer, err := s.MemoryStore.Once(ctx, key, token, work)
+	if !s.hasLost {
+		s.hasLost = true
+		return "", errors.New("connection reset")
+	}
+	return answer, err
+}
+
+func once(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	invoice, calls := schedd.Define[string, string]("invoice"), 0
+	invoice.HandleOnce(app, &losingStore{}, func(_ context.Context, _ *schedd.Job, _ *sql.Tx, who string) (string, error) {
+		calls++
+		return fmt.Sprint(who, calls), nil
+	})
+	cluster.Work(app)
+	run := must(invoice.Enqueue(t.Context(), app.Client, "ada"))
+	cluster.Advance(time.Hour)
+	expect(t, must(run.Result(t.Context())), "ada1")
+	expect(t, must(app.Client.Tasks.Get(t.Context(), run.ID)).AttemptCount, "2")
+}
+
+func deploy(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	sweep := schedd.Define[none, none]("sweep").Scheduled(schedd.When{Every: day}, none{})
+	sweep.Handle(app, func(context.Context, *schedd.Job, none) (none, error) { return none{}, nil })
+	cluster.Work(app)
+	next := &schedd.Application{Name: app.Name, Client: app.Client, Queues: []schedd.Queue{{ID: "mail", MaxTasks: 5}}}
+	expect(t, *must(next.Declare(t.Context())), "{[{queue mail create [] <nil>}] [{schedule deploy:sweep delete [] <nil>}]}")
+	expect(t, must(app.Client.Queues.Get(t.Context(), "mail")).MaxTasks, "5")
+
+	next.Worker.Handlers = map[string]schedd.Handler{"a": func(context.Context, *schedd.Job) (any, error) { return nil, nil }}
+	next.Add(schedd.Define[none, none]("bad").Scheduled(schedd.When{Cron: "61 * * * *"}, none{}))
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	expect(t, errors.Is(next.Run(ctx), schedd.ErrInvalidArgument), "true")
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func expect(t *testing.T, got any, want string) {
+	t.Helper()
+	if text := fmt.Sprint(got); text != want {
+		t.Fatalf("got %s, want %s", text, want)
+	}
+}

@@ -1,0 +1,183 @@
+// Package scheddtest runs an application's jobs in a test, against a real cluster in memory whose
+// clock stands still until the test moves it.
+//
+// It needs the program schedd-testing: on PATH, or named by the variable SCHEDD_TESTING_BIN.
+package scheddtest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"schedd.invalid/schedd.git/clients/go/schedd"
+)
+
+const (
+	// batchWait is real time, in which the tasks that are due together arrive.
+	batchWait = 100 * time.Millisecond
+	// patience bounds the start and the end of the server, and the start of a worker.
+	patience = time.Minute
+)
+
+// Cluster is one test's own, and ends with it. Its methods fail the test at any error.
+type Cluster struct {
+	Client *schedd.Client
+	// URL is the address of the REST API.
+	URL string
+
+	t       testing.TB
+	workers sync.WaitGroup
+	log     testLog
+}
+
+// Start starts an empty cluster. Flags are those of schedd-testing, such as "--start-time",
+// "2030-01-01T00:00:00Z".
+func Start(t testing.TB, flags ...string) *Cluster {
+	t.Helper()
+	program, err := exec.LookPath(cmp.Or(os.Getenv("SCHEDD_TESTING_BIN"), "schedd-testing"))
+	if err != nil {
+		t.Fatalf("scheddtest: %v: unpack the release tarball and put its bin/ on PATH, or set SCHEDD_TESTING_BIN", err)
+	}
+	// Workers stop with the test's context, and the server after them: its end answers their polls.
+	ctx, stop := context.WithCancel(context.Background())
+	server := exec.CommandContext(ctx, program, flags...)
+	server.Cancel = func() error { return server.Process.Signal(syscall.SIGTERM) }
+	server.WaitDelay = 5 * time.Second
+	cluster := &Cluster{t: t, log: testLog{t: t}}
+	server.Stderr = &cluster.log
+	t.Cleanup(func() {
+		cluster.log.close()
+		stop()
+		_ = server.Wait() // A failed start has been reported.
+		cluster.workers.Wait()
+	})
+	output, err := server.StdoutPipe()
+	cluster.check(err)
+	cluster.check(server.Start())
+	defer time.AfterFunc(patience, stop).Stop()
+	var ready struct{ URL string }
+	if err := json.NewDecoder(output).Decode(&ready); err != nil {
+		stop()
+		t.Fatalf("scheddtest: %s did not start: %v", program, cmp.Or(server.Wait(), err))
+	}
+	cluster.URL = ready.URL
+	cluster.Client, err = schedd.NewClient(schedd.Config{Endpoints: []string{ready.URL}})
+	cluster.check(err)
+	return cluster
+}
+
+// Work makes this cluster's client the application's, declares it and runs its jobs until the test
+// ends. It returns when the worker takes tasks. The worker logs to the test, and batches hardly wait.
+func (c *Cluster) Work(app *schedd.Application) {
+	c.t.Helper()
+	app.Client = c.Client
+	own := *app
+	own.BatchWaitMax = cmp.Or(own.BatchWaitMax, batchWait)
+	own.Worker.ID = cmp.Or(own.Worker.ID, "test-"+rand.Text())
+	own.Worker.Logger = cmp.Or(own.Worker.Logger, slog.New(slog.NewTextHandler(&c.log, nil)))
+	own.Worker.StopTimeout = time.Millisecond
+	ended := make(chan error, 1)
+	c.workers.Add(1)
+	go func() {
+		defer c.workers.Done()
+		ended <- own.Run(c.t.Context())
+	}()
+	// The clock waits for a worker only from its first poll.
+	for giveUp := time.After(patience); !c.lists(own.Worker.ID); {
+		select {
+		case err := <-ended:
+			c.t.Fatalf("scheddtest: the application did not start: %v", err)
+		case <-giveUp:
+			c.t.Fatalf("scheddtest: the worker did not ask for tasks within %v", patience)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+}
+
+func (c *Cluster) lists(workerID string) bool {
+	c.t.Helper()
+	type worker struct{ WorkerID string }
+	var answer struct{ Workers []worker }
+	c.call(http.MethodGet, "/v1/namespaces/default/workers", nil, &answer)
+	return slices.Contains(answer.Workers, worker{workerID})
+}
+
+// Now returns the time of the cluster's clock.
+func (c *Cluster) Now() time.Time {
+	c.t.Helper()
+	var clock struct{ Time time.Time }
+	c.call(http.MethodGet, "/v1/testing/clock", nil, &clock)
+	return clock.Time
+}
+
+// Advance moves the clock, and returns when all that was due on the way has run, in order. With 0
+// it runs what is due now.
+func (c *Cluster) Advance(by time.Duration) {
+	c.t.Helper()
+	c.AdvanceTo(c.Now().Add(by))
+}
+
+// AdvanceTo is like Advance.
+func (c *Cluster) AdvanceTo(to time.Time) {
+	c.t.Helper()
+	body := fmt.Appendf(nil, `{"time": %q}`, to.UTC().Format("2006-01-02T15:04:05.000Z"))
+	c.call(http.MethodPost, "/v1/testing/clock:advance", body, &struct{}{})
+}
+
+func (c *Cluster) call(method, path string, body []byte, answer any) {
+	c.t.Helper()
+	request, err := http.NewRequestWithContext(c.t.Context(), method, c.URL+path, bytes.NewReader(body))
+	c.check(err)
+	request.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(request)
+	c.check(err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	c.check(err)
+	if response.StatusCode != http.StatusOK {
+		c.t.Fatalf("scheddtest: %s: %s", path, text)
+	}
+	c.check(json.Unmarshal(text, answer))
+}
+
+func (c *Cluster) check(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatalf("scheddtest: %v", err)
+	}
+}
+
+// testLog falls silent at the end of the test, after which t.Log would panic.
+type testLog struct {
+	t        testing.TB
+	mutex    sync.Mutex
+	isClosed bool
+}
+
+func (l *testLog) Write(line []byte) (int, error) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	if !l.isClosed {
+		l.t.Logf("%s", bytes.TrimSpace(line))
+	}
+	return len(line), nil
+}
+
+func (l *testLog) close() {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.isClosed = true
+}
