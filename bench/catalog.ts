@@ -12,6 +12,7 @@ import { failover } from './scenarios/failover.ts'
 import { forecast } from './scenarios/forecast.ts'
 import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
+import { jobs } from './scenarios/jobs.ts'
 import { precision } from './scenarios/precision.ts'
 import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   precision,
   steady,
   workers,
+  jobs,
   changes,
   cron,
   failover,
