@@ -137,7 +137,9 @@ export function definedKeys(object: object): string[] {
 }
 
 export function withoutUnset<T>(fields: { [K in keyof T]: T[K] | undefined }): T {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T
+  const set: Partial<T> = {}
+  for (const key in fields) if (fields[key] !== undefined) set[key] = fields[key]
+  return set as T
 }
 
 /** The path of each field in an update mask. */

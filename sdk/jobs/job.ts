@@ -191,6 +191,7 @@ type IsGiven<Returned> = 0 extends 1 & Returned
 /** Without a schema, the type of the handler's parameter decides. */
 type InputFor<In, Plain> = In extends StandardSchema ? OutputOf<In> : Plain
 type GivenFor<In, Plain> = In extends StandardSchema ? InputOf<In> : KeptByJson<Plain>
+type ScheduleInputFor<In> = In extends StandardSchema ? InputOf<In> : unknown
 
 type Run<Input, Out, Returned, Transaction> = (
   input: Input,
@@ -231,7 +232,11 @@ export function job<
   HasFailureHandler extends boolean = false,
 >(
   name: Name,
-  options?: JobSettings<NoInfer<GivenFor<In, Plain>>, NoInfer<InputFor<In, Plain>>, Transaction> & {
+  options?: JobSettings<
+    NoInfer<ScheduleInputFor<In>>,
+    NoInfer<InputFor<In, Plain>>,
+    Transaction
+  > & {
     /** Checked by `enqueue`, and again before the handler. Any Standard Schema. */
     readonly input?: In
     /** Checked after the handler, and again by `result`. Default: the handler's type, as JSON. */

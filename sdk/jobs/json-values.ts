@@ -11,6 +11,8 @@ export type Checked =
   /** `field` is empty for the value as a whole. */
   | { readonly ok: false; readonly violations: readonly FieldViolation[] }
 
+const violationsMax = 100
+
 const refused = (field: string, description: string): Checked => ({
   ok: false,
   violations: [{ field, description }],
@@ -37,21 +39,19 @@ export async function read(json: string, schema: StandardSchema | undefined): Pr
   const standard = schema['~standard']
   let result = await standard.validate(root.value)
   if (result.issues === undefined) return { ok: true, value: result.value, json }
-  let { issues } = result
+  const firstIssues = result.issues
   // A schema that stops at its first issue needs a round for each Date.
   while (result.issues !== undefined && reviveDates(root, result.issues)) {
     result = await standard.validate(root.value)
-    // A text that is no better as a Date keeps its own complaint.
-    const earlier = issues
-    issues = (result.issues ?? []).map((one) => earlier.find(isAtPathOf(one)) ?? one)
   }
+  const { issues = [] } = result
   for (const other of isNothing(root.value) ? [undefined, {}] : []) {
     if (result.issues !== undefined) result = await standard.validate(other)
   }
   if (result.issues === undefined) return { ok: true, value: result.value, json }
-  const violations = issues.map((one) => ({
+  const violations = issues.slice(0, violationsMax).map((one) => ({
     field: fieldOf(keysOf(one)),
-    description: one.message,
+    description: withFirst(one, firstIssues),
   }))
   return { ok: false, violations }
 }
@@ -70,8 +70,13 @@ const isNothing = (value: unknown): boolean => value == null || JSON.stringify(v
 const keysOf = ({ path = [] }: Issue): PropertyKey[] =>
   path.map((step) => (typeof step === 'object' ? step.key : step))
 
-const isAtPathOf = (issue: Issue) => (other: Issue) =>
-  fieldOf(keysOf(issue)) === fieldOf(keysOf(other))
+/** Of a time that is refused both as text and as a Date, either complaint may be the true one. */
+function withFirst(issue: Issue, firstIssues: readonly Issue[]): string {
+  const field = fieldOf(keysOf(issue))
+  const firsts = firstIssues.filter((one) => fieldOf(keysOf(one)) === field)
+  const isKnown = firsts.length === 0 || firsts.some(({ message }) => message === issue.message)
+  return isKnown ? issue.message : `as text: ${firsts[0]?.message}; as a Date: ${issue.message}`
+}
 
 function fieldOf(keys: readonly PropertyKey[]): string {
   const steps = keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))

@@ -1,0 +1,126 @@
+// If this breaks, a wrong name, payload or result compiles, or a mistaken option passes in silence.
+// The compiler checks `types`: each expected error has to occur.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as v from 'valibot'
+import { z } from 'zod'
+import { application, type Implementation, job, unchecked } from '../index.ts'
+import type { DedupeStore } from '../receiver/index.ts'
+
+type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
+
+/** Compiles only if the value has exactly this type, so not if it is `any`. */
+const is =
+  <Expected>() =>
+  <Actual>(_value: Actual & (Same<Actual, Expected> extends true ? unknown : never)): void => {}
+
+export async function types(store: DedupeStore<{ query(sql: string): void }>): Promise<void> {
+  const input = z.object({ to: z.string().transform((to) => [to]), n: z.int().default(1) })
+  const mail = job('mail', {
+    input,
+    concurrencyKey: ({ to }) => to.join(),
+    once: store,
+    run(given, { transaction }) {
+      is<{ to: string[]; n: number }>()(given)
+      transaction.query('')
+      return Promise.resolve({ id: 1, at: new Date(0) })
+    },
+    onFailure: ({ to }) => is<string[]>()(to),
+  })
+  is<{ id: number; at: string }>()(await (await mail.enqueue({ to: 'ada' })).result())
+  // @ts-expect-error: the output form
+  await mail.enqueue({ to: ['ada'] })
+  // @ts-expect-error: a misspelt field
+  await mail.enqueueMany([{ too: 'ada' }])
+  // @ts-expect-error: no input
+  await mail.schedule('id', { every: '1h' })
+
+  const output = v.object({ at: v.date() })
+  const dated = job('dated', { output, run: () => ({ at: new Date(0) }) })
+  is<Date>()((await (await dated.enqueue()).result()).at)
+  // @ts-expect-error: a wrong result
+  job('wrong', { output, run: () => ({ at: 'now' }) })
+  // @ts-expect-error: a handler for another input
+  job('wrong', { input, run: (given: { to: number }) => given })
+  // @ts-expect-error: a wrong input of the schedule
+  job('wrong', { input, cron: '@daily', scheduleInput: { to: 1 }, run() {} })
+
+  const plain = job('plain', { run: ({ n }: { n: number }, { task }) => n > task.priority })
+  is<boolean>()(await (await plain.enqueue({ n: 1 })).result())
+  // @ts-expect-error: a wrong payload, also without a schema
+  await plain.enqueue({ n: '1' })
+  // @ts-expect-error: the handler would get a string
+  await job('lying', { run: ({ at }: { at: Date }) => at }).enqueue({ at: new Date(0) })
+
+  const batch = { size: 2, wait: '1s' }
+  const many = job('many', {
+    input: z.int(),
+    batch,
+    runBatch: (items) => items.map(({ input: n }) => (n > 0 ? `${n}` : new Error('no'))),
+  })
+  is<string>()(await (await many.enqueue(1)).result())
+
+  const throwing = job('throwing', { run: () => Promise.reject(new Error('no')) })
+  const whole = application({ name: 'a', jobs: [mail, dated, plain, many, throwing] })
+  await whole.work()
+  await application({ name: 'b', jobs: [job('inline', { run() {} })] }).work()
+  await whole.jobs.plain.enqueue({ n: 1 })
+  // @ts-expect-error: a wrong name
+  is<unknown>()(whole.jobs.plane)
+
+  const far = job('far', { input: unchecked<{ id: number }>(), output, hasFailureHandler: true })
+  const app = application({ name: 'c', jobs: [plain, far] })
+  const handlers: Implementation<typeof far> = {
+    run: ({ id }) => ({ at: new Date(id) }),
+    onFailure: ({ id }) => is<number>()(id),
+  }
+  await app.work({ handlers: { far: handlers } })
+  await app.work({ handlers: { far: 'elsewhere' } })
+  // @ts-expect-error: a job without an implementation
+  await app.work()
+  // @ts-expect-error: likewise
+  await app.work({ handlers: {} })
+  // @ts-expect-error: no failure handler
+  await app.work({ handlers: { far: { run: handlers.run } } })
+  // @ts-expect-error: a wrong name
+  await app.work({ handlers: { far: handlers, fra: handlers } })
+  // @ts-expect-error: a wrong result
+  await app.work({ handlers: { far: { ...handlers, run: () => ({ at: 1 }) } } })
+}
+
+test('a mistake in a declaration is refused at once, by its field', () => {
+  const refusals: [object, RegExp][] = [
+    [{ retries: 3 }, /a\.retries: is not a field/],
+    [{ timeout: 'soon' }, /a\.timeout: /],
+    [{ retry: { after: ['1d', '3 fortnights'] } }, /a\.retry\.after\[1\]: /],
+    [{ input: { to: 'string' } }, /a\.input: is no Standard Schema/],
+    [{ monthly: { day: 31 } }, /monthly\.shortMonths: is required/],
+    [{ monthly: { day: 1, at: '25:00' } }, /monthly\.at: /],
+    [{ cron: '@daily', every: '1h' }, /exactly one/],
+    [{ timeZone: 'Europe/Berlin' }, /exactly one/],
+    [{ batch: { size: 2, wait: '1m' } }, /a\.batch\.wait: counts towards the timeout/],
+  ]
+  for (const [options, message] of refusals) assert.throws(() => job('a', options), message)
+  for (const name of ['', 'two words', 'a:failure']) assert.throws(() => job(name), /name: /)
+})
+
+test('a job belongs to one application, under a name of its own', async () => {
+  const one = job('a')
+  await assert.rejects(one.enqueue(), /a belongs to no application/)
+  assert.throws(() => application({ name: 'x', jobs: [one, job('a')] }), /two named a/)
+  application({ name: 'x', jobs: [one] })
+  assert.throws(() => application({ name: 'y', jobs: [one] }), /belongs to x already/)
+})
+
+test("the options of one job replace the declaration's, and keep its failure handler", async () => {
+  const mail = job('mail', { priority: 1, timeout: '1m', atMostOnce: true, onFailure() {} })
+  const callbacks = [{ events: ['SUCCESS'], worker: { handler: 'next' } }] as const
+  const task = await mail.toTask(undefined, { priority: 0, timeout: undefined, callbacks })
+  const { priority, attemptTimeoutMs, deliveryGuarantee } = task
+  assert.deepEqual([priority, attemptTimeoutMs, deliveryGuarantee], [0, 60_000, 'AT_MOST_ONCE'])
+  const handlers = task.callbacks?.map(({ worker }) => worker?.handler)
+  assert.deepEqual(handlers, ['next', 'mail:failure'])
+  await assert.rejects(mail.toTask(undefined, { delay: '1h' } as never), /delay: is not a field/)
+  await assert.rejects(mail.toTask(undefined, { in: '1h', at: new Date(0) }), /two times/)
+})

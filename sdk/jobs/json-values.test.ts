@@ -1,0 +1,71 @@
+// If this breaks, a value changes between producer and handler, or a schema library is misread.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as v from 'valibot'
+import { z } from 'zod'
+import { read, violationsText, write } from './json-values.ts'
+import type { StandardSchema } from './standard-schema.ts'
+
+async function passed(given: unknown, schema?: StandardSchema): Promise<unknown> {
+  const sent = await write(given, schema)
+  const got = sent.ok ? await read(sent.json, schema) : sent
+  return got.ok ? got.value : violationsText(got.violations)
+}
+
+const at = new Date('2030-01-31T09:00:00Z')
+const isFree = (name: string): Promise<boolean> => Promise.resolve(name !== 'root')
+
+const orders = {
+  zod: z.object({
+    user: z.string().refine(isFree, 'is taken'),
+    items: z.array(z.object({ due: z.date(), count: z.int().default(1) })),
+    cents: z.number().transform((euros) => euros * 100),
+    note: z.string(),
+  }),
+  valibot: v.objectAsync({
+    user: v.pipeAsync(v.string(), v.checkAsync(isFree, 'is taken')),
+    items: v.array(v.object({ due: v.date(), count: v.optional(v.number(), 1) })),
+    cents: v.pipe(
+      v.number(),
+      v.transform((euros) => euros * 100),
+    ),
+    note: v.string(),
+  }),
+}
+
+for (const [library, schema] of Object.entries(orders)) {
+  test(`CLIENT-22: with ${library}, Dates survive, and defaults and transforms apply once`, async () => {
+    const order = { user: 'ada', items: [{ due: at }], cents: 2, note: at.toISOString() }
+    const items = [{ due: at, count: 1 }]
+    assert.deepEqual(await passed(order, schema), { ...order, items, cents: 200 })
+    assert.equal(await passed({ ...order, user: 'root' }, schema), 'user: is taken')
+    const wrong = { ...order, items: [{ due: at }, { due: 'soon' }] }
+    assert.match(String(await passed(wrong, schema)), /^items\[1\]\.due: [^;]*$/)
+  })
+}
+
+test('a Date survives in a union, and a time that is wrong otherwise says so', async () => {
+  const either = z.union([z.object({ at: z.date() }), z.object({ id: z.int() })])
+  assert.deepEqual(await passed({ at }, either), { at })
+  assert.match(String(await passed(at, z.string().max(3, 'is too long'))), /is too long/)
+  assert.match(String(await passed(at, z.date().max(new Date(0), 'is too late'))), /is too late/)
+})
+
+test('what JSON would lose is refused by its field, also without a schema', async () => {
+  const circle: Record<string, unknown> = {}
+  circle['self'] = circle
+  const lost = [new Map(), Number.NaN, 1n, Promise.resolve(), new Date(Number.NaN), () => {}]
+  for (const value of lost) assert.match(String(await passed({ a: [value] })), /^a\[0\]: is .*JSON/)
+  assert.match(String(await passed(circle)), /^self\.self.*: is circular/)
+  assert.deepEqual(await passed({ a: undefined, b: null }), { b: null })
+})
+
+test('an empty payload, null and {} all mean no input', async () => {
+  for (const json of ['', 'null', '{}']) {
+    const defaults = await read(json, z.object({ n: z.int().default(1) }))
+    assert.partialDeepStrictEqual(defaults, { ok: true, value: { n: 1 } })
+    assert.partialDeepStrictEqual(await read(json, z.void()), { ok: true })
+    assert.partialDeepStrictEqual(await read(json, z.object({ n: z.int() })), { ok: false })
+  }
+})
