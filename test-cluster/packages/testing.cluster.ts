@@ -1,6 +1,6 @@
 // If this breaks, the tarball of @schedd/testing does not work in an application: on one of the
 // supported Nodes, as one kind of module, or with the guide's examples for a test framework.
-// Covers: testkit/ scripts/build docs/guides/testing.md
+// Covers: testkit/ scripts/build docs/guides/testing.md examples/billing/
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
@@ -38,6 +38,13 @@ const imported = {
   '@schedd/client/receiver': '{ createReceiver, memoryStore }',
 }
 
+function loading(modules: Readonly<Record<string, string>>, kind: string): string {
+  const lines = Object.entries(modules).map(([name, names]) =>
+    kind === 'mjs' ? `import ${names} from '${name}'` : `const ${names} = require('${name}')`,
+  )
+  return `${lines.join('\n')}\n`
+}
+
 const typed = `import { type TestCluster, testCluster } from '@schedd/testing'
 export async function run(): Promise<Date | undefined> {
   await using schedd: TestCluster = await testCluster({ startTime: new Date() })
@@ -46,6 +53,27 @@ export async function run(): Promise<Date | undefined> {
   await schedd.client.createTask({ delayMs: 'soon' })
   return (await schedd.client.getTask('a')).endTime
 }`
+
+/** Runs the manual's example, which the application has compiled. */
+const billingProgram = `
+async function main() {
+  const schedd = await testCluster({ startTime: '2030-01-10T00:00:00Z', attemptWait: '1h' })
+  const note = async (what) => console.log(schedd.clock.now().toISOString().slice(5, 10), what)
+  const { app, subscribe } = billing({
+    async chargeCard() { throw new Error('no funds') },
+    mail: () => note('reminded'),
+    suspend: (customer, reason) => note(reason),
+  })
+  await schedd.work(app, { onHandlerError() {} })
+  const trialEnd = new Date('2030-02-04T00:00:00Z')
+  await subscribe({ customer: 'ada', cents: 900, day: 31, timeZone: 'UTC', trialEnd })
+  await schedd.clock.advanceTo('2030-03-20T00:00:00Z')
+  const february = app.jobs.charge.handle('charge-ada@20300228T090000.000Z')
+  const error = await february.result().catch((e) => e)
+  console.log(error instanceof JobFailed, error.endReason)
+  await schedd.close()
+}
+main()`
 
 const fakesEverything = `const { testCluster } = require('@schedd/testing')
 test('warns', async () => {
@@ -67,11 +95,8 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.deepEqual(globSync(native, { cwd: application.folder }), [])
   })
 
-  const modules = Object.entries(imported)
-  const imports = modules.map(([name, names]) => `import ${names} from '${name}'\n`)
-  const requires = modules.map(([name, names]) => `const ${names} = require('${name}')\n`)
-  application.write('main.mjs', imports.join('') + program)
-  application.write('main.cjs', requires.join('') + program)
+  application.write('main.mjs', loading(imported, 'mjs') + program)
+  application.write('main.cjs', loading(imported, 'cjs') + program)
   for (const node of [20, 22, 24] as const) {
     await t.test(`it runs on Node ${node}, imported and required, and adds no global`, async () => {
       for (const file of ['main.mjs', 'main.cjs']) {
@@ -87,7 +112,7 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.equal((await fetch(`${url}/v1/testing/clock`)).status, 200)
   })
 
-  await application.install('jest@30.5.2', 'vitest@5.1.2', '@types/node@24.19.2')
+  await application.install('jest@30.5.2', 'vitest@5.1.2', '@types/node@24.19.2', 'zod@4.6.7')
   const guide = parsePage(readFileSync(join(root, 'docs/guides/testing.md'), 'utf8'))
   for (const step of guide.steps) if (step.type === 'file') application.write(step.name, step.code)
   application.write('warning.jest.test.js', fakesEverything)
@@ -104,6 +129,25 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
       await application.run(command, { node })
     })
   }
+
+  await t.test('the billing example compiles and runs, imported and required', async () => {
+    const example = readFileSync(join(root, 'examples/billing/billing.ts'), 'utf8')
+    const files = ['billing.mts', 'billing.cts']
+    for (const file of files) application.write(file, example.replace('#sdk', '@schedd/client'))
+    const compilerOptions = { strict: true, declaration: true, module: 'nodenext', types: ['node'] }
+    application.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
+    await application.run(['node', join(root, 'node_modules/.bin/tsc'), '-p', '.'], { node: 24 })
+    for (const kind of ['mjs', 'cjs']) {
+      const needs = {
+        '@schedd/testing': '{ testCluster }',
+        '@schedd/client': '{ JobFailed }',
+        [`./billing.${kind}`]: '{ billing }',
+      }
+      application.write(`bill.${kind}`, loading(needs, kind) + billingProgram)
+      const output = await application.run(['node', `bill.${kind}`], { node: 20 })
+      assert.equal(output, '02-01 reminded\n03-18 no funds\ntrue MAX_ATTEMPTS\n', kind)
+    }
+  })
 
   await t.test('TypeScript finds its types', async () => {
     const files = ['typed.mts', 'typed.cts']
