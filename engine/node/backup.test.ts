@@ -3,7 +3,7 @@
 // Run: core
 
 import assert from 'node:assert/strict'
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -237,6 +237,15 @@ test('what does not fit is refused, and the data stays as it was', async (t) => 
   const other = '20261127T132600Z-00000000'
   const fresh = configOf(join(temporaryDirectory(t), 'data'), 1)
   await assert.rejects(restoreBackup({ config: fresh, location, backupId: other }), /there is no/)
+})
+
+test('a node that is set to join is refused before its data directory is made', async (t) => {
+  const { location } = await wholeBackup(t)
+  const path = join(temporaryDirectory(t), 'data')
+  const founder = configOf(path, 2)
+  const config = { ...founder, node: { ...founder.node, joinToken: 'join-1' } }
+  await assert.rejects(restoreBackup({ config, location, backupId }), /node.joinToken is set/)
+  assert.ok(!existsSync(path))
 })
 
 test('a restoration that did not end leaves nothing that starts (BACKUP-8)', async (t) => {

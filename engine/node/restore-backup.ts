@@ -238,7 +238,16 @@ async function refuseWrongKey(
   )
 }
 
-function refuseUnfit({ cluster }: NodeConfig, manifest: Manifest): void {
+function refuseUnfit({ node, cluster }: NodeConfig, manifest: Manifest): void {
+  // Such a node asks for admission instead of comparing its restore with its peers' (BACKUP-18).
+  if (node.joinToken !== undefined) {
+    throw new RestoreError(
+      'node.joinToken is set, so this node would wait to join a cluster instead of starting from ' +
+        'the backup. After "schedd init" and "schedd join", restore on one machine and join the ' +
+        'others again (docs/operate/install.md, "Restore a backup"). Otherwise remove the ' +
+        'setting, and give every node the same cluster.nodes',
+    )
+  }
   if (cluster.shards !== manifest.shards) {
     throw new RestoreError(
       `cluster.shards is ${cluster.shards}, the backup has ${manifest.shards}: the number of ` +
