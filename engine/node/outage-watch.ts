@@ -68,7 +68,9 @@ export class OutageWatch {
       this.silentPeers.set(peer, outage)
       if (!isDue(outage, nowMs)) continue
       outage.toldMs = nowMs
-      emit({ type: 'peerLost', peer, address, seconds, error: failureOf(peer) ?? 'no answer' })
+      // gRPC ends its message with a heading, also when nothing follows it.
+      const error = failureOf(peer)?.replace(/\s*Resolution note: $/, '') ?? 'no answer'
+      emit({ type: 'peerLost', peer, address, seconds, error })
     }
   }
 

@@ -105,7 +105,6 @@ const requests: Readonly<Record<string, object | string>> = {
   PauseCluster: { reason: 'the database is down' },
 
   DeclareApplication: {
-    application: 'shop',
     revision: '3f9a',
     resources: [{ queue: { queueId: 'mail' } }],
   },

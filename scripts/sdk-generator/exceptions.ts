@@ -62,6 +62,7 @@ const tasks: Readonly<Record<string, View>> = {
       ...definition,
       namespace,
       scheduleTime: { input: { name: 'at' } },
+      ifExists: { fixed: true },
       traceContext: {
         input: { doc: "What its attempts continue. Default: OpenTelemetry's active span." },
       },

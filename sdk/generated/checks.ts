@@ -211,7 +211,6 @@ export const checkTaskChanges: Check = shape<TaskChanges>({
   retentionMs: elsewhere,
   jitter: checkJitterInput,
   callbacks: listOf(checkCallbackInput),
-  ifExists: oneOf('FAIL', 'KEEP', 'REPLACE'),
 })
 
 export const checkInterval: Check = shape<Interval>({

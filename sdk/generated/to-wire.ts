@@ -318,7 +318,6 @@ export const taskPaths: Paths<TaskChanges> = {
   retentionMs: 'retention',
   jitter: 'jitter',
   callbacks: 'callbacks',
-  ifExists: 'if_exists',
 }
 
 export function intervalSpecToWire(input: Interval, at: string): MessageInputs['IntervalSpec'] {

@@ -342,8 +342,6 @@ export interface TaskChanges extends TargetInput {
   readonly concurrencyKey?: string
   /** Unset: the concurrency key is also the fairness key, with weight 1. */
   readonly fairness?: FairnessInput
-  /** What a creation does if a task with this `taskId` exists. Default FAIL. */
-  readonly ifExists?: IfExists
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -371,6 +369,8 @@ export interface TaskInput extends TaskChanges {
   readonly orderingKey?: string
   /** What its attempts continue. Default: OpenTelemetry's active span. */
   readonly traceContext?: TraceContextInput
+  /** What a creation does if a task with this `taskId` exists. Default FAIL. */
+  readonly ifExists?: IfExists
 }
 
 /**
@@ -3281,6 +3281,11 @@ export type BlockReason =
   | 'HOST_CONCURRENCY'
   /** The cluster is paused. */
   | 'CLUSTER_PAUSED'
+  /**
+   * It is AT_MOST_ONCE and was just changed: it waits until the continuous backup has that, 10
+   * seconds at most.
+   */
+  | 'ARCHIVE'
 
 /** How an attempt ended. */
 export type AttemptOutcome =

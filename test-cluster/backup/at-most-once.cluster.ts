@@ -56,7 +56,8 @@ test('what ran ahead of its time in the last moment is in doubt', {
 }, async (t) => {
   const { cluster, client, receiver, once, archivedNow, restore } = await startArchiving(t)
   const later = { ...once, delayMs: dayMs }
-  for (const taskId of ['run', 'moved', 'untouched']) await client.createTask({ ...later, taskId })
+  for (const taskId of ['run', 'moved', 'again', 'untouched'])
+    await client.createTask({ ...later, taskId })
   const dedupe = { key: 'k', onConflict: 'REPLACE' } as const
   const replaced = await client.createTask({ ...later, dedupe })
   const { deliveryGuarantee } = once
@@ -77,10 +78,11 @@ test('what ran ahead of its time in the last moment is in doubt', {
   await eventually('the time has passed', async () => Date.now() > toMs + 50 || 'not yet')
   const nominalTime = toTimestamp(nominalMs)
   const { task } = await client.call('TriggerSchedule', { scheduleId: 'yearly', nominalTime })
-  const ahead = ['run', 'moved', replaced.taskId, task?.taskId ?? '']
+  const ahead = ['run', 'moved', 'again', replaced.taskId, task?.taskId ?? '']
   await client.call('RunTask', { taskId: 'run' })
   await client.call('RescheduleTask', { taskId: 'moved', scheduleTime: toTimestamp(toMs) })
   await client.createTask({ ...once, dedupe })
+  await client.createTask({ ...once, taskId: 'again', ifExists: 'REPLACE' })
   for (const taskId of ahead) await client.waitTask(taskId, waited)
   await client.call('RunTask', { taskId: 'pulled' })
   await eventually('a worker has it', async () => (await leaseCount(client)) > 0 || 'no', patiently)
@@ -96,7 +98,7 @@ test('what ran ahead of its time in the last moment is in doubt', {
       for await (const each of reader.tasks({})) tasks.push(each)
       const open = tasks.filter(({ endReason }) => endReason === undefined)
       const ids = open.map(({ taskId }) => taskId).join()
-      return (ids === 'untouched' && tasks.length === 18) || `${ids} of ${tasks.length} are open`
+      return (ids === 'untouched' && tasks.length === 19) || `${ids} of ${tasks.length} are open`
     }
     await eventually('the tasks end', allEnded, { ...patiently, everyMs: 1_000 })
     assert.equal(receiver.arrivals.count, delivered)
@@ -111,6 +113,8 @@ test('without the location, only such a task waits, and not for long', async (t)
   const askedMs = Date.now()
   await client.call('RunTask', { taskId: 'run' })
   await client.createTask({ ...once, taskId: 'new' })
+  const reasonOf = async () => (await client.getTask('run')).blockedBy.join()
+  await eventually('it says why', async () => (await reasonOf()) === 'ARCHIVE' || 'not yet')
   const [fresh, run] = [await client.waitTask('new', waited), await client.waitTask('run', waited)]
   assert.deepEqual([fresh.state, run.state], ['COMPLETED', 'COMPLETED'])
   assert.ok(Date.now() - askedMs > archiveWaitMsMax - 1_000)

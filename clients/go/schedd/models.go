@@ -711,6 +711,9 @@ const (
 	BlockReasonHostConcurrency BlockReason = "BLOCK_REASON_HOST_CONCURRENCY"
 	// The cluster is paused.
 	BlockReasonClusterPaused BlockReason = "BLOCK_REASON_CLUSTER_PAUSED"
+	// It is AT_MOST_ONCE and was just changed: it waits until the continuous backup has that, 10
+	// seconds at most.
+	BlockReasonArchive BlockReason = "BLOCK_REASON_ARCHIVE"
 )
 
 // Result says what a successful attempt returned.

@@ -137,6 +137,7 @@ const holdWords: Readonly<Partial<Record<HoldReason, string>>> = {
   KEY_PAUSED: 'a paused key',
   KEY_THROTTLED: 'a throttled key',
   HOST_RATE: "a host's rate limit",
+  ARCHIVE: 'the continuous backup',
   HOST_CONCURRENCY: "a host's concurrency limit",
   HOST_BUSY: 'a slow receiver',
   HOST_THROTTLED: 'a receiver that asks for less',

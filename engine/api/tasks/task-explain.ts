@@ -183,6 +183,11 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
       return since(`it waits for its turn${hold.ahead === undefined ? '' : behind(hold.ahead)}`)
     case 'NO_WORKER':
       return since(awaitedWorker(task, workers))
+    case 'ARCHIVE':
+      return since(
+        'it runs at most once and was just changed, so it waits until the continuous backup has ' +
+          'the change; if that takes seconds, see "schedctl backup list"',
+      )
     case 'QUEUE_RATE':
     case 'QUEUE_CONCURRENCY':
       return since(`it waits for the ${limitOf(hold.reason)} of queue ${queue}${stopping}`)

@@ -3,7 +3,7 @@
 // (ARCHIVE-9).
 
 import { compareText } from '#base/order'
-import type { Command, Machine } from '#machine'
+import { type Command, dueAtMs, type Machine } from '#machine'
 
 export interface LostTimes {
   /** The restored point. */
@@ -37,10 +37,17 @@ export class EarlyStarts {
         return this.move(command.key, command.atMs)
       case 'RescheduleTask':
         return this.move(command.key, command.fireAtMs)
-      case 'UpdateTask':
-        return this.move(command.key, command.definition.fireAtMs)
+      case 'UpdateTask': {
+        const { key, definition } = command
+        const restored = this.machine.peekTask(key)?.definition
+        // An update that names no other time leaves a retry where it is.
+        const isMoved = restored !== undefined && dueAtMs(restored) !== dueAtMs(definition)
+        if (isMoved || this.moved.has(key)) this.move(key, definition.fireAtMs)
+        return
+      }
       case 'CreateTask': {
         const { reservation, definition } = command
+        if (command.replaces === true) return this.move(command.key, definition.fireAtMs)
         if (reservation?.onConflict !== 'REPLACE' && reservation?.onConflict !== 'DEBOUNCE') return
         const holder = this.machine.readReservation(reservation.key)?.task
         if (holder !== undefined) this.move(holder, definition.fireAtMs)

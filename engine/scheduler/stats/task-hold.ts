@@ -35,8 +35,7 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-/** Undefined: the wait for the archive, which is short and has no reason in the API. */
-export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason | undefined {
+export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -44,7 +43,7 @@ export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason | u
     case 'work':
       return 'NO_WORKER'
     case 'archive':
-      return undefined
+      return 'ARCHIVE'
     case 'throttle':
       return 'KEY_THROTTLED'
     case 'host':
@@ -70,7 +69,6 @@ export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldRe
   const found = new Map<HoldReason, number>()
   for (const waitList of machine.waitLists()) {
     const reason = reasonAt(waitList, reasons)
-    if (reason === undefined) continue
     found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(waitList))
   }
   return found
@@ -100,7 +98,7 @@ export interface TaskAhead {
   readonly atMs: number
 }
 
-/** Undefined: the task is not due, or waits only for an executor slot or the archive. */
+/** Undefined: the task is not due, or waits only for an executor slot. */
 export function holdOf(
   machine: Machine,
   task: TaskRecord,

@@ -497,6 +497,7 @@ BlockReason = Annotated[Literal[
     "HOST_RATE",
     "HOST_CONCURRENCY",
     "CLUSTER_PAUSED",
+    "ARCHIVE",
 ], "BLOCK_REASON_"]
 
 
