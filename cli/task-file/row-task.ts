@@ -1,8 +1,10 @@
 // Makes a task of one row: its cells become options, which take the place of the command line's.
 //   TASKFILE-1. A row's request id depends on its options and payload alone, not on its line or on
-//       other rows. So a file that was interrupted, mended or sorted can be run again.
+//       other rows. So a file that was interrupted, mended or sorted can be run again. A row
+//       that replaces a task is the exception: going back to an earlier file must not pass for a
+//       repetition.
 
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
 import { errorMessage, UsageError } from '../failure.ts'
 import { assertTarget, taskOf } from '../task-options.ts'
@@ -17,6 +19,8 @@ export interface Defaults {
   readonly payload: Pick<Task, 'payload' | 'contentType'> | undefined
   readonly payloadDigest: string
   readonly requestId: string | undefined
+  /** Differs from run to run. */
+  readonly runId: string
 }
 
 export interface RowTask {
@@ -38,6 +42,7 @@ export async function defaultsOf(options: Readonly<Record<string, unknown>>): Pr
     payload: given && { payload: task.payload ?? '', contentType: task.contentType ?? '' },
     payloadDigest: digestOf(task.payload ?? ''),
     requestId,
+    runId: randomUUID(),
   }
 }
 
@@ -75,7 +80,9 @@ export async function rowTaskOf(cells: Cells, columns: Columns, base: Defaults):
   // TASKFILE-1. Options that are not given are left out, so a later release computes the same.
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   const sorted = given.sort(([a], [b]) => (a < b ? -1 : 1))
-  const content = JSON.stringify([base.requestId, sorted, text ?? [base.payloadDigest]])
+  const replaces = /REPLACE|DEBOUNCE/.test(`${task.ifExists} ${task.dedupe?.onConflict}`)
+  const requestId = base.requestId ?? (replaces ? base.runId : undefined)
+  const content = JSON.stringify([requestId, sorted, text ?? [base.payloadDigest]])
   const sharedBytes = text === undefined ? (task.payload?.length ?? 0) : 0
   const roughBytes = Buffer.byteLength(content) + sharedBytes
   return { task, requestId: `row-${digestOf(content)}`, roughBytes }

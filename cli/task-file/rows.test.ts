@@ -4,6 +4,8 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { test } from 'node:test'
+import { Columns } from './columns.ts'
+import { defaultsOf, rowTaskOf } from './row-task.ts'
 import { readRows } from './rows.ts'
 
 async function read(file: string | Buffer, chunkBytes = 65_536): Promise<string[]> {
@@ -85,4 +87,15 @@ test('other formats and endless rows are refused by name', async () => {
     (await read(`{"a":"${'x'.repeat(2_100_000)}`, 1 << 20)).join(),
     /^stop line 1: .* more/,
   )
+})
+
+test('TASKFILE-1: only a row that replaces has another request id in each run', async () => {
+  const idOf = async (options: Record<string, string>) => {
+    const base = await defaultsOf({ url: 'https://example.com/', ...options })
+    return (await rowTaskOf([['id', 'a']], new Columns({}, () => {}), base)).requestId
+  }
+  const isStable = async (options = {}) => (await idOf(options)) === (await idOf(options))
+  assert.equal(await isStable(), true)
+  assert.equal(await isStable({ ifExists: 'replace' }), false)
+  assert.equal(await isStable({ ifExists: 'replace', requestId: 'r' }), true)
 })
