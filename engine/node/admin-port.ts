@@ -2,9 +2,10 @@
 // time, and a supervisor must not take that for a dead process. admin-server.ts has the routes.
 
 import type { RequestListener } from 'node:http'
-import { status } from '@grpc/grpc-js'
 import { defined } from '#base/assert'
+import { richStatusOf } from '#engine/api/request/status'
 import { errorAnswer } from '#engine/api/rest/rest-error'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { hostAndPort } from '#engine/kernel/addresses'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -45,7 +46,8 @@ const answerWhileStarting: RequestListener = ({ url = '/' }, response) => {
     response.writeHead(code, { 'content-type': type, 'cache-control': 'no-store' }).end(`${body}\n`)
   }
   if (url.startsWith('/v1/')) {
-    const error = errorAnswer({ code: status.UNAVAILABLE, message: starting, details: [] })
+    // Its code tells clients to try again, and at another node.
+    const error = errorAnswer(richStatusOf(new SchedulerError('NO_LEADER', starting)))
     send(error.status, error.body, 'application/json')
   } else if (url.split('?', 1)[0] === '/livez') send(200, 'ok')
   else send(503, starting)
