@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
 import { type Program, runJobConformance } from '../../clients/conformance/jobs/suite.ts'
 import { goFor } from '../servers/go.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-jobs-'))
 after(() => rmSync(scratch, { recursive: true }))
@@ -26,6 +27,11 @@ const languages: Readonly<Record<string, Prepare>> = {
     const command = join(scratch, 'go-program')
     await go.run(`go build -o '${command}' ./internal/jobprogram`, module)
     return { command, env: go.env, protocol: 'rest', isTyped: true }
+  },
+  async python(t) {
+    const command = await pythonFor(t, 'recent')
+    const args = [join(pythonClient, 'tests/jobs_program.py')]
+    return command === undefined ? undefined : { command, args, env: pythonEnv, protocol: 'rest' }
   },
 }
 

@@ -1,44 +1,69 @@
 """Client for the schedd task scheduler.
 
+`App` makes jobs of functions. It is built on the client and the worker:
 `Client` and `Worker` block; `AsyncClient` and `AsyncWorker` are the same for asyncio.
 `schedd.models` has the resources and policies, and `schedd.receiver` receives webhooks.
 """
 
 from schedd._async.client import AsyncClient
+from schedd._async.handles import AsyncHandle
 from schedd._dedupe import dedupe
 from schedd._errors import FieldViolation, SchedulerError, TryAgain
 from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
+from schedd._jobs.app import App
+from schedd._jobs.calls import JobCall, JobFailed
+from schedd._jobs.job import Job
+from schedd._jobs.options import CallOptions, JobOptions, Monthly, Retry, When
+from schedd._jobs.signature import InvalidPayload, InvalidResult
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
 from schedd._results import (
     BatchResult,
     CreatedSchedule,
     CreatedTask,
     Heartbeat,
+    Progress,
     TaskChange,
     TaskCount,
+    TaskUpdate,
 )
 from schedd._settings import Backoff
 from schedd._sync.client import Client
+from schedd._sync.handles import Handle
 from schedd._version import __version__
 from schedd._warnings import SchedulerWarning
+from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.loop import AsyncWorker, WorkerOptions
-from schedd._worker.task import WorkerTask
+from schedd._worker.task import WorkerTask, current_batch, current_task
 
 __all__ = [
     "AbortCause",
+    "App",
     "AsyncClient",
+    "AsyncHandle",
     "AsyncWorker",
     "AttemptAborted",
     "Backoff",
+    "Batch",
     "BatchResult",
+    "CallOptions",
     "Client",
     "CreatedSchedule",
     "CreatedTask",
     "FieldViolation",
+    "Handle",
     "Heartbeat",
+    "InvalidPayload",
+    "InvalidResult",
+    "Job",
+    "JobCall",
+    "JobFailed",
+    "JobOptions",
+    "Monthly",
     "NonRetryableError",
+    "Progress",
     "QueueFields",
+    "Retry",
     "RetryAfter",
     "ScheduleFields",
     "SchedulerError",
@@ -48,11 +73,15 @@ __all__ = [
     "TaskChanges",
     "TaskCount",
     "TaskFields",
+    "TaskUpdate",
     "TemplateFields",
     "TryAgain",
+    "When",
     "Worker",
     "WorkerOptions",
     "WorkerTask",
     "__version__",
+    "current_batch",
+    "current_task",
     "dedupe",
 ]

@@ -19,6 +19,8 @@ def encode_content(value: object) -> Content:
 
     Raises TypeError or ValueError for what JSON cannot hold.
     """
+    if isinstance(value, Content):
+        return value
     if value is None:
         return Content(b"", "")
     if isinstance(value, (bytes, bytearray, memoryview)):

@@ -1,12 +1,12 @@
 """What calls return beside the API's own resources."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Optional
+from typing import NamedTuple, Optional
 
 from schedd._errors import SchedulerError
-from schedd.models import InFlightAttempt, Schedule, Task, TaskState
+from schedd.models import InFlightAttempt, LogLine, Schedule, Task, TaskState
 
 
 @dataclass(frozen=True)
@@ -52,6 +52,34 @@ class TaskCount:
     by_state: Mapping[TaskState, int]
     lower_bound: bool
     """Counting stopped at a limit; there may be more."""
+
+
+class Progress(NamedTuple):
+    """How far an attempt has come. A `total` of 0 is not known."""
+
+    done: float = 0
+    total: float = 0
+    message: str = ""
+
+
+@dataclass(frozen=True)
+class TaskUpdate:
+    """A watched task as it is now, and what it has logged since the update before."""
+
+    task: Task
+    lines: Sequence[LogLine] = ()
+    ended: bool = False
+
+    @property
+    def state(self) -> TaskState:
+        return self.task.state
+
+    @property
+    def progress(self) -> Optional[Progress]:
+        """Of the attempt in flight, if it has reported any."""
+        attempt = self.task.in_flight_attempt or InFlightAttempt()
+        progress = Progress(attempt.done, attempt.total, attempt.progress)
+        return progress if any(progress) else None
 
 
 @dataclass(frozen=True)

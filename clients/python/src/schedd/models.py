@@ -1363,6 +1363,34 @@ class MatchingTime:
     """Something to know, such as `moved out of the DST gap`."""
 
 
+LogLevel = Annotated[Literal[
+    "UNSPECIFIED",
+    "DEBUG",
+    "INFO",
+    "WARNING",
+    "ERROR",
+], "LOG_LEVEL_"]
+
+
+@dataclass(frozen=True)
+class LogLine:
+    """A line that a handler has logged. An attempt keeps its last 200 lines and 16,384 characters;
+    once another attempt has ended, 2,048 characters. A snoozed attempt leaves no record, and so no
+    log."""
+
+    line_number: int = 0
+    """Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice
+    is kept once; a gap shows where lines were dropped. 0: the next number."""
+    time: Optional[datetime] = None
+    """When it was written, by the worker's clock. Unset: when it arrived."""
+    level: LogLevel = "UNSPECIFIED"
+    """Default INFO."""
+    message: str = ""
+    """At most 2,048 characters; truncated, not refused."""
+    attempt_number: int = 0
+    """The attempt that wrote it."""
+
+
 @dataclass(frozen=True)
 class TimeRange:
     """A range of time, half open."""

@@ -8,16 +8,16 @@ from collections.abc import Iterator, Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Optional
 
-from schedd._sync.calls import Calls, new_request_id, polls_within, view
+from schedd._sync.calls import POLL_SECONDS_MAX, Calls, new_request_id, polls_within, view
 from schedd._blocking import Interruption, sleep
 from schedd._batch import Item, batches_of, items_of, new_task_json
 from schedd._errors import SchedulerError, cancellation, invalid_argument
 from schedd._fields import TaskChanges, TaskFields
 from schedd._inputs import filter_json, task_json, update_mask
-from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount
+from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount, TaskUpdate
 from schedd._retries import Call, Retries, segment
 from schedd._wire import Json, decode, encode
-from schedd.models import Attempt, Explanation, Task, TaskFilter, TaskResult, TaskState
+from schedd.models import Attempt, Explanation, LogLine, Task, TaskFilter, TaskResult, TaskState
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -110,6 +110,29 @@ class Tasks:
         """The retained attempts, newest first."""
         path = f"{self._path(task_id)}/attempts"
         return self._calls.items(path, {"view": view(True)}, "attempts", Attempt)
+
+    def log(self, task_id: str, *, follow: bool = False) -> Iterator[LogLine]:
+        """What its handler has logged, oldest first. `follow` goes on until the task has ended."""
+        for update in self.watch(task_id):
+            for line in update.lines:
+                yield line
+            if not follow:
+                return
+
+    def watch(self, task_id: str) -> Iterator[TaskUpdate]:
+        """The task now, and at each change of its state, progress or log, until it has ended."""
+        path = f"{self._path(task_id)}/log"
+        fields: Json = {}
+        seen = None
+        while True:
+            answer = self._calls.read(path, fields, POLL_SECONDS_MAX if fields else 0)
+            update = decode(TaskUpdate, answer)
+            if update.lines or update.ended or seen != (update.state, update.progress):
+                yield update
+            if update.ended:
+                return
+            seen = (update.state, update.progress)
+            fields = {"cursor": answer.get("cursor"), "wait": f"{POLL_SECONDS_MAX}s"}
 
     def explain(self, task_id: str) -> builtins.list[Explanation]:
         """Why the task has or has not run."""

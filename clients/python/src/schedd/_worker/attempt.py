@@ -132,11 +132,11 @@ class WorkerAttempt:
 
     async def _keep_lease(self) -> None:
         interval = min(self._context.lease_seconds / 3, HEARTBEAT_SECONDS_MAX)
-        shown: object = object()
+        is_first = True
         while not self._is_revoked:
             await asyncio.sleep(min(HEARTBEAT_SECONDS_MIN, self._seconds_to_renewal(interval)))
-            if shown != self._task.progress or self._seconds_to_renewal(interval) <= 0:
-                shown = self._task.progress
+            if is_first or self._task._output.has_news or self._seconds_to_renewal(interval) <= 0:
+                is_first = False
                 await self._heartbeat()
                 self._set_alarm()
 
@@ -144,11 +144,13 @@ class WorkerAttempt:
         return self._renewed + interval - time.monotonic()
 
     async def _heartbeat(self) -> None:
-        sent, progress = time.monotonic(), self._task.progress
-        fields = {} if progress is None else {"progress": {"progress": progress}}
+        sent, news = time.monotonic(), self._task._output.news()
         try:
-            answer = await self._send("heartbeat", fields, None)
+            answer = await self._send("heartbeat", {"progress": news.json}, None)
         except SchedulerError as error:
+            if error.code == "INVALID_ARGUMENT" and self._task._output.keep_to_text():
+                await self._heartbeat()
+                return
             if error.code not in _ENDED:
                 await self._back_off(error)
                 return
@@ -158,6 +160,7 @@ class WorkerAttempt:
             return
         # The answer's own time shrinks towards the attempt's timeout, which has its own alarm.
         self._renewed = sent
+        self._task._output.confirm(news)
         cause = _STOP_REASONS.get(answer.get("stopReason", ""))
         if cause is not None or answer.get("cancelRequested"):
             self._is_cancelled = cause != "REPLACED"
@@ -200,11 +203,17 @@ class WorkerAttempt:
     async def _report(self, outcome: Outcome) -> Optional[SchedulerError]:
         """Outlasts any outage. Returns the error if a node refuses the report as invalid."""
         request_id = new_request_id()
+        output = self._task._output
+        last = output.news().json if output.has_news else None
         while True:
             try:
-                await self._send(outcome.verb, outcome.fields, request_id)
+                await self._send(outcome.verb, outcome.fields, request_id, last)
                 return None
             except SchedulerError as error:
+                if error.code == "INVALID_ARGUMENT" and last is not None:
+                    # Nodes before 0.6.0 do not know the field, and the outcome matters more.
+                    last, request_id = None, new_request_id()
+                    continue
                 if error.code == "INVALID_ARGUMENT":
                     return error
                 if error.code in _ENDED:
@@ -219,10 +228,12 @@ class WorkerAttempt:
         self._context.on_error(error)
         await asyncio.sleep(pause_after(error))
 
-    async def _send(self, verb: str, fields: Json, request_id: Optional[str]) -> Json:
+    async def _send(
+        self, verb: str, fields: Json, request_id: Optional[str], last: Optional[Json] = None
+    ) -> Json:
         calls = self._context.calls
         path = calls.path("tasks/" + segment("task_id", self._task.task_id, f":{verb}"))
-        report = {"leaseToken": str(self._task.fencing_token)}
+        report = {"leaseToken": str(self._task.fencing_token), "lastProgress": last}
         return await calls.write(path, {"report": report, **fields}, request_id)
 
 

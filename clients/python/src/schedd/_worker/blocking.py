@@ -33,7 +33,16 @@ class Worker:
     def __init__(
         self, client: Client, handlers: Mapping[str, Handler], **options: Unpack[WorkerOptions]
     ) -> None:
-        self._worker = AsyncWorker(client, handlers, **options)
+        self._wrap(AsyncWorker(client, handlers, **options))
+
+    @classmethod
+    def _of(cls, worker: AsyncWorker) -> Worker:
+        blocking = cls.__new__(cls)
+        blocking._wrap(worker)
+        return blocking
+
+    def _wrap(self, worker: AsyncWorker) -> None:
+        self._worker = worker
         self.worker_id: str = self._worker.worker_id
         self._loop: Optional[asyncio.AbstractEventLoop] = None
         self._is_running = threading.Event()
@@ -96,6 +105,12 @@ class Worker:
         async with self._worker:
             self._started.set_result(None)
             await self._worker._until_stopping()
+
+    def _abandon_poll(self) -> None:
+        """For a cluster that is about to end, where a task that is on its way does not matter."""
+        with contextlib.suppress(RuntimeError):
+            if self._loop is not None and self._worker._polling is not None:
+                self._loop.call_soon_threadsafe(self._worker._polling.cancel)
 
     def _ask_to_stop(self, seconds: Optional[float]) -> None:
         # The loop is closed if the worker has stopped already.

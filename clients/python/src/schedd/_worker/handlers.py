@@ -1,25 +1,24 @@
 """Calls the handler of a task: a coroutine on the event loop, a plain function in a thread."""
 
 import asyncio
-import contextlib
-import contextvars
-import inspect
 from collections.abc import Callable, Mapping
-from typing import NamedTuple, Optional
+from typing import NamedTuple, Union
 
-from schedd._async.runtime import awaited
 from schedd._content import encode_result
 from schedd._outcomes import AttemptAborted, Outcome, Snooze, completed, outcome_of_error
 from schedd._tracing import process_span
-from schedd._worker.task import WorkerTask
-from schedd._worker.threads import HandlerThreads, Job
+from schedd._worker.batches import Batch, Collector
+from schedd._worker.task import WorkerTask, running_tasks
+from schedd._worker.threads import HandlerThreads, call_handler
 from schedd.models import TraceContext
 
-Handler = Callable[[WorkerTask], object]
+Handler = Union[Callable[[WorkerTask], object], Batch]
+# A handler as one worker has it.
+OwnHandler = Union[Callable[[WorkerTask], object], Collector]
 
 
 class Handlers(NamedTuple):
-    by_name: Mapping[str, Handler]
+    by_name: Mapping[str, OwnHandler]
     threads: HandlerThreads
     on_failure: Callable[[BaseException, WorkerTask], None]
 
@@ -38,7 +37,11 @@ async def outcome_of(handlers: Handlers, task: WorkerTask) -> Outcome:
     try:
         with process_span(f"process {record.queue}", carrier, attributes, harmless=(Snooze,)):
             handler = _handler_for(handlers.by_name, name)
-            return completed(encode_result(await _call(handler, task, handlers.threads)))
+            task.raise_if_aborted()
+            if isinstance(handler, Collector):
+                return completed(encode_result(await handler.run(task)))
+            running_tasks.set([task])
+            return completed(encode_result(await call_handler(handler, task, handlers.threads)))
     except asyncio.CancelledError as error:
         cause = task.abort_cause
         return _failed(handlers, task, AttemptAborted(cause) if cause else error)
@@ -56,54 +59,10 @@ def _failed(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outco
     return outcome_of_error(error, task.abort_cause)
 
 
-def _handler_for(handlers: Mapping[str, Handler], name: str) -> Handler:
+def _handler_for(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:
     handler = handlers.get(name, handlers.get("*"))
     if handler is None and name == "" and len(handlers) == 1:
         (handler,) = handlers.values()
     if handler is None:
         raise LookupError(f'this worker has no handler "{name}": add it, or "*" for all others')
     return handler
-
-
-async def _call(handler: Handler, task: WorkerTask, threads: HandlerThreads) -> object:
-    task.raise_if_aborted()
-    is_coroutine = inspect.iscoroutinefunction(handler)
-    returned = handler(task) if is_coroutine else await _in_thread(handler, task, threads)
-    # A lambda or a decorator can hide a coroutine function.
-    if inspect.iscoroutine(returned) and task.abort_cause is not None:
-        returned.close()
-        task.raise_if_aborted()
-    return await awaited(returned) if inspect.isawaitable(returned) else returned
-
-
-async def _in_thread(handler: Handler, task: WorkerTask, threads: HandlerThreads) -> object:
-    loop = asyncio.get_running_loop()
-    ended: asyncio.Future[None] = loop.create_future()
-    context = contextvars.copy_context()
-    # The error travels as a value, since a future cannot carry a StopIteration.
-    returned: object = None
-    failure: Optional[BaseException] = None
-
-    def run() -> None:
-        nonlocal returned, failure
-        try:
-            returned = context.run(handler, task)
-        except BaseException as error:
-            failure = error
-
-    def on_end() -> None:
-        # The loop is closed if the worker has stopped without waiting for this handler.
-        with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(ended.set_result, None)
-
-    threads.start(Job(f"schedd-{task.task_id}", run, on_end))
-    try:
-        await asyncio.shield(ended)
-    except asyncio.CancelledError:
-        if task.abort_cause is None:
-            raise
-    # An abort cancels this coroutine, but the attempt lasts until the thread has ended.
-    await asyncio.shield(ended)
-    if failure is not None:
-        raise failure
-    return returned

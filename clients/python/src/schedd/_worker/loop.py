@@ -25,7 +25,9 @@ from schedd._settings import TIMEOUT_MAX, check_span
 from schedd._sync.client import Client
 from schedd._wire import check_names, decode, encode
 from schedd._worker.attempt import AttemptContext, WorkerAttempt, pause_after
-from schedd._worker.handlers import Handler, Handlers, handler_name_of
+from schedd._worker.batches import Batch, Collector
+from schedd._worker.handlers import Handler, Handlers, OwnHandler, handler_name_of
+from schedd._worker.log_capture import LogCapture
 from schedd._worker.signals import on_stop_signals
 from schedd._worker.task import Assignment, WorkerTask
 from schedd._worker.threads import HandlerThreads
@@ -40,6 +42,9 @@ NO_TASKS = -1
 # A task may be on its way when a poll is abandoned, and would be leased to nobody. So `stop` waits
 # for the poll in flight, which therefore is short.
 POLL_SECONDS = 1.5
+# The first poll only shows that a node accepts the worker. It does wait, since a test cluster's
+# clock heeds only workers whose polls do.
+FIRST_POLL_SECONDS = 0.001
 # After the timeout of `stop`: the time for the last poll, and for aborted handlers to be reported.
 LAST_SECONDS = POLL_SECONDS + 0.5
 # Then: the time to report the handlers that have not ended.
@@ -63,13 +68,17 @@ class WorkerOptions(TypedDict, total=False):
     queues: Sequence[str]
     """The queues to pull from, in the client's namespace. Default: `default`."""
     concurrency: int
-    """Attempts at the same time. Default 10."""
+    """Attempts at the same time. Default 10, or the size of the largest batch."""
     lease_ttl: timedelta
     """How long the worker may be silent before it loses its tasks. Default 15 seconds."""
     stop_timeout: timedelta
     """When a stop aborts running handlers, which uses up no attempt. Default 30 seconds."""
     worker_id: str
     """Default: host, process and a random part."""
+    labels: Mapping[str, str]
+    """Shown with the worker in `schedctl worker list`."""
+    capture_logging: bool
+    """Adds what a handler writes with `logging` to its attempt's log. Default: only for jobs."""
     on_error: Callable[[SchedulerError], None]
     """Gets errors outside handlers, such as a lost cluster. Default: logs a warning."""
     on_handler_error: Callable[[BaseException, WorkerTask], None]
@@ -102,12 +111,10 @@ class AsyncWorker:
         if (
             not isinstance(handlers, Mapping)
             or not handlers
-            or not all(map(callable, handlers.values()))
+            or not all(callable(one) or isinstance(one, Batch) for one in handlers.values())
         ):
             raise invalid_argument("handlers", 'give functions by name, as in {"greet": greet}')
-        self._concurrency = encode(int, options.get("concurrency", 10), "concurrency") or 0
-        if not 1 <= self._concurrency <= CONCURRENCY_MAX:
-            raise invalid_argument("concurrency", f"must be 1 to {CONCURRENCY_MAX}")
+        self._concurrency = _concurrency_of(options, handlers)
         ttl = options.get("lease_ttl", timedelta(seconds=15))
         lease_seconds = check_span("lease_ttl", ttl, timedelta(seconds=5), timedelta(hours=12))
         self._stop_seconds = _stop_seconds(options.get("stop_timeout", timedelta(seconds=30)))
@@ -117,6 +124,7 @@ class AsyncWorker:
             "queues": encode(Sequence[str], options.get("queues", ["default"]), "queues"),
             "handlers": [] if "*" in handlers else list(handlers),
             "leaseTtl": encode(timedelta, ttl, "lease_ttl"),
+            "labels": encode(Mapping[str, str], options.get("labels"), "labels") or None,
         }
         # Connections of its own, so that the application's calls cannot hold up a heartbeat; and
         # short tries, so that a lease outlasts a silent node.
@@ -124,7 +132,13 @@ class AsyncWorker:
         settings = replace(settings, try_timeout=min(settings.try_timeout, ttl / 5))
         calls = AsyncCalls(settings, AsyncTransport(settings.nodes.tls))
         on_failure = functools.partial(_tell, options.get("on_handler_error", _log_failure))
-        own = Handlers(dict(handlers), HandlerThreads(), on_failure)
+        threads = HandlerThreads()
+        by_name: dict[str, OwnHandler] = {
+            name: Collector(one, threads) if isinstance(one, Batch) else one
+            for name, one in handlers.items()
+        }
+        own = Handlers(by_name, threads, on_failure)
+        self._log_capture = LogCapture() if options.get("capture_logging") else None
         self._context = AttemptContext(calls, own, lease_seconds, self._report_error)
         self._on_error = options.get("on_error")
         self._attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
@@ -150,6 +164,8 @@ class AsyncWorker:
             raise RuntimeError("a worker runs only once: make a new one")
         self._has_room = asyncio.Event()
         self._watch_for_stalls(time.monotonic())
+        if self._log_capture is not None:
+            self._log_capture.start()
         accepted: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._polling = asyncio.ensure_future(self._poll_until_stopped(accepted))
         try:
@@ -185,7 +201,7 @@ class AsyncWorker:
                 if self._stopping is not None or (self._room() <= 0 and not self._overdue_count()):
                     continue
             if poll is None or not poll.may_hold_tasks:
-                poll = self._new_poll(POLL_SECONDS if accepted.done() else 0)
+                poll = self._new_poll(POLL_SECONDS if accepted.done() else FIRST_POLL_SECONDS)
             try:
                 pause = await self._lease(poll)
                 poll = None
@@ -271,6 +287,9 @@ class AsyncWorker:
         self._has_room.set()
         if self._retries is not None:
             self._retries.is_wanted = False
+        for handler in self._context.handlers.by_name.values():
+            if isinstance(handler, Collector):
+                handler.flush()
         await self._until_idle(seconds)
         for attempt in self._attempts.values():
             attempt.abort("WORKER_STOPPED")
@@ -282,6 +301,8 @@ class AsyncWorker:
             work.cancel()
         await self._until_idle(LAST_SECONDS)
         self._stall_check.cancel()
+        if self._log_capture is not None:
+            self._log_capture.stop()
         self._context.handlers.threads.close()
         await self._context.calls.transport.close()
 
@@ -301,6 +322,17 @@ class AsyncWorker:
                 self._on_error(error)
         except Exception:
             logger.exception("on_error has failed")
+
+
+def _concurrency_of(options: WorkerOptions, handlers: Mapping[str, Handler]) -> int:
+    size = max((one.size for one in handlers.values() if isinstance(one, Batch)), default=1)
+    concurrency: int = encode(int, options.get("concurrency", max(10, size)), "concurrency") or 0
+    if not 1 <= concurrency <= CONCURRENCY_MAX:
+        raise invalid_argument("concurrency", f"must be 1 to {CONCURRENCY_MAX}")
+    if concurrency < size:
+        why = f"leaves no room for a batch of {size}: raise it, or make the batch smaller"
+        raise invalid_argument("concurrency", why)
+    return concurrency
 
 
 def _tell(

@@ -1,6 +1,8 @@
 """What a worker's handler is given."""
 
 import threading
+from collections.abc import Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import cached_property
@@ -8,6 +10,8 @@ from typing import Any, Optional
 
 from schedd._content import cut_text, encode_result
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError
+from schedd._results import Progress
+from schedd._worker.output import AttemptLog, AttemptOutput
 from schedd.models import InFlightAttempt, Task
 
 PROGRESS_BYTES_MAX = 1024
@@ -42,6 +46,11 @@ class WorkerTask:
         """Set when the handler has to stop. A coroutine is cancelled as well."""
         self.progress: Optional[str] = None
         """The latest text of `report_progress`."""
+        self._output = AttemptOutput()
+        self.log: AttemptLog = AttemptLog(self.task_id, self._output)
+        """Kept with the attempt, as in `task.log.info("read", rows=3)`."""
+        self.transaction: Any = None
+        """In a job with `once`: the connection whose transaction records that it is done."""
 
     @cached_property
     def payload(self) -> Any:
@@ -52,13 +61,14 @@ class WorkerTask:
             message = f"the payload is not the {self.record.content_type} that it says it is"
             raise NonRetryableError(message) from error
 
-    def report_progress(self, text: object) -> None:
+    def report_progress(self, text: object = None, *, done: float = 0, total: float = 0) -> None:
         """Shows up to 1 KiB with the attempt, within a second: text, or anything else as JSON.
 
-        Leases are renewed without it.
+        `done` and `total` count the work in any unit. Leases are renewed without this call.
         """
         shown = text if isinstance(text, str) else encode_result(text).data.decode(errors="replace")
         self.progress = cut_text(shown, PROGRESS_BYTES_MAX)
+        self._output.set_progress(Progress(done, total, self.progress))
 
     def raise_if_aborted(self) -> None:
         """Raises AttemptAborted if the handler has to stop. Call it between steps of long work."""
@@ -69,3 +79,23 @@ class WorkerTask:
         """Blocks like `time.sleep`, but raises AttemptAborted once the handler has to stop."""
         self.aborted.wait(duration.total_seconds())
         self.raise_if_aborted()
+
+
+# The task of the handler that is running, or the tasks of its batch.
+running_tasks: ContextVar[Sequence[WorkerTask]] = ContextVar("schedd_tasks", default=())
+
+
+def current_task() -> WorkerTask:
+    """The attempt that this code runs in. Raises LookupError outside of one."""
+    task, *others = current_batch()
+    if others:
+        raise LookupError("a batch has several tasks: call current_batch()")
+    return task
+
+
+def current_batch() -> Sequence[WorkerTask]:
+    """The attempts of the batch that this code runs in, in the order of its items."""
+    tasks = running_tasks.get()
+    if not tasks:
+        raise LookupError("no task is running here: this code was not called by a worker")
+    return tasks

@@ -1,11 +1,20 @@
 """The threads that run plain handlers. They are reused, with what a library keeps per thread."""
 
+import asyncio
+import contextlib
+import contextvars
+import inspect
 import logging
 import queue
 import sys
 import threading
 from collections.abc import Callable
-from typing import NamedTuple, Optional
+from typing import NamedTuple, Optional, TypeVar
+
+from schedd._async.runtime import awaited
+from schedd._worker.task import current_batch
+
+T = TypeVar("T")
 
 logger = logging.getLogger("schedd.worker")
 
@@ -59,6 +68,58 @@ class HandlerThreads:
             job.on_end()
             del job  # An idle thread must not keep a payload or a result alive.
         _release_django_connections(even_fresh=True)
+
+
+async def call_handler(
+    handler: Callable[[T], object], argument: T, threads: HandlerThreads
+) -> object:
+    """Calls the handler of the running tasks: a coroutine on this loop, a function in a thread."""
+    is_coroutine = inspect.iscoroutinefunction(handler)
+    returned = handler(argument) if is_coroutine else await _in_thread(handler, argument, threads)
+    # A lambda or a decorator can hide a coroutine function.
+    if inspect.iscoroutine(returned) and _is_aborted():
+        returned.close()
+        current_batch()[0].raise_if_aborted()
+    return await awaited(returned) if inspect.isawaitable(returned) else returned
+
+
+def _is_aborted() -> bool:
+    return all(task.abort_cause is not None for task in current_batch())
+
+
+async def _in_thread(
+    handler: Callable[[T], object], argument: T, threads: HandlerThreads
+) -> object:
+    loop = asyncio.get_running_loop()
+    ended: asyncio.Future[None] = loop.create_future()
+    context = contextvars.copy_context()
+    # The error travels as a value, since a future cannot carry a StopIteration.
+    returned: object = None
+    failure: Optional[BaseException] = None
+
+    def run() -> None:
+        nonlocal returned, failure
+        try:
+            returned = context.run(handler, argument)
+        except BaseException as error:
+            failure = error
+
+    def on_end() -> None:
+        # The loop is closed if the worker has stopped without waiting for this handler.
+        with contextlib.suppress(RuntimeError):
+            loop.call_soon_threadsafe(ended.set_result, None)
+
+    threads.start(Job(f"schedd-{current_batch()[0].task_id}", run, on_end))
+    try:
+        await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        if not _is_aborted():
+            raise
+    # An abort cancels this coroutine, but the attempt lasts until the thread has ended.
+    await asyncio.shield(ended)
+    if failure is not None:
+        raise failure
+    return returned
 
 
 def _release_django_connections(*, even_fresh: bool = False) -> None:

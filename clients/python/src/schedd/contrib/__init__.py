@@ -1,1 +1,1 @@
-"""Receivers for web frameworks. Each module imports its own framework."""
+"""Jobs and receivers in web frameworks. Each module imports its own framework."""

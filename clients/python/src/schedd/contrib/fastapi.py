@@ -1,15 +1,35 @@
-"""A receiver as a route of FastAPI or Starlette."""
+"""For FastAPI and Starlette: a worker in the lifespan, and a receiver as a route."""
 
-from collections.abc import Awaitable, Callable
-from typing import Any, Union
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from typing import TYPE_CHECKING, Any, Union
 
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
 
+from schedd import App, WorkerOptions
 from schedd.receiver import AsyncReceiver, Receiver
 
-__all__ = ["endpoint"]
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+__all__ = ["endpoint", "lifespan"]
+
+
+def lifespan(
+    app: App, *, declare: bool = True, **options: Unpack[WorkerOptions]
+) -> Callable[[object], AbstractAsyncContextManager[None]]:
+    """For `FastAPI(lifespan=lifespan(app))`: runs the jobs in the web server's process."""
+
+    @asynccontextmanager
+    async def work(_: object) -> AsyncIterator[None]:
+        async with app.async_worker(declare=declare, **options):
+            yield
+
+    return work
 
 
 def endpoint(

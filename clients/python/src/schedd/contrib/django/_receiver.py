@@ -14,8 +14,6 @@ from schedd._receiver.claims import KEEP, TABLE, Statements, postgres_statements
 from schedd._sync.stores import claim_and_work
 from schedd.receiver import Done, Receiver, Result
 
-__all__ = ["DjangoStore", "view"]
-
 
 def view(receiver: Receiver[Any]) -> Callable[[HttpRequest], HttpResponse]:
     """For `path("hooks/charge", view(receiver))`. The signature stands in for CSRF and login."""

@@ -1,0 +1,10 @@
+"""A task of Django's own interface, which knows nothing of schedd."""
+
+from django.tasks import task
+
+from shop.models import Order
+
+
+@task(takes_context=True)
+def print_receipt(context, order):
+    return f"{Order.objects.get(pk=order).total} (attempt {context.attempt})"

@@ -1,0 +1,1 @@
+"""Jobs: typed functions, on top of the client and the worker."""

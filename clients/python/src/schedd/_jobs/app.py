@@ -1,0 +1,288 @@
+"""App: the jobs of one application, its connection, and its worker."""
+
+from __future__ import annotations
+
+import functools
+import os
+import re
+import weakref
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Optional, Protocol, TypedDict, TypeVar, Union, overload
+
+from schedd._async import handles as async_handles
+from schedd._async.client import AsyncClient
+from schedd._async.handles import AsyncHandle
+from schedd._durations import Duration
+from schedd._errors import invalid_argument
+from schedd._fields import QueueFields
+from schedd._inputs import queue_json
+from schedd._jobs.calls import JobCall, Shipment
+from schedd._jobs.declaration import Declaration
+from schedd._jobs.handlers import JobHandlers
+from schedd._jobs.job import CoroutineJob, Job, P, R
+from schedd._jobs.options import JobOptions
+from schedd._jobs.worker import AppWorker
+from schedd._settings import ApiKey, Tls
+from schedd._sync.client import Client
+from schedd._sync.handles import Handle, send
+from schedd._wire import check_names
+from schedd._worker.batches import Batch
+from schedd._worker.blocking import Worker
+from schedd._worker.handlers import Handler
+from schedd._worker.loop import AsyncWorker, WorkerOptions
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+Item = TypeVar("Item")
+
+# For the pytest plugin, which points each at its server.
+all_apps: weakref.WeakSet[App] = weakref.WeakSet()
+
+
+class Connection(TypedDict, total=False):
+    """As the options of `Client`."""
+
+    endpoints: Union[str, Sequence[str]]
+    """Default: `SCHEDD_ENDPOINTS`, or else 127.0.0.1:7402."""
+    api_key: ApiKey
+    """Default: `SCHEDD_API_KEY`."""
+    namespace: str
+    """Default: `SCHEDD_NAMESPACE`, or else `default`."""
+    tls: Tls
+    timeout: timedelta
+
+
+class JobDecorator(Protocol):
+    @overload
+    def __call__(self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    @overload
+    def __call__(self, run: Callable[P, R], /) -> Job[P, R]: ...
+
+
+class BatchDecorator(Protocol):
+    @overload
+    def __call__(
+        self, run: Callable[[list[Item]], Awaitable[Sequence[Union[R, Exception]]]], /
+    ) -> Job[[Item], R]: ...
+    @overload
+    def __call__(
+        self, run: Callable[[list[Item]], Sequence[Union[R, Exception]]], /
+    ) -> Job[[Item], R]: ...
+
+
+class App:
+    """Has the jobs of one application. It connects when it is first used.
+
+    Args:
+        name: Unique in the namespace: the application removes the schedules of that name which its
+            code no longer has.
+        queues: The settings of its queues, by name. Its workers pull from these as well.
+        store: For jobs with `once=True`.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        *,
+        queues: Optional[Mapping[str, QueueFields]] = None,
+        store: object = None,
+        **connection: Unpack[Connection],
+    ) -> None:
+        check_names(Connection, connection)
+        if not isinstance(name, str) or not re.fullmatch(r"[A-Za-z0-9_.-]{1,63}", name):
+            raise invalid_argument("name", "must be 1 to 63 of [A-Za-z0-9_.-]")
+        self.name = name
+        self._queues = dict(queues or {})
+        for settings in self._queues.values():
+            queue_json(settings)
+        self._store = store
+        self._jobs: dict[str, Job[..., Any]] = {}
+        self._client: Optional[Client]
+        self._async_client: Optional[AsyncClient]
+        self._connect(connection)
+        all_apps.add(self)
+
+    @property
+    def client(self) -> Client:
+        """For all that jobs do not cover."""
+        self._client = self._client or Client(**self._client_options())
+        return self._client
+
+    @property
+    def async_client(self) -> AsyncClient:
+        self._async_client = self._async_client or AsyncClient(**self._client_options())
+        return self._async_client
+
+    @overload
+    def job(self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
+    @overload
+    def job(self, run: Callable[P, R], /) -> Job[P, R]: ...
+    @overload
+    def job(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
+    def job(self, run: Any = None, /, **options: Unpack[JobOptions]) -> Any:
+        """Decorates a function, blocking or `async`, as a job."""
+        add = functools.partial(self._add, options=options, is_implemented=True)
+        return add if run is None else add(run)
+
+    @overload
+    def declaration(self, stub: Callable[P, R], /) -> Job[P, R]: ...
+    @overload
+    def declaration(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
+    def declaration(self, stub: Any = None, /, **options: Unpack[JobOptions]) -> Any:
+        """As `job`, but only the signature counts. `@job.implement` or another program runs it."""
+        add = functools.partial(self._add, options=options, is_implemented=False)
+        return add if stub is None else add(stub)
+
+    def batch_job(
+        self, *, size: int, wait: Duration, **options: Unpack[JobOptions]
+    ) -> BatchDecorator:
+        """Decorates a function that takes a list, as a job that is enqueued item by item.
+
+        It gets up to `size` items, collected for at most `wait`, and returns a result or an
+        exception for each.
+        """
+
+        def add(run: Any, /) -> Any:
+            batch = Batch(run, size=size, wait=wait)
+            return self._add(run, options=options, is_implemented=True, batch=batch)
+
+        return add
+
+    def enqueue_many(
+        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
+    ) -> list[Handle[R]]:
+        """Enqueues what `job.prepare` has returned, in few requests.
+
+        If some are refused, it raises, and the others stay enqueued. Repeating it with the error's
+        `request_id` creates only what is missing.
+        """
+        given = _checked(calls)
+        shipment = Shipment(given, request_id)
+        if not self._join_transaction(functools.partial(send, self.client, shipment), shipment):
+            send(self.client, shipment)
+        pairs = zip(shipment.receipts, given)
+        return [Handle(self.client, receipt, call.signature) for receipt, call in pairs]
+
+    async def aenqueue_many(
+        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
+    ) -> list[AsyncHandle[R]]:
+        """`enqueue_many` for asyncio."""
+        given = _checked(calls)
+        shipment = Shipment(given, request_id)
+        later = functools.partial(send, self.client, shipment)
+        if not await self._ajoin_transaction(later, shipment):
+            await async_handles.send(self.async_client, shipment)
+        pairs = zip(shipment.receipts, given)
+        return [AsyncHandle(self.async_client, receipt, call.signature) for receipt, call in pairs]
+
+    def declare(self) -> None:
+        """Makes the application's queues and schedules those of its code, as a worker does."""
+        declaration, calls = self._declaration(), self.client._calls
+        declaration.read(calls.call(declaration.call(calls.settings.namespace)))
+
+    def work(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> None:
+        """Declares, and runs jobs until SIGTERM or Ctrl-C."""
+        self.worker(declare=declare, **options).run()
+
+    def worker(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> Worker:
+        """A worker for `with`, which runs in the background."""
+        return Worker._of(self.async_worker(declare=declare, **options))
+
+    def async_worker(
+        self, *, declare: bool = True, **options: Unpack[WorkerOptions]
+    ) -> AsyncWorker:
+        """A worker for `async with`. Its coroutines run on the caller's event loop."""
+        declaration, handlers = self._declaration(), self._handlers()
+        if not handlers:
+            why = f"the application {self.name} implements none: import the modules that do"
+            raise invalid_argument("jobs", why)
+        jobs = (job._definition for job in self._jobs.values())
+        used = {job.options.get("queue", "default") for job in jobs if job.run or job.on_failure}
+        options.setdefault("queues", sorted({*used, *self._queues}))
+        options.setdefault("capture_logging", True)
+        options["labels"] = {**options.get("labels", {}), **declaration.labels}
+        return AppWorker(self.client, handlers, declaration if declare else None, options)
+
+    def _add(
+        self,
+        function: Callable[..., Any],
+        *,
+        options: JobOptions,
+        is_implemented: bool,
+        batch: Optional[Batch] = None,
+    ) -> Job[..., Any]:
+        if not callable(function):
+            raise TypeError(f"a job's options are keywords, as in name={function!r}")
+        job: Job[..., Any] = Job(self, function, options, batch)
+        if job.name in self._jobs:
+            modules = f"{self._jobs[job.name].__module__} and {job.__module__}"
+            raise invalid_argument("name", f"{modules} each have a job {job.name}: give one name=")
+        if is_implemented:
+            job._definition.run, job._definition.is_declaration = function, False
+        self._jobs[job.name] = job
+        return job
+
+    def _declaration(self) -> Declaration:
+        self._discover()
+        named = (job._definition.options.get("queue") for job in self._jobs.values())
+        queues = {**{name: QueueFields() for name in named if name}, **self._queues}
+        schedules = {f"{self.name}:{name}": job._own_schedule() for name, job in self._jobs.items()}
+        return Declaration(self.name, queues, {key: one for key, one in schedules.items() if one})
+
+    def _handlers(self) -> dict[str, Handler]:
+        handlers: dict[str, Handler] = {}
+        for definition in (job._definition for job in self._jobs.values()):
+            if definition.run is None and definition.on_failure is None:
+                continue
+            once = definition.options.get("once") or None
+            store = self._store if once is True else once
+            if once and store is None:
+                raise invalid_argument(
+                    "once", f"{definition.name} needs a store: give App a store="
+                )
+            own = JobHandlers(definition, store, self._test_id or "", self._around_coroutine)
+            handlers.update(own.by_name())
+        return handlers
+
+    def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:
+        """`test_id` keeps apart the keys of `once` of tests that share a database."""
+        self._connection = connection
+        self._test_id = test_id
+        self._client = self._async_client = None
+
+    def _client_options(self) -> dict[str, Any]:
+        return {
+            "endpoints": os.environ.get("SCHEDD_ENDPOINTS") or "127.0.0.1:7402",
+            "api_key": os.environ.get("SCHEDD_API_KEY") or None,
+            "namespace": os.environ.get("SCHEDD_NAMESPACE") or "default",
+            **self._connection,
+        }
+
+    # Django's application overrides the rest.
+
+    def _discover(self) -> None:
+        """Imports the modules that have jobs."""
+
+    def _join_transaction(
+        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+    ) -> bool:
+        """True if the caller is in a transaction, whose commit has taken over the write."""
+        return False
+
+    async def _ajoin_transaction(
+        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+    ) -> bool:
+        return False
+
+    def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Awaitable[Any]:
+        return run()
+
+
+def _checked(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
+    given = list(calls)
+    for at, call in enumerate(given):
+        if not isinstance(call, JobCall):
+            raise invalid_argument(f"calls[{at}]", "give what job.prepare(…) returns")
+    return given

@@ -1,0 +1,62 @@
+"""A call of a job on its way to the cluster, and how it can end."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Generic, Literal, Optional, TypeVar
+
+from schedd._fields import TaskFields
+from schedd._jobs.signature import Signature
+from schedd.models import AttemptError, EndReason, Task, TaskState
+
+R_co = TypeVar("R_co", covariant=True)
+
+
+@dataclass(frozen=True)
+class JobCall(Generic[R_co]):
+    """A job with checked arguments, for `app.enqueue_many`."""
+
+    fields: TaskFields
+    signature: Signature
+
+
+@dataclass
+class Receipt:
+    """What is known of a call's task. In a transaction, it does not exist yet."""
+
+    task_id: str = ""
+    stage: Literal["uncommitted", "in outbox", "created"] = "created"
+
+
+class Shipment:
+    """The tasks of one `enqueue` or `enqueue_many`."""
+
+    def __init__(self, calls: Sequence[JobCall[object]], request_id: Optional[str]) -> None:
+        self.tasks = [call.fields.copy() for call in calls]
+        self.receipts = [Receipt() for _ in calls]
+        self.request_id = request_id
+
+
+@dataclass(eq=False)
+class JobFailed(Exception):
+    """A job has ended without a result. `result()` raises it, and a failure handler gets it."""
+
+    task_id: str
+    state: TaskState
+    end_reason: EndReason
+    message: str
+    """Of the last attempt's error. If there is none, why the task has ended."""
+    error_type: str = ""
+    """The name of the class that the last attempt has raised."""
+
+    def __post_init__(self) -> None:
+        # Pickle calls the class with `args`.
+        self.args = (self.task_id, self.state, self.end_reason, self.message)
+
+    def __str__(self) -> str:
+        return f"task {self.task_id} is {self.state} ({self.end_reason}): {self.message}"
+
+
+def failure_of(task: Task) -> JobFailed:
+    error = task.last_error or AttemptError()
+    message = error.message or task.end_reason.lower().replace("_", " ")
+    return JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type)

@@ -1,0 +1,127 @@
+"""The worker's handlers for a job: they check its payload, call it, and check its result."""
+
+import inspect
+import json
+import logging
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from schedd._async.runtime import awaited
+from schedd._dedupe import dedupe
+from schedd._jobs.calls import failure_of
+from schedd._jobs.job import Definition
+from schedd._jobs.signature import InvalidPayload, InvalidResult, content_of
+from schedd._wire import decode
+from schedd._worker.batches import Batch, outcomes_of
+from schedd._worker.handlers import Handler
+from schedd._worker.task import WorkerTask, current_batch
+from schedd.models import Task
+
+logger = logging.getLogger("schedd.worker")
+
+Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
+
+
+class JobHandlers:
+    """A handler is a coroutine function if its job is, since the worker then needs no thread."""
+
+    def __init__(self, job: Definition, store: Any, scope: str, around: Around) -> None:
+        """`store` is for `once`. `around` runs each coroutine, for a framework's sake."""
+        job.signature.check()
+        self._job = job
+        self._store = store
+        self._scope = scope
+        self._around = around
+        self._has_warned = False
+
+    def by_name(self) -> dict[str, Handler]:
+        job, handlers = self._job, dict[str, Handler]()
+        if job.run is not None:
+            handlers[job.name] = (
+                self._batch(job.run, job.batch) if job.batch else self._one(job.run)
+            )
+        if job.on_failure is not None:
+            handlers[job.failure_handler_name] = self._failure(job.on_failure)
+        elif job.run is not None and job.has_failure_handler:
+            logger.warning("job %s declares a failure handler that this worker lacks", job.name)
+        return handlers
+
+    def _one(self, run: Callable[..., Any]) -> Handler:
+        def call(task: WorkerTask, transaction: object = None) -> Any:
+            task.transaction = transaction
+            arguments = self._arguments_of(task)
+            return run(*arguments.args, **arguments.kwargs)
+
+        # The result is checked inside the store's transaction, which a wrong one rolls back.
+        checked = self._chain(call, self._job.signature.dump_result, like=run)
+        if self._store is None:
+            return self._chain(checked, content_of, like=run, is_whole=True)
+        once = dedupe(checked, self._store, scope=self._scope)
+        return self._chain(once, content_of, like=once, is_whole=True)
+
+    def _batch(self, run: Callable[..., Any], batch: Batch) -> Handler:
+        def read(task: WorkerTask) -> object:
+            (item,) = self._arguments_of(task).arguments.values()
+            return item
+
+        def outcome_of(returned: object) -> object:
+            if isinstance(returned, BaseException):
+                return returned
+            try:
+                return content_of(self._job.signature.dump_result(returned))
+            except InvalidResult as error:
+                return error
+
+        def check(returned: object) -> object:
+            return list(map(outcome_of, outcomes_of(returned, len(current_batch()))))
+
+        handler = self._chain(run, check, like=run, is_whole=True)
+        return Batch(handler, size=batch.size, wait=batch.wait, read=read)
+
+    def _failure(self, on_failure: Callable[..., Any]) -> Handler:
+        def call(callback: WorkerTask) -> Any:
+            task = _failed_task_in(callback)
+            arguments = self._job.signature.arguments_in(task.payload)
+            return on_failure(failure_of(task), *arguments.args, **arguments.kwargs)
+
+        return self._chain(call, lambda _: None, like=on_failure, is_whole=True)
+
+    def _chain(
+        self,
+        first: Callable[..., Any],
+        then: Callable[[Any], object],
+        *,
+        like: Callable[..., Any],
+        is_whole: bool = False,
+    ) -> Callable[..., Any]:
+        """`then(first(…))`, as a coroutine function if `like` is one."""
+
+        async def finish(begin: Callable[[], Awaitable[Any]]) -> object:
+            return then(await awaited(self._around(begin) if is_whole else begin()))
+
+        async def coroutine(*given: Any) -> object:
+            return await finish(lambda: first(*given))
+
+        def plain(*given: Any) -> object:
+            returned = first(*given)
+            # A decorator can hide a coroutine function.
+            return finish(lambda: returned) if inspect.iscoroutine(returned) else then(returned)
+
+        return coroutine if inspect.iscoroutinefunction(like) else plain
+
+    def _arguments_of(self, task: WorkerTask) -> inspect.BoundArguments:
+        job = self._job
+        if job.on_failure is not None and not self._has_warned:
+            targets = (one.target.worker for one in task.record.callbacks if one.target)
+            if not any(one and one.handler == job.failure_handler_name for one in targets):
+                self._has_warned = True
+                text = "task %s was enqueued without the failure handler of %s, which will not run"
+                logger.warning(text, task.task_id, job.name)
+        return job.signature.arguments_in(task.record.payload)
+
+
+def _failed_task_in(callback: WorkerTask) -> Task:
+    try:
+        return decode(Task, json.loads(callback.record.payload)["task"])
+    except (LookupError, TypeError, ValueError) as error:
+        raise InvalidPayload("the payload is no event of a task") from error

@@ -1,0 +1,167 @@
+"""The options of jobs, and the fields of tasks and schedules that they stand for."""
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, Literal, Optional, TypedDict, Union
+
+from schedd import models
+from schedd._durations import Duration, duration_of
+from schedd._errors import invalid_argument
+from schedd._wire import encode
+
+
+@dataclass(frozen=True)
+class Retry:
+    """How a job is retried. What is left out is the queue's."""
+
+    attempts: int = 0
+    """The first included."""
+    after: Sequence[Duration] = ()
+    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff."""
+    min_backoff: Optional[Duration] = None
+    max_backoff: Optional[Duration] = None
+    backoff_multiplier: float = 0.0
+    max_age: Optional[Duration] = None
+
+
+@dataclass(frozen=True)
+class Monthly:
+    """A day of each month. For one above 28, say what happens in months that lack it."""
+
+    day: int
+    at: str = "00:00"
+    short_months: Optional[Literal["last-day", "skip"]] = None
+
+
+class When(TypedDict, total=False):
+    """When a schedule runs: by one of `cron`, `every`, `monthly` and `rrule`."""
+
+    cron: Union[str, Sequence[str]]
+    every: Duration
+    monthly: Monthly
+    rrule: str
+    time_zone: str
+    start_time: datetime
+    end_time: datetime
+    overlap_policy: models.OverlapPolicy
+    catchup: models.CatchupPolicy
+
+
+class TaskOptions(TypedDict, total=False):
+    """What a job sets for all its tasks, and one call can override. Unset: the queue's."""
+
+    queue: str
+    retry: Union[Retry, models.RetryPolicy]
+    timeout: Duration
+    """Of one attempt; by default 30 seconds."""
+    priority: int
+    """0 to 9, the most urgent."""
+    start_deadline: Duration
+    at_most_once: bool
+    concurrency_key: Union[str, Callable[..., object]]
+    """A function gets the job's arguments."""
+    labels: Mapping[str, str]
+
+
+class JobOptions(TaskOptions, When, total=False):
+    """The options of a job. With those of `When` it has a schedule of its own."""
+
+    name: str
+    """Default: the function's. Tasks that wait know their job by it."""
+    arguments: Mapping[str, object]
+    """For the runs of its own schedule."""
+    once: object
+    """A store of `schedd.receiver`, whose transaction commits at most once per task.
+
+    True: the application's.
+    """
+    has_failure_handler: bool
+    """For a declaration whose `on_failure` is attached where producers do not see it."""
+
+
+class CallOptions(TaskOptions, total=False):
+    """The options of one call. The others are as in `client.tasks.create`."""
+
+    task_id: str
+    if_exists: Literal["keep", "replace"]
+    delay: Duration
+    at: datetime
+    dedupe: models.Dedupe
+    ordering_key: str
+    metadata: Mapping[str, str]
+    retention: Duration
+    jitter: models.Jitter
+    fairness: models.Fairness
+    callbacks: Sequence[models.Callback]
+    request_id: str
+
+
+def task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields for `CallOptions`, but for a function as `concurrency_key`."""
+    fields = {key: one for key, one in options.items() if key != "request_id"}
+    for key in fields.keys() & {"timeout", "start_deadline", "delay", "retention"}:
+        fields[key] = duration_of(fields[key], key)
+    if "at" in fields and fields["at"] is None:
+        # An unset variable must not make a job run early.
+        raise invalid_argument("at", "is None: give a time, or leave it out")
+    if "timeout" in fields:
+        fields["attempt_timeout"] = fields.pop("timeout")
+    if encode(bool, fields.pop("at_most_once", None), "at_most_once"):
+        fields["delivery_guarantee"] = "AT_MOST_ONCE"
+    if isinstance(fields.get("if_exists"), str):
+        fields["if_exists"] = fields["if_exists"].upper()
+    if callable(fields.get("concurrency_key")):
+        del fields["concurrency_key"]
+    if isinstance(fields.get("retry"), Retry):
+        fields["retry"] = _policy_of(fields["retry"])
+    elif not isinstance(fields.get("retry"), (models.RetryPolicy, type(None))):
+        raise invalid_argument("retry", 'give Retry(attempts=5) or Retry(after=["1d", "3d"])')
+    return fields
+
+
+def _policy_of(retry: Retry) -> models.RetryPolicy:
+    if isinstance(retry.after, str):
+        raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
+    spans: dict[str, Any] = {
+        key: duration_of(getattr(retry, key), f"retry.{key}")
+        for key in ("min_backoff", "max_backoff", "max_age")
+        if getattr(retry, key) is not None
+    }
+    return models.RetryPolicy(
+        max_attempts=retry.attempts,
+        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after)],
+        backoff_multiplier=retry.backoff_multiplier,
+        **spans,
+    )
+
+
+def schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields for `When`."""
+    ways = [key for key in ("cron", "every", "monthly", "rrule") if key in when]
+    if len(ways) != 1:
+        name = ways[1] if ways else next(iter(when), "when")
+        raise invalid_argument(name, "a schedule needs one of cron, every, monthly and rrule")
+    fields = dict(when)
+    if "every" in fields:
+        fields["every"] = duration_of(fields["every"], "every")
+    if "monthly" in fields:
+        fields.update(_monthly_fields(fields.pop("monthly")))
+    return fields
+
+
+def _monthly_fields(monthly: object) -> dict[str, Any]:
+    if not isinstance(monthly, Monthly):
+        raise invalid_argument("monthly", 'give Monthly(day=1, at="09:00")')
+    if not 1 <= (encode(int, monthly.day, "monthly.day") or 0) <= 31:
+        raise invalid_argument("monthly.day", "must be 1 to 31")
+    at = re.fullmatch(r"([01]?\d|2[0-3]):([0-5]\d)", str(monthly.at))
+    if at is None:
+        raise invalid_argument("monthly.at", 'give hours and minutes, as in "09:00"')
+    choices = {"last-day": "LAST_DAY", "skip": "SKIP", None: None}
+    if monthly.short_months not in choices or (monthly.day > 28 and not monthly.short_months):
+        why = 'say what happens in a month without that day: "last-day" or "skip"'
+        raise invalid_argument("monthly.short_months", why)
+    cron = f"{int(at[2])} {int(at[1])} {monthly.day} * *"
+    return {"cron": cron, "short_months": choices[monthly.short_months]}

@@ -1,0 +1,71 @@
+"""The worker of an application: it declares before its first poll, and then about every minute."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from collections.abc import Mapping
+from typing import Optional
+
+from schedd._errors import SchedulerError
+from schedd._jobs.declaration import Declaration
+from schedd._retries import Retries
+from schedd._sync.client import Client
+from schedd._worker.attempt import pause_after
+from schedd._worker.handlers import Handler
+from schedd._worker.loop import AsyncWorker, WorkerOptions
+
+# Spread, so that the instances of one deploy do not ask together.
+DECLARE_SECONDS = (45, 75)
+
+
+class AppWorker(AsyncWorker):
+    def __init__(
+        self,
+        client: Client,
+        handlers: Mapping[str, Handler],
+        declaration: Optional[Declaration],
+        options: WorkerOptions,
+    ) -> None:
+        super().__init__(client, handlers, **options)
+        self._declaration = declaration
+
+    async def _poll_until_stopped(self, accepted: asyncio.Future[None]) -> None:
+        await self._declare_first(accepted)
+        declaring = asyncio.ensure_future(self._keep_declaring())
+        try:
+            await super()._poll_until_stopped(accepted)
+        finally:
+            declaring.cancel()
+
+    async def _declare_first(self, accepted: asyncio.Future[None]) -> None:
+        """Outlasts an outage, but not a refusal."""
+        while self._stopping is None:
+            self._retries = Retries(self._context.calls.settings)
+            try:
+                await self._declare(self._retries)
+                return
+            except SchedulerError as error:
+                # Once `start` has returned, nobody may be there to catch it.
+                if error.try_again != "no" or accepted.done():
+                    self._report_error(error)
+                if error.try_again == "no":
+                    raise
+                if not accepted.done():
+                    accepted.set_result(None)
+                await self._wait_for_room(pause_after(error))
+
+    async def _keep_declaring(self) -> None:
+        """Completes the changes that had to wait for the workers of an older revision."""
+        while True:
+            await asyncio.sleep(random.uniform(*DECLARE_SECONDS))
+            try:
+                await self._declare(None)
+            except SchedulerError as error:
+                self._report_error(error)
+
+    async def _declare(self, retries: Optional[Retries]) -> None:
+        if self._declaration is not None:
+            calls = self._context.calls
+            call = self._declaration.call(calls.settings.namespace)
+            self._declaration.read(await calls.call(call, retries))

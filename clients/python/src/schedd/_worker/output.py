@@ -1,0 +1,138 @@
+"""The log and the progress of an attempt, kept until a node has confirmed them."""
+
+import collections
+import json
+import logging
+import math
+import re
+import threading
+from datetime import datetime, timezone
+from typing import NamedTuple, Optional
+
+from schedd._results import Progress
+from schedd._wire import Json, encode
+
+# The server keeps no more than this.
+LINES_MAX = 200
+CHARACTERS_MAX = 16_384
+LINE_CHARACTERS_MAX = 2_048
+
+_LEVELS = (logging.ERROR, logging.WARNING, logging.INFO)
+
+logger = logging.getLogger("schedd.task")
+
+
+class News(NamedTuple):
+    """An AttemptProgress to send, and how far it goes."""
+
+    json: Optional[Json]
+    line_count: int
+    progress: Optional[Progress]
+
+
+class AttemptOutput:
+    """Handlers write from any thread, and the attempt reads on the event loop."""
+
+    def __init__(self) -> None:
+        self._lock = threading.RLock()
+        self._unsent: collections.deque[Json] = collections.deque()
+        self._characters = 0
+        self._line_count = 0
+        self._progress: Optional[Progress] = None
+        self._sent_progress: Optional[Progress] = None
+        self._is_text_only = False
+
+    def add_line(self, level: int, message: str) -> None:
+        """`level` is one of `logging`."""
+        name = logging.getLevelName(next((one for one in _LEVELS if level >= one), logging.DEBUG))
+        text = message[:LINE_CHARACTERS_MAX].encode(errors="replace").decode()
+        time = encode(datetime, datetime.now(timezone.utc), "time")
+        line = {"time": time, "level": f"LOG_LEVEL_{name}", "message": text}
+        with self._lock:
+            self._line_count += 1
+            self._unsent.append({**line, "lineNumber": self._line_count})
+            self._characters += len(text)
+            while len(self._unsent) > LINES_MAX or self._characters > CHARACTERS_MAX:
+                self._drop_oldest()
+
+    def set_progress(self, progress: Progress) -> None:
+        done, total, message = progress
+        self._progress = Progress(_count_of(done), _count_of(total), message)
+
+    @property
+    def has_news(self) -> bool:
+        return bool(self._unsent) or self._progress != self._sent_progress
+
+    def news(self) -> News:
+        with self._lock:
+            progress, lines, line_count = self._progress, list(self._unsent), self._line_count
+        done, total, message = progress or Progress()
+        fields: Json = {"progress": message}
+        if not self._is_text_only:
+            fields.update(done=done or None, total=total or None, log=lines or None)
+        is_empty = progress is None and not fields.get("log")
+        return News(None if is_empty else fields, line_count, progress)
+
+    def confirm(self, news: News) -> None:
+        with self._lock:
+            self._sent_progress = news.progress
+            while self._unsent and self._unsent[0]["lineNumber"] <= news.line_count:
+                self._drop_oldest()
+
+    def keep_to_text(self) -> bool:
+        """For a node before 0.6.0, which refuses counts and lines. False if there were none."""
+        fields = self.news().json or {}
+        had_more = any(fields.get(key) for key in ("done", "total", "log"))
+        self._is_text_only |= had_more
+        return had_more
+
+    def _drop_oldest(self) -> None:
+        self._characters -= len(self._unsent.popleft()["message"])
+
+
+class AttemptLog:
+    """Writes `message key=value` to the attempt's log, and to the logger `schedd.task`.
+
+    It neither raises nor waits for the cluster.
+    """
+
+    def __init__(self, task_id: str, output: AttemptOutput) -> None:
+        self._task_id = task_id
+        self._output = output
+
+    def debug(self, message: object, /, **fields: object) -> None:
+        self._write(logging.DEBUG, message, fields)
+
+    def info(self, message: object, /, **fields: object) -> None:
+        self._write(logging.INFO, message, fields)
+
+    def warning(self, message: object, /, **fields: object) -> None:
+        self._write(logging.WARNING, message, fields)
+
+    def error(self, message: object, /, **fields: object) -> None:
+        self._write(logging.ERROR, message, fields)
+
+    def _write(self, level: int, message: object, fields: dict[str, object]) -> None:
+        pairs = (f"{key}={_quoted(_text_of(value))}" for key, value in fields.items())
+        line = " ".join([_text_of(message), *pairs])
+        self._output.add_line(level, line)
+        logger.log(level, "task %s: %s", self._task_id, line)
+
+
+def _text_of(value: object) -> str:
+    try:
+        return str(value)
+    except Exception:
+        return f"<{type(value).__name__}>"
+
+
+def _quoted(text: str) -> str:
+    return text if re.fullmatch(r'[^\s"=]+', text) else json.dumps(text, ensure_ascii=False)
+
+
+def _count_of(value: float) -> float:
+    """JSON has no NaN, and a report must not fail a handler."""
+    try:
+        return float(value) if 0 <= float(value) < math.inf else 0
+    except (OverflowError, TypeError, ValueError):
+        return 0

@@ -1,0 +1,106 @@
+"""The application of a Django project: it finds its jobs, and keeps to the ORM's transactions."""
+
+import functools
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from datetime import timedelta
+from typing import Any, Optional, TypedDict, Union
+
+import django
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.db import DEFAULT_DB_ALIAS, connections, transaction
+from django.utils.module_loading import autodiscover_modules
+
+from schedd import App, QueueFields, SchedulerError
+from schedd._errors import invalid_argument
+from schedd._jobs.calls import Shipment
+from schedd._outbox_rows import row_of
+from schedd._settings import ApiKey, Tls
+from schedd._wire import check_names
+from schedd.contrib.django._receiver import DjangoStore
+from schedd.outbox import enqueue_tasks
+
+
+class Setting(TypedDict, total=False):
+    """The keys of `settings.SCHEDD`. Those not described here are the options of `App`."""
+
+    NAME: str
+    QUEUES: Mapping[str, QueueFields]
+    ENDPOINTS: Union[str, Sequence[str]]
+    API_KEY: ApiKey
+    NAMESPACE: str
+    TLS: Tls
+    TIMEOUT: timedelta
+    DATABASE: str
+    """The alias whose transactions `enqueue` and `once` keep to."""
+    OUTBOX: bool
+    """In a transaction, `enqueue` writes to the outbox instead of waiting for the commit."""
+
+
+class DjangoApp(App):
+    def __init__(
+        self, name: str, *, database: str = DEFAULT_DB_ALIAS, outbox: bool = False, **options: Any
+    ) -> None:
+        super().__init__(name, store=DjangoStore(database), **options)
+        self._database = database
+        self._has_outbox = outbox
+
+    def _discover(self) -> None:
+        autodiscover_modules("jobs", "tasks")
+        # Each backend of `django.tasks` that is ours adds a job when it is made.
+        if django.VERSION >= (6,):
+            from django.tasks import task_backends
+
+            task_backends.all()
+
+    def _join_transaction(
+        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+    ) -> bool:
+        connection = connections[self._database]
+        if connection.connection is None or connection.autocommit:
+            return False
+        if shipment is not None and shipment.request_id is not None:
+            raise invalid_argument("request_id", "cannot be kept in a transaction: give a task_id")
+        # No relay runs in a test.
+        if shipment is not None and self._has_outbox and self._test_id is None:
+            namespace = self.client._calls.settings.namespace
+            task_ids = enqueue_tasks(connection, shipment.tasks, namespace=namespace)
+            for receipt, task_id in zip(shipment.receipts, task_ids):
+                receipt.task_id, receipt.stage = task_id, "in outbox"
+            return True
+        if shipment is not None:
+            # The usual mistakes are refused now, while the transaction can still roll back.
+            for fields, receipt in zip(shipment.tasks, shipment.receipts):
+                receipt.task_id, receipt.stage = row_of(fields, None, "")["taskId"], "uncommitted"
+                fields["task_id"] = receipt.task_id or None
+        transaction.on_commit(write, using=self._database)
+        return True
+
+    async def _ajoin_transaction(
+        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+    ) -> bool:
+        # Blocking code that has called this coroutine may be in one.
+        return await sync_to_async(self._join_transaction)(write, shipment)
+
+    async def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Any:
+        """As for an async view, the ORM gets a thread and connections for this attempt alone."""
+        async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
+            try:
+                return await run()
+            finally:
+                await sync_to_async(connections.close_all)()
+
+
+@functools.cache
+def configured_app() -> DjangoApp:
+    setting = getattr(settings, "SCHEDD", {})
+    try:
+        check_names(Setting, setting)
+        if "NAME" not in setting:
+            raise ImproperlyConfigured('name the application: SCHEDD = {"NAME": "shop"}')
+        if setting.get("DATABASE", DEFAULT_DB_ALIAS) not in connections:
+            raise ImproperlyConfigured("SCHEDD: DATABASE: must be a key of DATABASES")
+        return DjangoApp(**{key.lower(): one for key, one in setting.items() if one is not None})
+    except SchedulerError as error:
+        raise ImproperlyConfigured(f"SCHEDD: {error.message}") from None

@@ -1,0 +1,33 @@
+"""`manage.py schedd_worker`."""
+
+import argparse
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandError
+from django.db import connections
+from django.utils.autoreload import get_child_arguments
+
+from schedd import SchedulerError
+from schedd._jobs.command import add_options, work
+from schedd._jobs.reloader import is_reloaded, run_with_reloads
+from schedd.contrib.django._app import configured_app
+
+
+class Command(BaseCommand):
+    help = "Runs the jobs in the modules `jobs` and `tasks` of the installed apps."
+
+    def add_arguments(self, parser: argparse.ArgumentParser) -> None:
+        add_options(parser)
+
+    def handle(self, *_: object, **options: Any) -> None:
+        if options["reload"] and not is_reloaded():
+            run_with_reloads(get_child_arguments())
+            return
+        app = configured_app()
+        app._discover()
+        # This thread only waits from here on, and must not keep a connection of a pool.
+        connections.close_all()
+        try:
+            work(app, options)
+        except SchedulerError as error:
+            raise CommandError(str(error)) from error

@@ -1,0 +1,1 @@
+"""The tables of `once` and of the outbox."""

@@ -1,0 +1,189 @@
+"""Jobs on a test cluster, which SCHEDD_TESTING_BIN names."""
+
+import asyncio
+import logging
+import os
+import queue
+import signal
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+from uuid import UUID
+
+from schedd import App, Batch, JobFailed, Retry, SchedulerError, Worker, WorkerTask, current_task
+from schedd.receiver import SqliteStore
+from schedd.testing import TestCluster
+
+WAIT = timedelta(seconds=60)
+logger = logging.getLogger("shop")
+
+
+class JobsTest(unittest.TestCase):
+    cluster: TestCluster
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = TestCluster(start_time="2030-01-01T00:00:00Z")
+        cls.addClassCleanup(cls.cluster.close)
+        logger.setLevel("INFO")
+        logging.getLogger("schedd").addHandler(logging.NullHandler())
+
+    def setUp(self) -> None:
+        self.app = App(self._testMethodName[:60])
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def test_listed_waits_and_the_failure_handler_keep_to_the_clock(self) -> None:
+        days, told = [], []
+
+        @self.app.declaration(retry=Retry(after=["1d", "3d"]), has_failure_handler=True)
+        def charge(customer: UUID) -> None: ...
+
+        @charge.implement
+        def decline(customer: UUID) -> None:
+            days.append((self.cluster.now - began).days)
+            raise ValueError("declined")
+
+        @charge.on_failure
+        async def suspend(failure: JobFailed, customer: UUID) -> None:
+            told.append((customer, failure.error_type, failure.message))
+
+        self.cluster.run(self.app)
+        began = self.cluster.now
+        charge.using(delay="2d").enqueue(UUID(int=1))
+        self.cluster.advance(days=5)
+        self.assertEqual((days, told), ([2, 3], []))
+        self.cluster.advance("1d")
+        self.assertEqual((days, told), ([2, 3, 6], [(UUID(int=1), "ValueError", "declined")]))
+
+    def test_logging_reaches_the_attempt_that_wrote_it(self) -> None:
+        @self.app.job
+        def blocking(word: str) -> None:
+            logger.info("said %s", word)
+            logger.debug("below the level")
+            current_task().log.error("own", word=word, more="a b")
+
+        @self.app.job
+        async def coroutine(word: str) -> str:
+            await asyncio.sleep(0)
+            logger.warning("said %s", word)
+            return word
+
+        async def produce() -> str:
+            handle = await coroutine.aenqueue("b")
+            self.assertEqual(await handle.result(WAIT), "b")
+            await self.app.async_client.close()
+            return handle.id
+
+        self.cluster.run(self.app)
+        task_ids = [blocking.enqueue("a").id, asyncio.run(produce())]
+        logs = [self.cluster.client.tasks.log(task_id, follow=True) for task_id in task_ids]
+        self.assertEqual(
+            [[(line.level, line.message) for line in log] for log in logs],
+            [[("INFO", "said a"), ("ERROR", 'own word=a more="a b"')], [("WARNING", "said b")]],
+        )
+
+    def test_once_rolls_back_a_wrong_result(self) -> None:
+        path = str(self.folder / "shop.db")
+        database = sqlite3.connect(path)
+        self.addCleanup(database.close)
+        database.execute("create table sales (cents)")
+
+        @self.app.job(once=SqliteStore(path))
+        def sell(cents: int) -> UUID:
+            current_task().transaction.execute("insert into sales values (?)", [cents])
+            result: Any = UUID(int=cents) if cents else "nothing"
+            return result  # type: ignore[no-any-return]
+
+        self.cluster.run(self.app)
+        self.assertEqual(sell.enqueue(5).result(WAIT), UUID(int=5))
+        with self.assertRaises(JobFailed) as raised:
+            sell.enqueue(0).result(WAIT)
+        how = (raised.exception.error_type, raised.exception.end_reason)
+        self.assertEqual(how, ("InvalidResult", "PERMANENT_ERROR"))
+        self.assertEqual(database.execute("select * from sales").fetchall(), [(5,)])
+
+    def test_enqueue_many_says_which_were_refused(self) -> None:
+        @self.app.declaration
+        def many() -> None: ...
+
+        self.cluster.run(self.app)
+        calls = [many.prepare(), many.using(priority=99).prepare()]
+        with self.assertRaisesRegex(SchedulerError, r"1 of 2 .* calls\[1\]: .*priority"):
+            self.app.enqueue_many(calls)
+
+    def test_an_invalid_declaration_ends_the_start(self) -> None:
+        app = App("invalid", endpoints=self.cluster.url)
+        app.job(name="never", cron="61 * * * *")(lambda: None)
+        with self.assertRaisesRegex(SchedulerError, "cron"):
+            app.work()
+
+    def test_a_cancelled_task_leaves_its_batch_and_a_short_list_fails_all(self) -> None:
+        tasks = self.cluster.client.tasks
+        collected: queue.SimpleQueue[WorkerTask] = queue.SimpleQueue()
+        batches = []
+
+        def read(task: WorkerTask) -> str:
+            collected.put(task)
+            return task.task_id
+
+        def handle(task_ids: list[str]) -> list[None]:
+            batches.append(sorted(task_ids))
+            return [None]
+
+        handlers = {"batch": Batch(handle, size=2, wait="1h", read=read)}
+        with Worker(self.cluster.client, handlers, lease_ttl=timedelta(seconds=5)):
+            tasks.create(task_id="a", worker="batch")
+            first = collected.get(timeout=WAIT.seconds)
+            tasks.cancel("a")
+            self.assertTrue(first.aborted.wait(WAIT.seconds))
+            for task_id in "bc":
+                tasks.create(task_id=task_id, worker="batch", delivery_guarantee="AT_MOST_ONCE")
+            errors = [tasks.wait(task_id, timeout=WAIT).last_error for task_id in "bc"]
+        self.assertEqual(batches, [["b", "c"]])
+        for error in errors:
+            self.assertRegex(error.message if error else "", "1 outcomes for a batch of 2")
+
+    def test_a_stop_cancels_a_batch_that_takes_too_long(self) -> None:
+        began, cancelled = threading.Event(), threading.Event()
+
+        async def handle(_: list[WorkerTask]) -> None:
+            began.set()
+            try:
+                await asyncio.Event().wait()
+            finally:
+                cancelled.set()
+
+        handlers, tasks = {"slow": Batch(handle, size=2, wait="1h")}, self.cluster.client.tasks
+        with Worker(self.cluster.client, handlers, stop_timeout=timedelta()):
+            task_ids = [tasks.create(worker="slow").task_id for _ in range(2)]
+            self.assertTrue(began.wait(WAIT.seconds))
+        self.assertTrue(cancelled.is_set())
+        for task_id in task_ids:
+            error = tasks.get(task_id).last_error
+            self.assertRegex(error.message if error else "", "stopped before the handler had ended")
+
+    def test_the_command_reloads_changed_code(self) -> None:
+        source = "import schedd\napp = schedd.App('reload')\n@app.job\ndef version(): return %d\n"
+        (self.folder / "shop.py").write_text(source % 1)
+        command = [sys.executable, "-m", "schedd", "worker", "shop:app", "--reload", "-c", "2"]
+        env = {**os.environ, "SCHEDD_ENDPOINTS": self.cluster.url}
+        with subprocess.Popen(command, cwd=self.folder, env=env, stderr=subprocess.PIPE) as worker:
+            try:
+                for version in (1, 22):
+                    self.assertTrue(any(b"runs version" in line for line in worker.stderr or ()))
+                    task = self.cluster.client.tasks.create(worker="version")
+                    result = self.cluster.client.tasks.wait(task.task_id, timeout=WAIT).result
+                    self.assertEqual(result and result.decoded(), version)
+                    if version == 1:
+                        (self.folder / "shop.py").write_text(source % 22)
+            finally:
+                worker.send_signal(signal.SIGTERM)
+        self.assertEqual(worker.returncode, 0)

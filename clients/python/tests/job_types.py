@@ -1,0 +1,78 @@
+# pyright: reportUnnecessaryTypeIgnoreComment=error
+"""Only type-checked, by mypy and pyright. Each `type: ignore` marks a line that must be refused."""
+
+from collections.abc import Sequence
+from typing import Union
+from uuid import UUID
+
+from typing_extensions import assert_type
+
+from schedd import App, JobFailed
+
+app = App("types")
+
+
+@app.job
+def charge(customer: UUID, cents: int = 0) -> str:
+    return ""
+
+
+@app.job(queue="mail")
+async def mail(to: str) -> int:
+    return 1
+
+
+@app.declaration(has_failure_handler=True)
+def resize(width: int) -> bytes:
+    raise NotImplementedError
+
+
+@app.batch_job(size=2, wait="1s")
+def index(items: list[int]) -> Sequence[Union[str, Exception]]:
+    return []
+
+
+@resize.implement
+def run_resize(width: int) -> bytes:
+    return b""
+
+
+@resize.on_failure
+def tell(failure: JobFailed, width: int) -> None: ...
+
+
+def takes_text(width: str) -> bytes:
+    return b""
+
+
+def returns_text(width: int) -> str:
+    return ""
+
+
+def tells_text(failure: JobFailed, width: str) -> None: ...
+
+
+async def right(customer: UUID) -> None:
+    assert_type(charge(customer), str)
+    assert_type(await mail("a"), int)
+    assert_type(charge.using(delay="1d").enqueue(customer, cents=5).result(), str)
+    assert_type(mail.enqueue("a").result(), int)
+    assert_type(await (await mail.aenqueue(to="a")).result(), int)
+    assert_type(app.enqueue_many([resize.prepare(1)])[0].result(), bytes)
+    assert_type(index.enqueue(1).result(), str)
+    charge.schedule("daily", {"cron": "@daily"}, customer)
+
+
+async def wrong(customer: UUID) -> int:
+    charge.enqueue("ada")  # type: ignore[arg-type]
+    charge.enqueue()  # type: ignore[call-arg]
+    charge.enqueue(customer, cent=5)  # type: ignore[call-arg]
+    charge.using(dely="1d")  # type: ignore[call-arg]
+    charge.using(delay="1d").enqueue(5)  # type: ignore[arg-type]
+    charge.schedule("daily", {"cron": "@daily"}, "ada")  # type: ignore[arg-type]
+    await mail.aenqueue(5)  # type: ignore[arg-type]
+    index.enqueue("1")  # type: ignore[arg-type]
+    resize.implement(takes_text)  # type: ignore[arg-type]
+    resize.implement(returns_text)  # type: ignore[arg-type]
+    resize.on_failure(tells_text)  # type: ignore[arg-type]
+    return charge.enqueue(customer).result()  # type: ignore[return-value]

@@ -1,0 +1,160 @@
+"""The program of clients/conformance/jobs: jobs_program.py work|produce"""
+
+import json
+import sys
+import threading
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import Any, Union
+
+from schedd import (
+    App,
+    Job,
+    JobFailed,
+    Monthly,
+    NonRetryableError,
+    Retry,
+    SchedulerError,
+    current_task,
+)
+
+Json = dict[str, Any]
+MS = timedelta(milliseconds=1)
+
+app = App("conformance-python")
+output_lock = threading.Lock()
+
+
+def write(**message: object) -> None:
+    with output_lock:
+        print(json.dumps(message, default=datetime.isoformat), flush=True)
+
+
+@dataclass
+class Number:
+    n: int
+
+
+@app.job
+async def add(a: int, b: int) -> dict[str, int]:
+    return {"sum": a + b}
+
+
+@app.job
+def later(at: datetime) -> dict[str, datetime]:
+    return {"at": at + timedelta(hours=1)}
+
+
+@app.job
+def repeat(count: int) -> str:
+    return "x" * count
+
+
+@app.job(monthly=Monthly(31, at="09:00", short_months="last-day"), time_zone="Europe/Berlin")
+def ping() -> None:
+    pass
+
+
+@app.job(
+    queue="billing",
+    retry=Retry(after=["100ms", "200ms"]),
+    timeout="45s",
+    priority=3,
+    start_deadline="1h",
+    concurrency_key=lambda customer: customer,
+)
+def charge(customer: str) -> None:
+    raise RuntimeError(f"the card of {customer} was declined")
+
+
+@charge.on_failure
+def tell(failure: JobFailed, customer: str) -> None:
+    how = {"state": failure.state, "endReason": failure.end_reason, "message": failure.message}
+    write(event="failure", customer=customer, taskId=failure.task_id, **how)
+
+
+@app.job
+def report(millis: int) -> None:
+    task = current_task()
+    task.log.info("read", rows=3)
+    task.log.warning("odd")
+    task.report_progress("half", done=1, total=2)
+    task.sleep(millis * MS)
+    task.log.info("done")
+
+
+@app.batch_job(size=3, wait="2s")
+def double(items: list[Number]) -> list[Union[dict[str, int], Exception]]:
+    return [
+        NonRetryableError("negative") if item.n < 0 else {"value": 2 * item.n, "size": len(items)}
+        for item in items
+    ]
+
+
+JOBS: list[Job[..., Any]] = [add, later, repeat, ping, charge, report, double]
+
+
+def run(command: Json) -> Json:
+    op = command["op"]
+    job = next(one for one in JOBS if one.name == command["job"])
+    arguments = dict(command.get("input") or {})
+    if op == "enqueue":
+        if "at" in arguments:
+            arguments["at"] = datetime.fromisoformat(arguments["at"])
+        job = job.using(**options_of(command))
+        is_item = job.name == "double"
+        return {
+            "taskId": (job.enqueue(Number(**arguments)) if is_item else job.enqueue(**arguments)).id
+        }
+    if op == "enqueueMany":
+        handles = app.enqueue_many(job.prepare(Number(**one)) for one in command["inputs"])
+        return {"taskIds": [handle.id for handle in handles]}
+    if op == "schedule":
+        cron, zone = command["cron"], command["timeZone"]
+        job.schedule(command["scheduleId"], {"cron": cron, "time_zone": zone}, **arguments)
+        return {}
+    if op == "unschedule":
+        job.unschedule(command["scheduleId"])
+        return {}
+    handle = job.handle(command["taskId"])
+    if op == "result":
+        return {
+            "value": handle.result(command["timeoutMs"] * MS if "timeoutMs" in command else None)
+        }
+    if op == "cancel":
+        return {"cancelled": handle.cancel()}
+    seen: Json = {"lines": []}
+    for update in handle.watch():
+        seen["state"] = update.state
+        seen["lines"] += [{"level": line.level, "message": line.message} for line in update.lines]
+        if update.progress is not None:
+            seen["progress"] = update.progress._asdict()
+        if "progress" in seen and len(seen["lines"]) >= command["lines"]:
+            break
+    return seen
+
+
+def options_of(command: Json) -> Json:
+    names = {"taskId": "task_id", "ifExists": "if_exists", "labels": "labels"}
+    options = {name: command[key] for key, name in names.items() if key in command}
+    return {**options, "delay": command["inMs"] * MS} if "inMs" in command else options
+
+
+def answer(command: Json) -> None:
+    try:
+        write(id=command["id"], ok=run(command))
+    except JobFailed as failure:
+        how = {"errorType": failure.error_type, "state": failure.state}
+        error = {"code": "JOB_FAILED", "message": failure.message, "endReason": failure.end_reason}
+        write(id=command["id"], error={**error, **how})
+    except SchedulerError as refusal:
+        fields = [one.field for one in refusal.violations]
+        error = {"code": refusal.code, "message": refusal.message, "tryAgain": refusal.try_again}
+        write(id=command["id"], error={**error, "fields": fields})
+
+
+if sys.argv[-1] == "work":
+    app.work()
+else:
+    for line in sys.stdin:
+        threading.Thread(target=answer, args=(json.loads(line),), daemon=True).start()
