@@ -11,7 +11,7 @@ import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
 import { runConformance } from '../../clients/conformance/suite.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
-import { goFor } from '../servers/go.ts'
+import { goFor, testServerIn } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
@@ -70,7 +70,8 @@ test('the PostgreSQL store works with a real server and driver', async (t) => {
   writeFileSync(GOWORK, `go 1.24\nuse ${folder}\nreplace github.com/lib/pq => ${sources}\n`)
   const SCHEDD_TEST_POSTGRES = `postgres://postgres@127.0.0.1:${server.port}/?sslmode=disable`
   const script = 'go test -vet=all -count=1 -v .'
-  assertAllRan(await go.run(script, folder, { GOWORK, SCHEDD_TEST_POSTGRES }))
+  const env = { GOWORK, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN: testServerIn(scratch) }
+  assertAllRan(await go.run(script, folder, env))
 })
 
 test('the Go client passes the conformance suite', async (t) => {

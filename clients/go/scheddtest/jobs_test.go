@@ -38,6 +38,7 @@ func TestJobs(t *testing.T) {
 	}{
 		{"dunning", dunning}, {"monthly", monthly}, {"misfits", misfits}, {"logs", logs}, {"batches", batches},
 		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"deploy", deploy},
+		{"unaware", unawareProducer},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -64,6 +65,22 @@ func dunning(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 	cluster.Advance(2 * time.Hour)
 	expect(t, len(told), "1")
 	expect(t, <-told, "9223372036854775807 3 panic the job charge (c-1) has failed: panic: no card")
+}
+
+func unawareProducer(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	process := &strings.Builder{}
+	app.Worker.Logger = slog.New(slog.NewTextHandler(process, nil))
+	ship := schedd.Define[none, none]("ship", schedd.JobOptions{HasFailureHandler: true})
+	ship.Handle(app, func(context.Context, *schedd.Job, none) (none, error) { return none{}, nil })
+	ship.OnFailure(app, func(context.Context, *schedd.Job, none, *schedd.JobFailed) error { return nil })
+	cluster.Work(app)
+	unaware := schedd.Define[none, none]("ship")
+	var warnings []int
+	for _, producer := range []*schedd.Definition[none, none]{ship, unaware, unaware} {
+		must(must(producer.Enqueue(t.Context(), app.Client, none{})).Result(t.Context()))
+		warnings = append(warnings, strings.Count(process.String(), "OnFailure will not run"))
+	}
+	expect(t, warnings, "[0 1 1]")
 }
 
 func monthly(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
