@@ -59,3 +59,9 @@ test('a worker without room for a full batch is refused', () => {
   const handlers = { mail: batched(() => [], { size: 50, waitMs: 10 }) }
   assert.throws(() => new Worker({ endpoints: ['127.0.0.1:9'], handlers }), /give at least 50/)
 })
+
+test('a lone task runs before its timeout, however long the wait is', async (t) => {
+  const { stream, outcomes } = await start(t, (items) => items.map(() => 'ran'))
+  stream.assign('a', { attemptTimeout: { seconds: 0, nanos: 40_000_000 } })
+  assert.match((await outcomes('a')).join(), /ran/)
+})

@@ -1,6 +1,7 @@
 // Handlers that take many tasks at once. To the worker each task stays an attempt of its own, with
 // its lease, timeout and signal; only the call is shared.
 
+import { monotonicMs } from './base/clock.ts'
 import { invalidArgument } from './errors.ts'
 import { elsewhere, shape, whole } from './shape.ts'
 import type { HandlerTraits } from './worker-attempt.ts'
@@ -14,7 +15,7 @@ export interface BatchItem<Payload = unknown> {
 export interface BatchOptions {
   /** The most tasks in one call. The worker's `concurrency` has to be at least this. */
   readonly size: number
-  /** How long the first task waits for more. It counts towards the task's timeout. */
+  /** How long the first task waits for more; at most half of a task's timeout, which it uses. */
   readonly waitMs: number
 }
 
@@ -38,6 +39,7 @@ export function batched<Payload = unknown, Result = unknown>(
   checkBatch(options)
   const waiting = new Set<Waiting<Payload>>()
   let timer: NodeJS.Timeout | undefined
+  let flushAtMs = 0
   const flush = (): void => {
     clearTimeout(timer)
     const batch = [...waiting]
@@ -58,8 +60,13 @@ export function batched<Payload = unknown, Result = unknown>(
       const item = { task, context, settle, leave }
       context.signal.addEventListener('abort', leave)
       waiting.add(item)
-      if (waiting.size >= options.size) flush()
-      else if (waiting.size === 1) timer = setTimeout(flush, options.waitMs)
+      if (waiting.size >= options.size) return flush()
+      // A task that timed out while it was collected would do so in every attempt.
+      const waitMs = Math.min(options.waitMs, (task.attemptTimeoutMs ?? Infinity) / 2)
+      if (waiting.size > 1 && flushAtMs <= monotonicMs() + waitMs) return
+      clearTimeout(timer)
+      flushAtMs = monotonicMs() + waitMs
+      timer = setTimeout(flush, waitMs)
     })
   return Object.assign(collect, { batch: { size: options.size, flush } } satisfies HandlerTraits)
 }

@@ -239,3 +239,13 @@ test("a schedule's callback may go to a worker", async (t) => {
   await clock.advance('3d')
   assert.partialDeepStrictEqual(told, [{ scheduleId: 's' }])
 })
+
+test('a job that has moved still runs in the queue that the application lists', async (t) => {
+  const { schedd, client, clock } = await recorded(t)
+  await client.queues.create({ queueId: 'old' })
+  await client.createTask({ taskId: 'a', queue: 'old', worker: { handler: 'moved' }, delayMs: 1 })
+  const jobs = [job('moved', { queue: 'new', run() {} })]
+  await schedd.work(application({ name: 'shop', jobs, queues: { old: {} } }), { log() {} })
+  await clock.advance('1s')
+  assert.equal((await client.getTask('a')).state, 'COMPLETED')
+})

@@ -200,6 +200,11 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       Object.assign(handlers, handlersOf({ name, declaration, batchWaitMsMax, warn }))
       queues.add(queue)
     }
+    // A queue that a job has left still holds its delayed tasks, retries and schedules.
+    const listed = Object.keys(this.declarable.queues).filter(
+      (one) => chosen?.includes(one) !== false,
+    )
+    if (queues.size > 0) for (const queue of listed) queues.add(queue)
     const idle = chosen?.find((queue) => !queues.has(queue))
     if (idle !== undefined) throw invalidArgument('queues', `no job that runs here is in ${idle}`)
     if (queues.size === 0) throw invalidArgument('jobs', 'none of them runs here: give handlers')

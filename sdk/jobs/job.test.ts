@@ -99,7 +99,10 @@ test('a mistake in a declaration is refused at once, by its field', () => {
     [{ monthly: { day: 1, at: '25:00' } }, /monthly\.at: /],
     [{ cron: '@daily', every: '1h' }, /exactly one/],
     [{ timeZone: 'Europe/Berlin' }, /exactly one/],
-    [{ batch: { size: 2, wait: '1m' } }, /a\.batch\.wait: counts towards the timeout/],
+    [
+      { timeout: '30s', batch: { size: 2, wait: '1m' } },
+      /a\.batch\.wait: counts towards the timeout/,
+    ],
   ]
   for (const [options, message] of refusals) assert.throws(() => job('a', options), message)
   for (const name of ['', 'two words', 'a:failure']) assert.throws(() => job(name), /name: /)

@@ -1,7 +1,7 @@
 // A job: a name, the types of input and result, and a policy. This is its producer's side, which
 // makes ordinary tasks and schedules of it.
 
-import { apiLimits, namePatterns, shown } from '../../proto/index.ts'
+import { namePatterns, shown } from '../../proto/index.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument, SchedulerError } from '../errors.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
@@ -163,10 +163,11 @@ function checkJob(name: string, declaration: Declaration): void {
   }
   checkDeclaration(declaration, name)
   if (hasSchedule(declaration)) scheduleSettingsOf(declaration)
-  const { batch, once, timeout = apiLimits.attemptTimeoutMsDefault } = declaration
+  const { batch, once, timeout } = declaration
   if (batch === undefined) return
   if (once) throw invalidArgument(`${name}.once`, 'is a transaction for one job: not with batch')
-  if (msIn(batch.wait, `${name}.batch.wait`) >= msIn(timeout, 'timeout')) {
+  const waitMs = msIn(batch.wait, `${name}.batch.wait`)
+  if (timeout !== undefined && waitMs >= msIn(timeout, 'timeout')) {
     const why = 'counts towards the timeout, and leaves no time to run: give a longer timeout'
     throw invalidArgument(`${name}.batch.wait`, why)
   }

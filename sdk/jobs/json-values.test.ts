@@ -52,6 +52,24 @@ test('a Date survives in a union, and a time that is wrong otherwise says so', a
   assert.match(String(await passed(at, z.date().max(new Date(0), 'is too late'))), /is too late/)
 })
 
+test('a Date that would be dropped, replaced or left as text is refused', async () => {
+  const schemas = [
+    z.union([z.object({ id: z.int(), at: z.date() }), z.object({ id: z.int() })]),
+    z.object({ at: z.date().catch(new Date(0)) }),
+    z.object({ at: z.union([z.date(), z.string()]) }),
+  ]
+  for (const one of schemas)
+    assert.match(String(await passed({ id: 1, at }, one)), /^at: would change/)
+  let calls = 0
+  const member = z.object({
+    at: z.date(),
+    day: z.iso.date(),
+    now: z.date().default(() => new Date((calls += 1))),
+  })
+  const given = { at, day: '2030-01-01' }
+  assert.partialDeepStrictEqual(await passed(given, z.union([member, z.int()])), given)
+})
+
 test('what JSON would lose is refused by its field, also without a schema', async () => {
   const circle: Record<string, unknown> = {}
   circle['self'] = circle

@@ -25,7 +25,49 @@ export function write(
   const lost = lostInJson(given, 0)
   if (lost !== undefined) return refused(fieldOf(lost.path), `${lost.what}, which JSON cannot hold`)
   const json = JSON.stringify(given) ?? ''
-  return schema === undefined ? { ok: true, value: given, json } : read(json, schema)
+  if (schema === undefined) return { ok: true, value: given, json }
+  return /\dZ"/.test(json) ? readWithDates(given, json, schema) : read(json, schema)
+}
+
+/** A schema that takes a time's text too, or drops or replaces it, tells nothing by its issues. */
+async function readWithDates(
+  given: unknown,
+  json: string,
+  schema: StandardSchema,
+): Promise<Checked> {
+  const arrives = await read(json, schema)
+  const times = new Set(timesIn(given, 0))
+  if (!arrives.ok || times.size === 0) return arrives
+  const meant = await schema['~standard'].validate(given)
+  const path = meant.issues ? undefined : changedDate([meant.value, arrives.value], times, 0)
+  if (path === undefined) return arrives
+  const why = 'would change on its way, since a Date travels as text: let its schema take only one'
+  return refused(fieldOf(path), why)
+}
+
+function timesIn(value: unknown, depth: number): number[] {
+  if (value instanceof Date) return [value.getTime()]
+  if (!isHolder(value) || depth > depthMax) return []
+  return Object.values(value).flatMap((inner) => timesIn(inner, depth + 1))
+}
+
+/** Only given `times` are compared, since a default such as "now" differs between two checks. */
+function changedDate(
+  [meant, arrives]: readonly [unknown, unknown],
+  times: ReadonlySet<number>,
+  depth: number,
+): PropertyKey[] | undefined {
+  if (meant instanceof Date && arrives instanceof Date) {
+    return times.has(Number(meant)) && Number(meant) !== Number(arrives) ? [] : undefined
+  }
+  if (meant instanceof Date || arrives instanceof Date) return []
+  if (!isHolder(meant) || depth > depthMax) return undefined
+  for (const key of Array.isArray(meant) ? meant.keys() : Object.keys(meant)) {
+    const other = isHolder(arrives) ? arrives[key] : undefined
+    const path = changedDate([meant[key], other], times, depth + 1)
+    if (path !== undefined) return [key, ...path]
+  }
+  return undefined
 }
 
 export async function read(json: string, schema: StandardSchema | undefined): Promise<Checked> {
@@ -97,7 +139,10 @@ function reviveDates(root: Holder, issues: readonly Issue[]): boolean {
   let count = 0
   const revive = (holder: Holder, key: PropertyKey, depth: number): void => {
     const value = holder[key]
-    if (typeof value === 'string' && rfc3339.test(value) && !Number.isNaN(Date.parse(value))) {
+    // Below the refused value, a day without a time is more likely text than a Date.
+    const isTime =
+      typeof value === 'string' && rfc3339.test(value) && (depth === 0 || value.includes('T'))
+    if (isTime && !Number.isNaN(Date.parse(value))) {
       holder[key] = new Date(value)
       count += 1
     } else if (isHolder(value) && depth < depthMax) {

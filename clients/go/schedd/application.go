@@ -27,7 +27,8 @@ type Application struct {
 	Client *Client
 	// Queues have settings. One that only a job names is created with the defaults.
 	Queues []Queue
-	// Worker has the worker's settings. Its Queues are by default those of all jobs with a handler.
+	// Worker has the worker's settings. Its Queues are by default those of all jobs with a handler,
+	// and those listed above.
 	// Its Handlers run beside the jobs, and its Logger also hears what the application changes.
 	Worker WorkerConfig
 	// SkipDeclare is for a worker whose key may not change queues and schedules.
@@ -152,6 +153,12 @@ func (a *Application) workerConfig() (WorkerConfig, error) {
 			return config, err
 		}
 		served = append(served, job.queue())
+	}
+	// A queue that a job has left still holds its delayed tasks, retries and schedules.
+	for _, queue := range a.Queues {
+		if len(served) > 0 && (len(config.Queues) == 0 || slices.Contains(config.Queues, queue.ID)) {
+			served = append(served, queue.ID)
+		}
 	}
 	for _, queue := range config.Queues {
 		if !slices.Contains(served, queue) {

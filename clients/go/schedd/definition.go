@@ -61,8 +61,8 @@ func Define[In, Out any](name string, options ...JobOptions) *Definition[In, Out
 		panic(fmt.Sprintf("schedd: a job cannot be named %q, which has a meaning for workers", name))
 	}
 	for _, goType := range []reflect.Type{reflect.TypeFor[In](), reflect.TypeFor[Out]()} {
-		if strictjson.IsOpaque(goType) {
-			panic(fmt.Sprintf("schedd: the job %s would lose all fields of %v: export them", name, goType))
+		if opaque := strictjson.Opaque(goType); opaque != nil {
+			panic(fmt.Sprintf("schedd: the job %s would lose all fields of %v: export them", name, opaque))
 		}
 	}
 	return &Definition[In, Out]{name: name, options: own}

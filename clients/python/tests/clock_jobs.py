@@ -40,6 +40,22 @@ class JobsTest(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
 
+    def test_a_queue_that_cannot_be_removed_yet_stops_no_worker(self) -> None:
+        old = App(self.app.name)
+        job = old.declaration(name="moved", queue="legacy")(lambda: None)
+        self.cluster.run(old)
+        job.using(delay="300d").enqueue()
+
+        @self.app.batch_job(size=5, wait="20s")
+        def double(numbers: list[int]) -> list[int]:
+            return [2 * number for number in numbers]
+
+        self.cluster.run(self.app)
+        handle = double.enqueue(21)
+        self.cluster.advance("1m")
+        self.assertEqual(handle.result(WAIT), 42)
+        self.assertEqual(self.cluster.client.tasks.get(handle.id).attempt_count, 1)
+
     def test_listed_waits_and_the_failure_handler_keep_to_the_clock(self) -> None:
         days, told = [], []
 

@@ -47,7 +47,35 @@ def arguments_in(job: "Job[..., Any]", payload: bytes) -> dict[str, Any]:
     return dict(job._definition.signature.arguments_in(payload).arguments)
 
 
+class Refund(TypedDict):
+    city: str
+    cents: int
+
+
+@dataclass
+class Discount(Line):
+    reason: str = ""
+
+
 class ArgumentsTest(unittest.TestCase):
+    def test_what_would_arrive_as_something_else_is_refused(self) -> None:
+        cases: list[tuple[Any, object]] = [
+            (Union[Address, Refund], {"city": "Oslo", "cents": 1}),
+            (Union[list[str], list[UUID]], [ID]),
+            (Line, Discount(1, reason="late")),
+        ]
+        for hint, value in cases:
+            with self.subTest(hint), self.assertRaisesRegex(SchedulerError, "value"):
+                payload_of(job_taking(hint), value)
+
+    def test_no_waits_mean_no_retry_and_failure_handlers_keep_their_names(self) -> None:
+        app = App("test")
+        job = app.job(name="once", retry=Retry(after=[]))(lambda: None)
+        policy = job.prepare().fields["retry"]
+        self.assertEqual(policy and policy.max_attempts, 1)
+        with self.assertRaisesRegex(SchedulerError, "failure handler"):
+            app.job(name="once:failure")(lambda: None)
+
     def test_values_arrive_as_they_were_given(self) -> None:
         cases: list[tuple[Any, object, object]] = [
             (UUID, ID, "00000000-0000-0000-0000-000000000007"),

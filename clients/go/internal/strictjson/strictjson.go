@@ -98,10 +98,28 @@ func decode(data []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// IsOpaque reports whether a type is a struct whose fields all stay out of JSON, as happens when
-// their names are in lower case.
-func IsOpaque(goType reflect.Type) bool {
-	goType = pointee(goType)
-	isStruct := goType.Kind() == reflect.Struct && !readsItself(goType)
-	return isStruct && goType.NumField() > 0 && len(fieldsOf(goType)) == 0
+// Opaque returns a struct within a type whose fields all stay out of JSON, as happens when their
+// names are in lower case; or nil.
+func Opaque(goType reflect.Type) reflect.Type { return opaqueIn(goType, map[reflect.Type]bool{}) }
+
+func opaqueIn(goType reflect.Type, seen map[reflect.Type]bool) reflect.Type {
+	if seen[goType] || readsItself(goType) {
+		return nil
+	}
+	seen[goType] = true
+	switch goType.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return opaqueIn(goType.Elem(), seen)
+	case reflect.Struct:
+		fields := fieldsOf(goType)
+		if goType.NumField() > 0 && len(fields) == 0 {
+			return goType
+		}
+		for _, one := range fields {
+			if found := opaqueIn(goType.FieldByIndex(one.index).Type, seen); found != nil {
+				return found
+			}
+		}
+	}
+	return nil
 }

@@ -40,6 +40,9 @@ Item = TypeVar("Item")
 # For the pytest plugin, which points each at its server.
 all_apps: weakref.WeakSet[App] = weakref.WeakSet()
 
+# The test clock waits in real time for a batch that is being collected.
+TEST_BATCH_WAIT = timedelta(milliseconds=50)
+
 
 class Connection(TypedDict, total=False):
     """As the options of `Client`."""
@@ -243,7 +246,7 @@ class App:
                     "once", f"{definition.name} needs a store: give App a store="
                 )
             own = JobHandlers(definition, store, self._test_id or "", self._around_coroutine)
-            handlers.update(own.by_name())
+            handlers.update(own.by_name(TEST_BATCH_WAIT if self._test_id else timedelta.max))
         return handlers
 
     def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:

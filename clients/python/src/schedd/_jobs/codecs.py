@@ -98,7 +98,8 @@ def _of_class(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
     members = record({one.name: inner(hints[one.name]) for one in fields}, required)
 
     def dump(value: Any, path: str) -> Any:
-        _expect(isinstance(value, hint), hint.__name__, value, path)
+        # A subclass would arrive without its own fields.
+        _expect(type(value) is hint, hint.__name__, value, path)
         return members.dump({one.name: getattr(value, one.name) for one in fields}, path)
 
     def load(data: Any, path: str) -> Any:
@@ -211,12 +212,25 @@ def _union(members: Sequence[Codec], hints: Sequence[Any]) -> Codec:
     def dump(value: Any, path: str) -> Any:
         data = first([one.dump for one in members], value, path)
         arrives = load(data, path) if len(members) > 1 else value
-        if arrives != value and not isinstance(value, (tuple, range, abc.Set, dict, list)):
+        if len(members) > 1 and not _is_same(value, arrives):
             fix = "put the narrower type first, or tell them apart by a Literal field"
             raise Misfit(path, f"would arrive as {type(arrives).__name__}: {fix}")
         return data
 
     return Codec(dump, load, type(None) in hints)
+
+
+def _is_same(value: Any, arrives: Any) -> bool:
+    """Whatever kind of collection each is."""
+    if isinstance(value, abc.Mapping) and isinstance(arrives, abc.Mapping):
+        keys = value.keys()
+        return keys == arrives.keys() and all(_is_same(value[key], arrives[key]) for key in keys)
+    lists = (list, tuple, range, abc.Set)
+    if not (isinstance(value, lists) and isinstance(arrives, lists)):
+        return bool(value == arrives)
+    if isinstance(value, abc.Set) or isinstance(arrives, abc.Set):
+        return all(one in arrives for one in value)
+    return len(value) == len(arrives) and all(map(_is_same, value, arrives))
 
 
 def _choice(choices: Sequence[Any]) -> Codec:

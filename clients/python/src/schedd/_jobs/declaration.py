@@ -41,14 +41,19 @@ class Declaration:
         return Call("POST", path, {"revision": self._revision, "resources": self._resources})
 
     def read(self, answer: Json) -> None:
-        """Logs what was done. Raises the error of the first resource that has one."""
+        """Logs what was done. Raises the first error of a resource that is to be written."""
         errors = []
         for change in answer.get("changes", ()):
             for warning in change.get("warnings", ()):
                 self._log_once(logging.WARNING, f"{_resource_of(change)}: {warning}")
             if change.get("error"):
                 error = error_of_status(change["error"])
-                errors.append(replace(error, message=f"{_resource_of(change)}: {error.message}"))
+                message = f"{_resource_of(change)}: {error.message}"
+                # A queue that still has tasks must not keep the workers from starting.
+                if _action_of(change) == "delete":
+                    self._log_once(logging.WARNING, f"cannot remove {message}")
+                else:
+                    errors.append(replace(error, message=message))
             elif _action_of(change) != "none":
                 logger.info("%s: %sd %s", self._name, _action_of(change), _resource_of(change))
         for change in answer.get("deferred", ()):

@@ -4,10 +4,12 @@ import inspect
 import json
 import logging
 from collections.abc import Awaitable, Callable
+from datetime import timedelta
 from typing import Any
 
 from schedd._async.runtime import awaited
 from schedd._dedupe import dedupe
+from schedd._errors import invalid_argument
 from schedd._jobs.calls import failure_of
 from schedd._jobs.job import Definition
 from schedd._jobs.signature import InvalidPayload, InvalidResult, content_of
@@ -34,16 +36,18 @@ class JobHandlers:
         self._around = around
         self._has_warned = False
 
-    def by_name(self) -> dict[str, Handler]:
+    def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:
         job, handlers = self._job, dict[str, Handler]()
         if job.run is not None:
+            batch, run = job.batch, job.run
             handlers[job.name] = (
-                self._batch(job.run, job.batch) if job.batch else self._one(job.run)
+                self._batch(run, batch, batch_wait_max) if batch else self._one(run)
             )
         if job.on_failure is not None:
             handlers[job.failure_handler_name] = self._failure(job.on_failure)
         elif job.run is not None and job.has_failure_handler:
-            logger.warning("job %s declares a failure handler that this worker lacks", job.name)
+            why = f"the job {job.name} declares one that is missing here: import its module"
+            raise invalid_argument("on_failure", why)
         return handlers
 
     def _one(self, run: Callable[..., Any]) -> Handler:
@@ -59,7 +63,7 @@ class JobHandlers:
         once = dedupe(checked, self._store, scope=self._scope)
         return self._chain(once, content_of, like=once, is_whole=True)
 
-    def _batch(self, run: Callable[..., Any], batch: Batch) -> Handler:
+    def _batch(self, run: Callable[..., Any], batch: Batch, wait_max: timedelta) -> Handler:
         def read(task: WorkerTask) -> object:
             (item,) = self._arguments_of(task).arguments.values()
             return item
@@ -76,7 +80,7 @@ class JobHandlers:
             return list(map(outcome_of, outcomes_of(returned, len(current_batch()))))
 
         handler = self._chain(run, check, like=run, is_whole=True)
-        return Batch(handler, size=batch.size, wait=batch.wait, read=read)
+        return Batch(handler, size=batch.size, wait=min(batch.wait, wait_max), read=read)
 
     def _failure(self, on_failure: Callable[..., Any]) -> Handler:
         def call(callback: WorkerTask) -> Any:

@@ -80,6 +80,8 @@ class Job(Generic[P, R]):
             raise invalid_argument(
                 "name", f"must be 1 to {NAME_CHARACTERS_MAX} of [A-Za-z0-9_.:~-]"
             )
+        if self.name.endswith(":failure"):
+            raise invalid_argument("name", "is that of a failure handler: choose another")
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
         signature = Signature(self.name, function, is_batch=batch is not None)

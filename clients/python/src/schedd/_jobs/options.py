@@ -18,8 +18,8 @@ class Retry:
 
     attempts: int = 0
     """The first included."""
-    after: Sequence[Duration] = ()
-    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff."""
+    after: Optional[Sequence[Duration]] = None
+    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff. `[]`: no retry."""
     min_backoff: Optional[Duration] = None
     max_backoff: Optional[Duration] = None
     backoff_multiplier: float = 0.0
@@ -130,8 +130,8 @@ def _policy_of(retry: Retry) -> models.RetryPolicy:
         if getattr(retry, key) is not None
     }
     return models.RetryPolicy(
-        max_attempts=retry.attempts,
-        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after)],
+        max_attempts=retry.attempts or int(retry.after is not None and not retry.after),
+        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())],
         backoff_multiplier=retry.backoff_multiplier,
         **spans,
     )

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Sequence
+from datetime import timedelta
 from typing import Any, NamedTuple, Optional
 
 from schedd._durations import Duration, duration_of
@@ -59,8 +60,10 @@ class Collector:
         member = self._collected[task] = _Member(task, self._batch.read(task), loop.create_future())
         if len(self._collected) >= self._batch.size:
             self.flush()
-        elif self._timer is None:
-            self._timer = loop.call_later(self._batch.wait.total_seconds(), self.flush)
+        else:
+            # A task that timed out while it was collected would never run.
+            wait = min(self._batch.wait, (task.record.attempt_timeout or timedelta.max) / 2)
+            self._flush_at(loop.time() + wait.total_seconds())
         try:
             await asyncio.shield(member.outcome)
         except asyncio.CancelledError:
@@ -79,6 +82,13 @@ class Collector:
         if isinstance(outcome, BaseException):
             raise outcome
         return outcome
+
+    def _flush_at(self, time: float) -> None:
+        if self._timer is not None and self._timer.when() <= time:
+            return
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer = asyncio.get_running_loop().call_at(time, self.flush)
 
     def flush(self) -> None:
         """Runs what has been collected."""

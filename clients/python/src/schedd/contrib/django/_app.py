@@ -1,6 +1,7 @@
 """The application of a Django project: it finds its jobs, and keeps to the ORM's transactions."""
 
 import functools
+import warnings
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Any, Optional, TypedDict, Union
@@ -18,8 +19,14 @@ from schedd._jobs.calls import Shipment
 from schedd._outbox_rows import row_of
 from schedd._settings import ApiKey, Tls
 from schedd._wire import check_names
+from schedd._worker.task import running_tasks
 from schedd.contrib.django._receiver import DjangoStore
 from schedd.outbox import enqueue_tasks
+
+ONCE_WARNING = (
+    "a job with once=True calls schedd after its commit. If that call fails, no retry repeats it: "
+    'enqueue with "OUTBOX": True, and schedule from a job without once'
+)
 
 
 class Setting(TypedDict, total=False):
@@ -74,6 +81,8 @@ class DjangoApp(App):
             for fields, receipt in zip(shipment.tasks, shipment.receipts):
                 receipt.task_id, receipt.stage = row_of(fields, None, "")["taskId"], "uncommitted"
                 fields["task_id"] = receipt.task_id or None
+        if self._test_id is None and any(task.transaction for task in running_tasks.get() or ()):
+            warnings.warn(ONCE_WARNING, RuntimeWarning, stacklevel=1)
         transaction.on_commit(write, using=self._database)
         return True
 
