@@ -28,10 +28,25 @@ export interface CronFields {
   readonly years: readonly number[] | undefined
   /** The hour is written as a wildcard or a step: exempt from the policies for clock changes. */
   readonly hourIsWild: boolean
+  /** It has `H`, so the values hold for one seed only. */
+  readonly isHashed: boolean
 }
+
+/** By text. Many schedules have few expressions, and parsing one costs as much as a whole run. */
+const known = new Map<string, { readonly fields: CronFields; readonly seed: string }>()
+const knownMax = 2_000
 
 /** `seed`, the schedule's id, determines the values of `H`. Throws {@link CronError}. */
 export function parseCron(text: string, seed = ''): CronFields {
+  const found = known.get(text)
+  if (found !== undefined && (!found.fields.isHashed || found.seed === seed)) return found.fields
+  const fields = parseAnew(text, seed)
+  if (known.size >= knownMax) known.clear()
+  known.set(text, { fields, seed })
+  return fields
+}
+
+function parseAnew(text: string, seed: string): CronFields {
   const syntax = checkCron(text)
   if (syntax.hashed && seed === '') {
     throw new CronError('has "H", whose place comes from the schedule\'s id; there is none here')
@@ -53,6 +68,7 @@ export function parseCron(text: string, seed = ''): CronFields {
     dayRule: oneIsStar ? 'BOTH' : 'EITHER',
     years: syntax.years,
     hourIsWild: syntax.hourIsWild,
+    isHashed: syntax.hashed,
   }
 }
 

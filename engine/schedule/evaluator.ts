@@ -44,6 +44,11 @@ export interface Search {
   readonly searchedMs: number
 }
 
+interface Answer {
+  readonly askedMs: number
+  readonly search: Search
+}
+
 /** A search window. Each rule has its own budget, so that it cannot starve the others. */
 interface SearchWindow {
   readonly untilMs: number
@@ -55,6 +60,13 @@ interface SearchWindow {
 const completionTriesMax = 1_000
 
 export class Evaluator {
+  /** Its times depend on the spec's `anchorMs`. */
+  readonly isAnchored: boolean
+  /**
+   * It serves every seed: it has no `H`, and none of its searches has given up. Such a search
+   * continues from `empty`, which the searches of another schedule would reset.
+   */
+  isShareable: boolean
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
   private readonly completions: PlainSpec['intervals']
@@ -67,6 +79,9 @@ export class Evaluator {
   private readonly anchorMs: number
   /** A range known to be empty, so that a search that gave up can continue after it. */
   private empty = { fromMs: Infinity, untilMs: Infinity }
+  /** The last two answers: each schedule of a peak asks for its due time and for the next. */
+  private newer: Answer | undefined
+  private older: Answer | undefined
 
   /** Use {@link compileSpec}. */
   constructor(spec: PlainSpec, seed: string) {
@@ -75,7 +90,9 @@ export class Evaluator {
     const exclusions = new Exclusions(checked.excludeCron.map(createWallPattern))
     this.startMs = spec.startMs ?? 0
     this.anchorMs = spec.anchorMs ?? this.startMs
-    const { walls, others } = rulesOf(spec, checked, exclusions)
+    const { walls, others, isAnchored } = rulesOf(spec, checked, exclusions)
+    this.isAnchored = isAnchored
+    this.isShareable = ![...checked.cron, ...checked.excludeCron].some(({ isHashed }) => isHashed)
     this.wallRules = walls
     this.rules = [...walls, ...others]
     const endMs = spec.endMs ?? Infinity
@@ -107,9 +124,20 @@ export class Evaluator {
     return this.search(afterMs).timeMs
   }
 
-  /** Moves to the next window only after every rule has searched the current one completely. */
   search(afterMs: number): Search {
     const askedMs = Math.max(Math.floor(afterMs) + 1, this.startMs)
+    if (this.newer?.askedMs === askedMs) return this.newer.search
+    if (this.older?.askedMs === askedMs) return this.older.search
+    const search = this.searchFrom(askedMs)
+    if (search.isComplete) {
+      this.older = this.newer
+      this.newer = { askedMs, search }
+    } else this.isShareable = false
+    return search
+  }
+
+  /** Moves to the next window only after every rule has searched the current one completely. */
+  private searchFrom(askedMs: number): Search {
     const beganMs = this.pastEmpty(askedMs)
     let fromMs = beganMs
     let windowMs = firstWindowMs

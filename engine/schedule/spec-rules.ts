@@ -19,13 +19,20 @@ export interface WallRule extends Rule {
   isShifted(timeMs: number): boolean
 }
 
+interface Rules {
+  readonly walls: readonly WallRule[]
+  readonly others: readonly Rule[]
+  /** Some times of the spec depend on its `anchorMs`. */
+  readonly isAnchored: boolean
+}
+
 const dayMs = daySeconds * 1000
 
 export function rulesOf(
   spec: PlainSpec,
   { cron, rrules, zone }: CheckedSpec,
   exclusions: Exclusions,
-): { readonly walls: readonly WallRule[]; readonly others: readonly Rule[] } {
+): Rules {
   const { gap, overlap } = spec
   const anchorMs = spec.anchorMs ?? spec.startMs ?? 0
   const policies = { zone, gap, overlap, exclusions }
@@ -58,6 +65,8 @@ export function rulesOf(
   return {
     walls: [...[...zoned, ...recurring].map((rule) => inMilliseconds(rule, 0)), ...days],
     others: [...fixed, new ListRule(spec.times, { zone, exclusions })],
+    isAnchored:
+      rrules.length + daily.length > 0 || spec.intervals.some(({ anchor }) => anchor !== 'EPOCH'),
   }
 }
 

@@ -40,8 +40,16 @@ export interface WallPattern {
   readonly times: DayTimes
 }
 
+const created = new WeakMap<CronFields, WallPattern>()
+
+/** Patterns have no state, so the same fields give the same one. */
 export function createWallPattern(fields: CronFields): WallPattern {
-  return { days: createDayTable(fields), times: createProduct(fields) }
+  const pattern = created.get(fields) ?? {
+    days: createDayTable(fields),
+    times: createProduct(fields),
+  }
+  created.set(fields, pattern)
+  return pattern
 }
 
 /** All exclusions of a schedule; at most 31, for a mask of them. */

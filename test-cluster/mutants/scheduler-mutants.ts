@@ -146,8 +146,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'stale-calendar',
     rule: 'S-15',
     file: 'engine/scheduler/schedules/schedule-times.ts',
-    find: '(known.generation === 0 || known.generation === generation)',
-    replace: 'known.generation >= 0',
+    find: ' || !this.isCurrent(known)',
+    replace: '',
     effect: 'a schedule fires on days that its calendar excludes since yesterday',
   },
   // --------------------------------------------------------------------------------------- leases
@@ -197,8 +197,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'stale-compiled-schedule',
     rule: 'S-15',
     file: 'engine/scheduler/schedules/schedule-times.ts',
-    find: 'const isCurrent = known?.version === version && known.number === number',
-    replace: 'const isCurrent = known !== undefined',
+    find: 'const { times, anchorMs, jitter } = splitSchedule(spec)',
+    replace: 'const { anchorMs, jitter } = splitSchedule(spec), times = key',
     effect: 'a schedule that was made anew fires by the old rule',
   },
   {

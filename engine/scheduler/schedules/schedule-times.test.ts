@@ -44,7 +44,7 @@ test('times are those of the definition that is given, whatever was asked before
   assert.equal(next(scheduleOf(atHour(4), { version: 2 })), midnightMs + 4 * hourMs)
   const anew = scheduleOf(atHour(5), { number: 2, version: 2 })
   assert.equal(next(anew), midnightMs + 5 * hourMs, 'removed, and made anew')
-  assert.equal(cache.timesOf(anew), cache.timesOf(anew), 'and compiled once')
+  assert.equal(cache.timesOf(anew).evaluator, cache.timesOf(anew).evaluator, 'and compiled once')
 })
 
 test('a calendar that changed counts from then on', () => {

@@ -1,4 +1,5 @@
-// Cache of compiled schedules.
+// Cache of compiled times. Schedules with equal times share one evaluator, so a million schedules
+// for midnight take one entry.
 // Time zone data and calendars may differ between nodes, so none of this runs inside apply.
 
 import type { RandomInt } from '#base/prng'
@@ -10,10 +11,15 @@ import {
   type PlainCalendar,
   stableJitterMs,
 } from '#engine/schedule/index'
-import { decodeSchedule, plainSpecOf, type StoredSchedule } from '#engine/shard/codec/schedule-spec'
+import {
+  decodeSchedule,
+  plainSpecOf,
+  splitSchedule,
+  type StoredSchedule,
+} from '#engine/shard/codec/schedule-spec'
 import { namespaceOf, type ScheduleRecord } from '#machine'
 
-/** Compiled schedules in the cache; the oldest is evicted first. */
+/** Evaluators in the cache; the oldest is evicted first. */
 const compiledMax = 10_000
 
 export interface Calendars {
@@ -56,19 +62,21 @@ export const plainSources: TimeSources = {
 export interface ScheduleTimes {
   readonly stored: StoredSchedule
   readonly evaluator: Evaluator
+  /** Of the calendars that it was compiled with. Absent: it has none. */
+  readonly generation?: number | undefined
   /** The delay between an occurrence's nominal time and its due time. */
   jitterMs(nominalMs: number): number
 }
 
-interface Compiled extends ScheduleTimes {
-  readonly version: number
-  readonly number: number
-  /** 0: it has no calendars. */
-  readonly generation: number
+/** An evaluator, and the schedule that it was compiled for. */
+interface Compiled extends Pick<ScheduleTimes, 'evaluator' | 'generation'> {
+  readonly key: string
+  readonly anchorMs: number
 }
 
 export class ScheduleCache {
   private readonly sources: TimeSources
+  /** By namespace and times; by key and times where that one does not fit. */
   private readonly compiled = new Map<string, Compiled>()
 
   constructor(sources: TimeSources) {
@@ -76,22 +84,44 @@ export class ScheduleCache {
   }
 
   /** Throws when the definition can not be evaluated here. */
-  timesOf(schedule: ScheduleRecord): ScheduleTimes {
-    const { key, version, number } = schedule
-    const known = this.compiled.get(key)
-    const isCurrent = known?.version === version && known.number === number
-    const { generation } = this.sources.calendars
-    if (isCurrent && (known.generation === 0 || known.generation === generation)) return known
-    const stored = decodeSchedule(schedule.spec)
-    const usesCalendars = (stored.message.spec?.calendars.length ?? 0) > 0
-    const fresh: Compiled = {
-      ...compiledOf(key, stored, this.sources),
-      version,
-      number,
-      generation: usesCalendars ? generation : 0,
+  timesOf({ key, spec }: Pick<ScheduleRecord, 'key' | 'spec'>): ScheduleTimes {
+    const { times, anchorMs, jitter } = splitSchedule(spec)
+    const fits = (one: Compiled): boolean =>
+      (one.evaluator.isShareable || one.key === key) &&
+      (!one.evaluator.isAnchored || one.anchorMs === anchorMs)
+    let name = `${namespaceOf(key)}\n${times}`
+    let known = this.compiled.get(name)
+    if (known !== undefined && !fits(known)) known = this.compiled.get((name = `${key}\n${times}`))
+    if (known === undefined || !fits(known) || !this.isCurrent(known)) {
+      const { evaluator, generation } = compiledOf(key, decodeSchedule(spec), this.sources)
+      known = { evaluator, generation, key, anchorMs }
+      setBounded(this.compiled, name, known, compiledMax)
     }
-    setBounded(this.compiled, key, fresh, compiledMax)
-    return fresh
+    return new LazyTimes(spec, known, jitterOf(key, jitter, this.sources))
+  }
+
+  isCurrent({ generation }: Pick<ScheduleTimes, 'generation'>): boolean {
+    return generation === undefined || generation === this.sources.calendars.generation
+  }
+}
+
+/** A step needs the times only, so the rest of the definition is decoded on demand. */
+class LazyTimes implements ScheduleTimes {
+  readonly evaluator: Evaluator
+  readonly generation: number | undefined
+  readonly jitterMs: ScheduleTimes['jitterMs']
+  private readonly spec: Uint8Array
+  private decoded: StoredSchedule | undefined
+
+  constructor(spec: Uint8Array, compiled: Compiled, jitterMs: ScheduleTimes['jitterMs']) {
+    this.spec = spec
+    this.evaluator = compiled.evaluator
+    this.generation = compiled.generation
+    this.jitterMs = jitterMs
+  }
+
+  get stored(): StoredSchedule {
+    return (this.decoded ??= decodeSchedule(this.spec))
   }
 }
 
@@ -99,17 +129,25 @@ export class ScheduleCache {
 export function compiledOf(
   key: string,
   stored: StoredSchedule,
-  { calendars, random }: TimeSources,
+  sources: TimeSources,
 ): ScheduleTimes {
-  const { message, jitter } = stored
-  const { spec } = message
+  const { calendars } = sources
+  const { spec } = stored.message
   if (spec === null) throw new RangeError('the schedule has no spec')
   const namespace = namespaceOf(key)
   const calendarOf = (id: string): PlainCalendar | undefined => calendars.calendar(namespace, id)
-  const stableMs = stableJitterMs(key, jitter.maxMs)
   return {
     stored,
     evaluator: compileSpec(plainSpecOf(spec, stored, calendarOf), key),
-    jitterMs: () => (jitter.isRandom && jitter.maxMs > 0 ? random(0, jitter.maxMs) : stableMs),
+    generation: spec.calendars.length > 0 ? calendars.generation : undefined,
+    jitterMs: jitterOf(key, stored.jitter, sources),
   }
+}
+
+function jitterOf(
+  key: string,
+  { maxMs, isRandom }: StoredSchedule['jitter'],
+  { random }: TimeSources,
+): () => number {
+  return () => (isRandom && maxMs > 0 ? random(0, maxMs) : stableJitterMs(key, maxMs))
 }

@@ -5,6 +5,7 @@ import { Packr } from 'msgpackr'
 import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { CalendarUse, PlainCalendar, PlainSpec } from '#engine/schedule/index'
 import { apiCodec, type MessageOutputs } from '#proto'
+import { delimited, fieldIn } from './spec-parts.ts'
 
 export type ScheduleMessage = MessageOutputs['Schedule']
 type SpecMessage = NonNullable<ScheduleMessage['spec']>
@@ -44,6 +45,23 @@ export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
   const jitter = { maxMs, isRandom: isRandom === 1 }
   const stored = { message: codec.decode(message), anchorMs, jitter }
   return localDays === 1 ? { ...stored, localDays: true } : stored
+}
+
+export interface ScheduleParts extends Pick<StoredSchedule, 'anchorMs' | 'jitter'> {
+  /** Opaque. Equal only for schedules with the same `spec` and `localDays`. */
+  readonly times: string
+}
+
+/** The tag of sched.v1.Schedule.spec. */
+const specTag = delimited(6)
+
+/** What a step needs, without decoding the message. */
+export function splitSchedule(bytes: Uint8Array): ScheduleParts {
+  const [version, message, anchorMs, maxMs, isRandom, localDays] = packr.unpack(bytes) as NewFields
+  if (version !== formatVersion) return splitSchedule(encodeSchedule(decodeSchedule(bytes)))
+  const { buffer, byteOffset, length } = fieldIn(message, specTag) ?? new Uint8Array(0)
+  const times = `${localDays ?? 0}${Buffer.from(buffer, byteOffset, length).toString('latin1')}`
+  return { times, anchorMs, jitter: { maxMs, isRandom: isRandom === 1 } }
 }
 
 /** [format, Schedule, anchorMs, jitterMaxMs, isRandom, localDays]; version 0.1.0 reads five. */

@@ -34,7 +34,7 @@ export interface WebhookTarget {
 
 /** A field's tag on the wire is its number and its wire type. */
 const varint = (field: number): number => field << 3
-const delimited = (field: number): number => (field << 3) | 2
+export const delimited = (field: number): number => (field << 3) | 2
 
 /** The tags of sched.internal.v1.TaskSpec, and of the messages within it that lead somewhere. */
 const tags = {
@@ -216,7 +216,7 @@ function pairIn(bytes: Uint8Array): [string, string] {
 }
 
 /** A view of the first field with this tag; undefined: the message, if there is one, has none. */
-function fieldIn(message: Uint8Array | undefined, tag: number): Uint8Array | undefined {
+export function fieldIn(message: Uint8Array | undefined, tag: number): Uint8Array | undefined {
   if (message === undefined) return undefined
   const reader = protobuf.Reader.create(message)
   return enter(reader, tag) ? restOf(reader) : undefined
