@@ -13,11 +13,13 @@ import type {
   EntryPosition,
   LeasedTask,
   Machine,
+  ReadAhead,
   RecordReader,
   RevokedLease,
 } from './machine.ts'
 import type { Measurement } from './measurements.ts'
 import { restoreHolder, taskAhead } from './order-view.ts'
+import { readAheadOf } from './read-ahead.ts'
 import type { DueSample, LongestWaiting } from './ready.ts'
 import type {
   QueueCounts,
@@ -47,9 +49,11 @@ export function createMachine({ records, meta, bounds }: MachineOptions): Machin
 /** A class, so that all shards share one shape: V8 keeps literals with getters as hash tables. */
 class ShardMachine implements Machine {
   readonly #state: State
+  readonly ahead: ReadAhead
 
   constructor(state: State) {
     this.#state = state
+    this.ahead = readAheadOf(state)
   }
 
   get appliedIndex(): number {

@@ -124,6 +124,17 @@ export interface RevokedLease {
   readonly isAsked?: true
 }
 
+/** Holds records in memory before they are due. It changes no outcome (AHEAD-1). */
+export interface ReadAhead {
+  /** The loaded FIRE and SCHEDULE timers in [fromMs, untilMs), in no order. Some may be stale. */
+  timers(fromMs: number, untilMs: number): Generator<DueRow, void>
+  /** Returns the schedule, if the timer is its next occurrence. Rounds count from 1. */
+  pin(timer: DueRow, round: number): ScheduleRecord | undefined
+  unpinBefore(round: number): void
+  /** An estimate of the heap that pinned records take. */
+  pinnedBytes(): number
+}
+
 export interface Machine {
   readonly appliedIndex: number
   readonly clockMs: number
@@ -249,6 +260,7 @@ export interface Machine {
   beginLoad(untilMs: number): void
   addLoaded(rows: readonly DueRow[]): void
   endLoad(): void
+  readonly ahead: ReadAhead
   /** After a restart: registers a task that holds a lease, or its ordering key between attempts. */
   restoreHolder(task: TaskRecord): void
 

@@ -3,8 +3,12 @@
 
 const dayMs = 86_400_000
 
+/** The runs of a peak all have the same time. */
+let last = { nominalMs: -1, suffix: '' }
+
 export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
-  return `${scheduleKey}@${basicUtc(nominalMs)}`
+  if (nominalMs !== last.nominalMs) last = { nominalMs, suffix: `@${basicUtc(nominalMs)}` }
+  return scheduleKey + last.suffix
 }
 
 /** ISO 8601 basic format with milliseconds, for times from 1970 on. */

@@ -1,6 +1,7 @@
 // Write-back cache over the stored records of one kind: changes since the last flush (dirty),
 // changes being flushed (frozen), and a bounded cache of unchanged records (clean). All three lie
-// in one table, so that a read is one lookup.
+// in one table, so that a read is one lookup. A pinned key stays outside the cache's bounds,
+// through changes and flushes, until its record is no longer worth keeping.
 //   OVERLAY-1. A read sees dirty, then frozen, then clean, then stored records; the newest wins.
 //   OVERLAY-2. A record that was created and removed between two flushes is never written.
 //   OVERLAY-3. A dirty change's `removeDue` is the row that the due index holds once the current
@@ -40,15 +41,17 @@ interface Unwritten<R, P, T extends string> extends Change<R, P, T> {
   bytes: number
 }
 
-/** What memory holds of one key. Without a change it is clean, and linked into the cache. */
+/** What memory holds of one key. It is linked into the pins, or else, if clean, into the cache. */
 interface Slot<R, P, T extends string> extends Linked<Slot<R, P, T>> {
   readonly key: string
-  /** The live record; undefined: it was removed. */
+  /** The live record; undefined: it was removed, or a pinned key has none. */
   record: R | undefined
   dirty: Unwritten<R, P, T> | undefined
   frozen: Unwritten<R, P, T> | undefined
-  /** What it counts for in the cache. */
-  cleanBytes: number
+  /** What it counts for in the cache, or among the pins. */
+  heldBytes: number
+  /** When it was pinned; 0: it is not. */
+  round: number
 }
 
 /** `R`: the record; `P`: its indexed part; `D`: its timer; `T`: the tag of its changes. */
@@ -67,6 +70,9 @@ export class Overlay<
   /** Oldest first. */
   readonly #clean = new LinkedList<Slot<R, P, T>>()
   #cleanBytes = 0
+  /** Oldest first. */
+  readonly #pinned = new LinkedList<Slot<R, P, T>>()
+  #pinnedBytes = 0
   readonly #bounds: CleanBounds
   readonly #kind: RecordKind<R, P, D, T>
 
@@ -83,11 +89,15 @@ export class Overlay<
     return this.#dirtyBytes
   }
 
+  get pinnedBytes(): number {
+    return this.#pinnedBytes
+  }
+
   read(key: string): R | undefined {
     const slot = this.#slots.get(key)
     if (slot !== undefined) return slot.record
     const stored = this.#kind.readStored(key)
-    if (stored !== undefined) this.#keepClean(this.#newSlot(stored), stored)
+    if (stored !== undefined) this.#keepClean(this.#newSlot(key, stored), stored)
     return stored
   }
 
@@ -105,7 +115,35 @@ export class Overlay<
   /** Whether the record, or its removal, is newer than the store. */
   isChanged(key: string): boolean {
     const slot = this.#slots.get(key)
-    return slot !== undefined && !this.#clean.has(slot)
+    return slot !== undefined && !isClean(slot)
+  }
+
+  /**
+   * Reads the record, or that there is none, and keeps that in memory. It counts for its bytes and
+   * `extraBytes`. Rounds count from 1, and never back.
+   */
+  pin(key: string, round: number, extraBytes: number): R | undefined {
+    const slot = this.#slots.get(key) ?? this.#newSlot(key, this.#kind.readStored(key))
+    if (slot.round > 0) this.#leavePinned(slot)
+    else if (this.#isCached(slot)) this.#leaveClean(slot)
+    const { record } = slot
+    slot.round = round
+    slot.heldBytes = extraBytes + (record === undefined ? 0 : this.#kind.bytesOf(record))
+    this.#pinnedBytes += slot.heldBytes
+    this.#pinned.push(slot)
+    return record
+  }
+
+  unpin(key: string): void {
+    const slot = this.#slots.get(key)
+    assert(slot !== undefined && slot.round > 0, 'only a pinned key is unpinned', () => key)
+    this.#leavePinned(slot)
+    if (isClean(slot)) this.#drop(slot)
+  }
+
+  unpinBefore(round: number): void {
+    const pinned = this.#pinned
+    while (pinned.first !== undefined && pinned.first.round < round) this.unpin(pinned.first.key)
   }
 
   /** A new record under a key that `read` does not find. Returns its timer. */
@@ -113,7 +151,7 @@ export class Overlay<
     const { key } = record
     const found = this.#slots.get(key)
     assert(found?.record === undefined, 'an inserted key is absent', () => key)
-    const slot = found ?? this.#newSlot(record)
+    const slot = found ?? this.#newSlot(key, record)
     slot.record = record
     if (slot.dirty === undefined) return this.#mark(slot, record, false)
     slot.dirty.record = record
@@ -123,14 +161,14 @@ export class Overlay<
   /** To be called before each change. Returns the timer that the record has. */
   beforeChange(record: R): D {
     // The cache may have forgotten the record since the caller read it, or have read it again.
-    const slot = this.#slots.get(record.key) ?? this.#newSlot(record)
+    const slot = this.#slots.get(record.key) ?? this.#newSlot(record.key, record)
     const { dirty, frozen } = slot
     if (dirty !== undefined) {
       assert(dirty.record === record, 'there is one live object per record', () => record.key)
       return dirty.putDue as D
     }
     if (frozen?.record === record) frozen.record = { ...record }
-    if (this.#clean.has(slot)) this.#leaveClean(slot)
+    if (this.#isCached(slot)) this.#leaveClean(slot)
     slot.record = record
     return this.#mark(slot, record, true)
   }
@@ -204,6 +242,12 @@ export class Overlay<
       const { record, dirty } = slot
       slot.frozen = undefined
       if (dirty !== undefined) continue
+      if (slot.round > 0) {
+        // An update may have made it larger than what it counts for.
+        const fits = record !== undefined && this.#kind.bytesOf(record) <= slot.heldBytes
+        if (!fits || !this.#kind.keep(record)) this.unpin(slot.key)
+        continue
+      }
       const isKept = record !== undefined && this.#hasRoomFor(record) && this.#kind.keep(record)
       if (isKept) this.#keepClean(slot, record)
       else this.#drop(slot)
@@ -227,13 +271,14 @@ export class Overlay<
   }
 
   checkInvariants(): void {
-    let [dirtyBytes, cleanBytes] = [0, 0]
+    let [dirtyBytes, cleanBytes, pinnedBytes] = [0, 0, 0]
     for (const slot of this.#slots.values()) {
-      const { key, record, dirty, frozen } = slot
-      const isClean = (dirty ?? frozen) === undefined
-      assert(isClean === this.#clean.has(slot), 'a record is changed or clean', () => key)
+      const { key, record, dirty, round } = slot
+      const isCached = isClean(slot) && round === 0
+      assert(isCached === this.#isCached(slot), 'a record is changed, pinned or cached', () => key)
       const bytes = record === undefined ? 0 : this.#kind.bytesOf(record)
-      if (isClean) cleanBytes += bytes
+      if (isCached) cleanBytes += bytes
+      if (round > 0) pinnedBytes += slot.heldBytes
       if (dirty === undefined) continue
       dirtyBytes += bytes
       assert(dirty.record === record, 'OVERLAY-1: the newest wins', () => key)
@@ -242,6 +287,7 @@ export class Overlay<
     }
     assert(dirtyBytes === this.#dirtyBytes, 'dirtyBytes is the sum of its entries')
     assert(cleanBytes === this.#cleanBytes, 'the cache knows its bytes')
+    assert(pinnedBytes === this.#pinnedBytes, 'the pins know their bytes')
     assert(this.#clean.size <= this.#bounds.recordsMax, 'the cache is bounded')
   }
 
@@ -249,14 +295,18 @@ export class Overlay<
     return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
-  #newSlot(record: R): Slot<R, P, T> {
-    const { key } = record
+  #isCached(slot: Slot<R, P, T>): boolean {
+    return slot.round === 0 && this.#clean.has(slot)
+  }
+
+  #newSlot(key: string, record: R | undefined): Slot<R, P, T> {
     const slot = {
       key,
       record,
       dirty: undefined,
       frozen: undefined,
-      cleanBytes: 0,
+      heldBytes: 0,
+      round: 0,
       previous: undefined,
       next: undefined,
     }
@@ -283,13 +333,23 @@ export class Overlay<
       this.#leaveClean(oldest)
       this.#drop(oldest)
     }
-    slot.cleanBytes = this.#kind.bytesOf(record)
-    this.#cleanBytes += slot.cleanBytes
+    slot.heldBytes = this.#kind.bytesOf(record)
+    this.#cleanBytes += slot.heldBytes
     this.#clean.push(slot)
   }
 
   #leaveClean(slot: Slot<R, P, T>): void {
     this.#clean.remove(slot)
-    this.#cleanBytes -= slot.cleanBytes
+    this.#cleanBytes -= slot.heldBytes
   }
+
+  #leavePinned(slot: Slot<R, P, T>): void {
+    this.#pinned.remove(slot)
+    this.#pinnedBytes -= slot.heldBytes
+    slot.round = 0
+  }
+}
+
+function isClean({ dirty, frozen }: Slot<unknown, unknown, string>): boolean {
+  return dirty === undefined && frozen === undefined
 }

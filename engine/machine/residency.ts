@@ -1,33 +1,67 @@
-// Cache admission: which tasks stay in memory after a flush. It changes no outcome (OVERLAY-4).
+// Cache admission: which records stay in memory after a flush. It changes no outcome (OVERLAY-4).
+// Their bytes are copied if they are views of something much larger, such as a whole log entry.
 
 import type { Slab } from '#base/slab'
-import type { TaskRecord } from './records.ts'
-import { isWaiting } from './tasks.ts'
+import type { TaskDefinition, TaskRecord } from './records.ts'
+import type { ScheduleRecord } from './schedule-records.ts'
+import { isWaiting, scheduleDueMs } from './tasks.ts'
 
-/**
- * Whether the first attempt is in flight or due before `untilMs`, so that the task is read again
- * soon. The few tasks with attempts, callbacks or a cause hold further bytes, and are not cached.
- */
-function isNearAndPlain(task: TaskRecord, untilMs: number): boolean {
-  const { definition, attempts, lease, origin, extra } = task
-  if (isWaiting(task) ? task.nextAttemptAtMs >= untilMs : lease === undefined) return false
-  const hasCallbacks = (definition.extra?.callbacks.length ?? 0) > 0
-  const hasMore = hasCallbacks || extra?.cause !== undefined || origin?.run?.times !== undefined
-  return attempts.length === 0 && !hasMore
-}
+/** What a stored row holds besides the byte strings that are looked at here. */
+const rowBytes = 1_024
 
-/** Copies the bytes of a task worth caching: as views, they would pin the whole log entry. */
+type Copy = (bytes: Uint8Array) => Uint8Array
+
+/** Whether an attempt is in flight or due before `untilMs`, so that the task is read again soon. */
 export function cacheIfNear(
   task: TaskRecord,
   { untilMs, slab }: { readonly untilMs: number; readonly slab: Slab },
 ): boolean {
-  if (!isNearAndPlain(task, untilMs)) return false
-  const { definition } = task
-  const { spec, extra } = definition
-  const own = { ...definition, spec: slab.copy(spec) }
-  task.definition =
-    extra === undefined
-      ? own
-      : { ...own, extra: { ...extra, basicSpec: slab.copy(extra.basicSpec) } }
+  const { definition, attempts, lease, origin, extra } = task
+  if (isWaiting(task) ? task.nextAttemptAtMs >= untilMs : lease === undefined) return false
+  // These few hold the bytes of another record.
+  if (extra?.cause !== undefined || origin?.run?.times !== undefined) return false
+  const copy: Copy = (bytes) => slab.copy(bytes)
+  // Otherwise a run goes on sharing the bytes of its schedule's template.
+  if (retainsMore(definition.spec, definition.spec.length)) {
+    task.definition = detached(definition, copy)
+  }
+  if (attempts.length > 0) {
+    task.attempts = attempts.map((one) => ({ ...one, response: copy(one.response) }))
+  }
   return true
+}
+
+/** Whether the schedule changes again soon: a run of it will end, or it is due before `untilMs`. */
+export function cacheIfActive(schedule: ScheduleRecord, untilMs: number): boolean {
+  const { life, spec, template } = schedule
+  if (life === undefined) return false
+  const dueMs = scheduleDueMs(schedule)
+  if (life.runningCount === 0 && (dueMs === 0 || dueMs >= untilMs)) return false
+  // Such a run holds the log entry of its trigger.
+  if (life.buffer.some((run) => run.definition !== undefined)) return false
+  const { skippedSpec, policy } = life
+  if (!retainsMore(spec, spec.length + template.spec.length + skippedSpec.length)) return true
+  // Not from the slab: a schedule may stay for months, and would hold its block as long.
+  const copy: Copy = (bytes) => Uint8Array.prototype.slice.call(bytes)
+  const callbacks = policy.callbacks.map((one) => detachedCallback(one, copy))
+  schedule.spec = copy(spec)
+  schedule.template = detached(template, copy)
+  schedule.life = { ...life, skippedSpec: copy(skippedSpec), policy: { ...policy, callbacks } }
+  return true
+}
+
+function retainsMore(view: Uint8Array, usedBytes: number): boolean {
+  return view.buffer.byteLength > usedBytes + rowBytes
+}
+
+function detached(definition: TaskDefinition, copy: Copy): TaskDefinition {
+  const { spec, extra } = definition
+  const own = { ...definition, spec: copy(spec) }
+  if (extra === undefined) return own
+  const callbacks = extra.callbacks.map((one) => detachedCallback(one, copy))
+  return { ...own, extra: { ...extra, basicSpec: copy(extra.basicSpec), callbacks } }
+}
+
+function detachedCallback<C extends { readonly definition: TaskDefinition }>(of: C, copy: Copy): C {
+  return { ...of, definition: detached(of.definition, copy) }
 }

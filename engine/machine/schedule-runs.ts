@@ -155,7 +155,8 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
   const { nominalMs, source, missedCount, firstMissedMs } = run
   const definition = run.definition ?? schedule.template
   const key = occurrenceKey(schedule.key, nominalMs)
-  const skipped = state.tasks.read(key)
+  // The caller has found the occurrence open, so only a backfill can meet a record.
+  const skipped = source === 'BACKFILL' ? state.tasks.read(key) : undefined
   if (skipped !== undefined) removeTask(state, skipped)
   const isInDoubt = isRunInDoubt(state, schedule, definition, run)
   const fireAtMs = isInDoubt ? run.fireAtMs : startTime(state, definition, run)

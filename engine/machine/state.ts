@@ -31,7 +31,7 @@ import type {
   TaskExtra,
   TaskRecord,
 } from './records.ts'
-import { cacheIfNear } from './residency.ts'
+import { cacheIfActive, cacheIfNear } from './residency.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
 import { SessionTable } from './session-table.ts'
 import { type TaskState, taskStates } from './states.ts'
@@ -121,7 +121,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
         partOf: () => undefined,
         bytesOf: bytesOfSchedule,
         readStored: (key) => reader.readSchedule(key),
-        keep: () => true,
+        keep: (schedule) => cacheIfActive(schedule, timers.boundMs),
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
@@ -158,7 +158,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
 }
 
 function bytesOfSchedule({ spec, template, life }: ScheduleRecord): number {
-  const bytes = recordBytes + spec.length + template.spec.length
+  const bytes = recordBytes + spec.length + bytesOfDefinition(template)
   if (life === undefined) return bytes
   const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
   return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
@@ -171,9 +171,15 @@ export function bufferedBytes(buffer: readonly BufferedRun[]): number {
   return bytes
 }
 
+function bytesOfDefinition({ spec, extra }: TaskDefinition): number {
+  let bytes = spec.length
+  if (extra !== undefined) for (const one of extra.callbacks) bytes += one.definition.spec.length
+  return bytes
+}
+
 function bytesOfTask(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
-  let bytes = recordBytes + task.definition.spec.length + event
+  let bytes = recordBytes + bytesOfDefinition(task.definition) + event
   for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
   return bytes + logBytes(task.lease?.output)
 }

@@ -113,6 +113,14 @@ export class TimingWheel {
     }
   }
 
+  /** The timers due in [fromMs, untilMs), in no order. They stay, and the wheel may change. */
+  *between(fromMs: number, untilMs: number): Generator<DueRow, void> {
+    for (let timer = 0; timer < this.#used && this.#count > 0; timer += 1) {
+      const dueMs = this.#dueOf(timer)
+      if (dueMs >= fromMs && dueMs < untilMs && this.#key[timer] !== '') yield this.#row(timer)
+    }
+  }
+
   /** All timers, in no order: for checks. */
   rows(): DueRow[] {
     return this.#everywhere().map((timer) => this.#row(timer))

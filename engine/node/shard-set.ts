@@ -21,6 +21,7 @@ import {
   ResourceQueues,
 } from '#engine/scheduler/limits/resource-queues'
 import { LocalShard } from '#engine/scheduler/local-shard'
+import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { Proposer } from '#engine/scheduler/proposer'
 import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/stats/task-hold'
@@ -38,6 +39,7 @@ import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
 import { NodeExecutor } from './node-executor.ts'
+import { prefetcherOf } from './prefetch.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from './slow-start.ts'
 import { WorkStealer } from './work-stealer.ts'
@@ -62,6 +64,7 @@ export class ShardSet {
   private readonly options: NodeContext
   private readonly holds: Holds
   private readonly schedules: ScheduleCache
+  readonly prefetcher: Prefetcher
   private readonly limits: LimitView
   private readonly queues: ResourceView
   /** Per destination host. */
@@ -108,6 +111,7 @@ export class ShardSet {
     this.holds = holds
     const view = (): ResourceView => new ResourceView(options.resources)
     this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
+    this.prefetcher = prefetcherOf(options, this.locals, this.schedules)
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.slowStart = slowStart
     const session = {
@@ -495,6 +499,7 @@ export class ShardSet {
       if (scheduler.active) this.options.wakeups.soon(scheduler)
       else if (sweep && session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
     }
+    this.prefetcher.maintain()
     this.executing.maintain()
     this.backfill.maintain()
     this.history.maintain()

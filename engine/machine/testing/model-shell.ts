@@ -20,6 +20,7 @@ export class ModelShell {
   #flush: { readonly set: ChangeSet; isWritten: boolean } | undefined
   /** A load under way: rows of the view that it began with. */
   #load: DueRow[] | undefined
+  #round = 0
 
   constructor(prng: Prng, bounds: Partial<Bounds>) {
     this.#prng = prng
@@ -39,7 +40,7 @@ export class ModelShell {
 
   /** Something that a shell does between two entries. */
   disturb(): void {
-    switch (this.#prng.range(0, 9)) {
+    switch (this.#prng.range(0, 10)) {
       case 0:
       case 1:
         this.#stepFlush()
@@ -62,6 +63,9 @@ export class ModelShell {
         for (const task of [...this.machine.takeReady(3), ...this.machine.takeWork(3)]) {
           this.machine.putBackReady(task.key)
         }
+        return
+      case 8:
+        this.#readAhead()
         return
       default:
         for (const { key } of this.machine.takeDueSchedules(3)) this.machine.putBackSchedule(key)
@@ -94,6 +98,15 @@ export class ModelShell {
     for (const task of this.records.tasks())
       if (isHolder(timerOfTask(task))) machine.restoreHolder(task)
     return machine
+  }
+
+  #readAhead(): void {
+    const { ahead } = this.machine
+    this.#round += 1
+    ahead.unpinBefore(this.#round - this.#prng.range(0, 4))
+    for (const timer of ahead.timers(0, Infinity)) {
+      if (this.#prng.range(0, 3) > 0) ahead.pin(timer, this.#round)
+    }
   }
 
   #stepFlush(): void {

@@ -7,6 +7,7 @@ import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
+import { preparedStepsOf } from './prepared-steps.ts'
 import { type PlannedStep, planStep, type StepBounds, stepLimits } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
@@ -93,7 +94,10 @@ export class ScheduleDriver {
   /** SCHEDULE-8. */
   private tryStep(schedule: ScheduleRecord, bounds: StepBounds): PlannedStep | undefined {
     try {
-      const planned = planStep(schedule, this.options.cache.timesOf(schedule), bounds)
+      const { cache } = this.options
+      const planned =
+        preparedStepsOf(cache).take(schedule, bounds.nowMs) ??
+        planStep(schedule, cache.timesOf(schedule), bounds)
       this.poisoned.delete(schedule.key)
       return planned
     } catch (cause) {
