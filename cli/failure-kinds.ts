@@ -2,7 +2,7 @@
 
 import { enumName, text } from './kinds.ts'
 import type { Json, MessageKind } from './output.ts'
-import { rateOf } from './resource-kinds.ts'
+import { connectionsOf, rateOf } from './resource-kinds.ts'
 
 const count = (value: unknown): string => text(value ?? 0)
 
@@ -43,8 +43,15 @@ export const receiverKind: MessageKind = {
     { header: 'FAILED', cell: failureRateOf },
     { header: 'WAITING', cell: (one) => count(one['waitingCount']) },
     { header: 'LIMIT', cell: (one) => rateOf(one['limit']) },
+    { header: 'CONNECTIONS', cell: allowedOf },
     { header: 'LAST ERROR', cell: (one) => text(one['lastError']) },
   ],
+}
+
+/** What is allowed now, and what is set if that differs. */
+function allowedOf({ connections, allowedConnections }: Json): string {
+  const [set, now] = [connectionsOf(connections), text(allowedConnections)]
+  return set !== '' && now !== '' && set !== now ? `${now} (${set})` : now || set
 }
 
 function failureRateOf({ attemptCount, failureCount = 0 }: Json): string {

@@ -86,14 +86,18 @@ function verdictLines(forecast: Forecast, screen: Screen): string[] {
 }
 
 function lateText(period: LatePeriod, screen: Screen): string {
-  const { startTime, endTime, maxDelay, taskCount, rate, cause } = period
+  const { startTime, endTime, maxDelay, taskCount, rate, cause, host } = period
   const what = `${scopeText(period, screen)}, ${counted(Number(taskCount), 'task')}`
   const from = `from ${timeText(msOf(startTime), screen)}`
   if (endTime === null) return `${what} ${from}, paused until it is resumed`
-  const why = cause === 'FORECAST_BASIS_PAUSED' ? 'paused' : `${number(rate)}/s, ${bases[cause]}`
+  const why =
+    cause === 'FORECAST_BASIS_PAUSED' ? 'paused' : `${number(rate)}/s, ${basisText(cause, host)}`
   const until = `until ${timeText(msOf(endTime), screen)}`
   return `${what} ${from} ${until}, by up to ${formatDuration(msOf(maxDelay))} (${why})`
 }
+
+const basisText = (basis: LatePeriod['cause'], host: string): string =>
+  host ? `connections to ${host}` : bases[basis]
 
 const bases: Readonly<Record<LatePeriod['cause'], string>> = {
   FORECAST_BASIS_UNSPECIFIED: '',
@@ -193,9 +197,13 @@ function sourceRow(source: Source, screen: Screen): string[] {
 
 function limitLines({ limits }: Forecast, screen: Screen): string[] {
   const rows = limits.slice(0, rowsMax).map((limit) => {
-    const { rate, basis, measureTime } = limit
+    const { rate, basis, measureTime, host } = limit
     const when = measureTime === null ? '' : ` ${timeText(msOf(measureTime), screen)}`
-    return [scopeText(limit, screen), rate === 0 ? '?' : `${number(rate)}/s`, bases[basis] + when]
+    return [
+      scopeText(limit, screen),
+      rate === 0 ? '?' : `${number(rate)}/s`,
+      basisText(basis, host) + when,
+    ]
   })
   return formatTable(['LIMIT', 'RATE', 'BASIS'], rows, { headers: true, columns: undefined }).lines
 }

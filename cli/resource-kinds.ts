@@ -262,6 +262,12 @@ export const connectionKind: MessageKind = {
   ],
 }
 
+/** As `--connections` takes it. */
+export function connectionsOf(value: unknown): string {
+  const { adaptive, maxPerNode } = object(value)
+  return [adaptive === true && 'auto', text(maxPerNode)].filter(Boolean).join(':')
+}
+
 export const hostLimitKind: MessageKind = {
   message: 'HostLimit',
   name: 'host',
@@ -270,6 +276,7 @@ export const hostLimitKind: MessageKind = {
   columns: [
     { header: 'HOST', cell: (item) => text(item['host']) },
     { header: 'LIMIT', cell: (item) => rateOf(item['limit']) },
+    { header: 'CONNECTIONS', cell: (item) => connectionsOf(item['connections']) },
   ],
 }
 

@@ -76,6 +76,7 @@ export const apiLimits = {
   reasonCharsMax: 256,
 
   // -------------------------------------------------------------------------------------- targets
+  hostConnectionsMax: 1_000,
   urlCharsMax: 2_048,
   headerCountMax: 64,
   headerNameCharsMax: 128,

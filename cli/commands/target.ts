@@ -1,4 +1,4 @@
-// `schedctl target …`: the health of receivers, disabled webhook URLs, and rate limits per host.
+// `schedctl target …`: the health of receivers, disabled webhook URLs, and the limits of hosts.
 
 import { command } from '../command.ts'
 import { UsageError } from '../failure.ts'
@@ -45,20 +45,48 @@ export const targetCommands = [
   }),
   command({
     usage: 'limit <host>',
-    summary: "replace a host's rate limit, which spans all queues and nodes",
-    options: { ...flags.rateLimit, '--clear': 'remove the limit', ...flags.requestId },
-    examples: ['target limit https://api.example.com --rate 20'],
+    summary: "replace a host's limits, which span all queues",
+    options: {
+      ...flags.rateLimit,
+      '--connections <count>': 'concurrent webhooks from each node: a number, auto, or auto:MAX',
+      '--clear': 'remove the limits',
+      ...flags.requestId,
+    },
+    examples: [
+      'target limit https://api.example.com --rate 20',
+      'target limit https://api.example.com --connections auto',
+    ],
     async run({ write, done, namespace }, { clear = false, ...options }, host) {
       const limit = rateLimitOf(options)
-      if (clear === (limit !== null)) {
+      const connections = connectionLimitOf(options.connections)
+      if (clear === (limit !== null || connections !== null)) {
         throw new UsageError(
           clear ? '--clear cannot be combined with a limit' : 'nothing to set',
           'the limit is replaced as a whole',
-          'give --rate, --burst or --concurrency, or --clear',
+          'give --rate, --burst, --concurrency or --connections, or --clear',
         )
       }
-      const { hostLimit } = await write('SetHostLimit', { namespace, host, limit })
+      const { hostLimit } = await write('SetHostLimit', { namespace, host, limit, connections })
+      if (connections !== null && !hostLimit?.connections) {
+        throw new UsageError(
+          '--connections was ignored, and the other limits were replaced',
+          'the node is older than 0.6.0',
+          'upgrade the cluster, or set webhook.connectionsPerOrigin',
+        )
+      }
       await done(hostLimitKind, hostLimit, `${host} ${clear ? 'has no limit' : 'is limited'}`)
     },
   }),
 ]
+
+function connectionLimitOf(given: string | undefined) {
+  if (given === undefined) return null
+  if (given === 'auto') return { adaptive: true, maxPerNode: 0 }
+  const [, auto, count] = /^(auto:)?([1-9]\d{0,8})$/.exec(given) ?? []
+  if (count !== undefined) return { adaptive: auto !== undefined, maxPerNode: Number(count) }
+  throw new UsageError(
+    `--connections: "${given}" is no limit`,
+    'the option takes a number above 0, or auto with an optional ceiling',
+    'write it as 200, auto or auto:500',
+  )
+}

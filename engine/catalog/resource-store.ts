@@ -9,7 +9,13 @@ export type ResourceReader = Pick<
 >
 
 /** A field that an older node would drop when it changes the resource. */
-export type ResourceField = 'ics_url' | 'ics_only' | 'ics_except' | 'backup_storage' | 'missed_runs'
+export type ResourceField =
+  | 'ics_url'
+  | 'ics_only'
+  | 'ics_except'
+  | 'backup_storage'
+  | 'missed_runs'
+  | 'connections'
 
 export interface ResourceStore {
   readonly table: ResourceReader

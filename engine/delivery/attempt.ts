@@ -20,6 +20,8 @@ export interface AttemptBase {
   readonly timeoutMs: number
   /** The deadline that `mayBeSent` checks (LEADER-3); absent: none. */
   readonly trust?: LeaseDeadline | undefined
+  /** The connections that its namespace may have to the host; absent: the node's default. */
+  readonly connectionsMax?: number | undefined
 }
 
 export interface WebhookAttempt extends AttemptBase {

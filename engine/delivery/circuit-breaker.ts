@@ -5,12 +5,15 @@
 //                                     ▲───────probe fails──────┘
 //
 //   LIMIT-6. A responsive host may have as many attempts in flight as it has connections, plus its
-//       responses in the last second. A fast host can soon use all capacity; a slow one never can.
+//       responses in the last second, but no more of those than its connections carry in `aheadMs`.
+//       A fast host can soon use all capacity; a slow one never can.
 //   LIMIT-7. A host without recent responses gets at most a quarter of the free capacity, so some
 //       remains however many hosts hang.
 //   LIMIT-8. Enough consecutive failures open the breaker. After each pause, longer every time, it
 //       is half-open and admits one probe. A response closes it.
 //   LIMIT-9. Throttling halves a host's concurrency; each round of responses adds one (AIMD).
+//   LIMIT-18. What a host's own limit allows beyond the node's default never takes the last quarter
+//       of the capacity.
 
 import { assert } from '#base/assert'
 
@@ -42,11 +45,21 @@ export interface HostPermit {
   isElsewhere: boolean
 }
 
+/** What is known of the connections to a host. */
+export interface HostPool {
+  /** Replaces `perHostMax`. */
+  readonly ownLimit?: number | undefined
+  /** How long a request occupies a connection. */
+  readonly latencyMs?: number | undefined
+}
+
 export interface CircuitBreakerOptions {
   /** Attempts in flight, over all hosts. */
   readonly concurrency: number
   /** Connections to one host. */
   readonly perHostMax: number
+  /** Absent: attempts are not bound to connections. */
+  readonly poolOf?: (host: string) => HostPool
 }
 
 export const hostLimits = {
@@ -65,6 +78,10 @@ export const hostLimits = {
   retryAfterMsMax: 5 * 60_000,
   /** For this long after its first request, a host is expected to respond at any moment. */
   freshMs: 250,
+  /** Attempts that wait for a connection bridge the commits of grant and result, for this long. */
+  aheadMs: 250,
+  /** In flight to a host of unknown latency: what the queue of a broker connection holds. */
+  untimedMax: 1_024,
   /** Tracked hosts; idle ones with a closed breaker are evicted first. */
   hostsMax: 10_000,
 } as const
@@ -73,6 +90,8 @@ export const hostLimits = {
 const probesShare = 0.125
 /** The share of the free capacity that a host without recent responses may use. */
 const unknownShare = 0.25
+/** The share of all capacity up to which a raised limit counts (LIMIT-18). */
+export const raisedShare = 0.75
 const windowMs = 500
 
 interface Host {
@@ -117,7 +136,7 @@ export class CircuitBreakers {
   /** Admits an attempt; undefined if the host has no capacity now. */
   enter(name: string, nowMs: number): HostPermit | undefined {
     const known = this.hosts.get(name)
-    if (this.roomOf(known, nowMs) < 1) return undefined
+    if (this.roomOf(name, known, nowMs) < 1) return undefined
     const host = known ?? this.added(name, nowMs)
     if (host.inFlight === 0) host.busySinceMs = nowMs
     host.inFlight += 1
@@ -139,7 +158,7 @@ export class CircuitBreakers {
 
   /** The number of attempts that could be admitted now. */
   roomAt(name: string, nowMs: number): number {
-    return this.roomOf(this.hosts.get(name), nowMs)
+    return this.roomOf(name, this.hosts.get(name), nowMs)
   }
 
   /** The host just got its first requests and none has failed, so capacity is likely soon. */
@@ -158,7 +177,7 @@ export class CircuitBreakers {
   /** Why attempts have to wait; undefined if the host has capacity. */
   waitAt(name: string, nowMs: number): HostWait | undefined {
     const host = this.hosts.get(name)
-    if (this.roomOf(host, nowMs) >= 1) return undefined
+    if (this.roomOf(name, host, nowMs) >= 1) return undefined
     const open = host?.open
     if (open === undefined) {
       const reason = (host?.share ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
@@ -217,7 +236,7 @@ export class CircuitBreakers {
     failed(host, signal, pauseMs, nowMs)
   }
 
-  private roomOf(host: Host | undefined, nowMs: number): number {
+  private roomOf(name: string, host: Host | undefined, nowMs: number): number {
     const { concurrency, perHostMax } = this.options
     const open = host?.open
     if (open !== undefined) {
@@ -225,11 +244,17 @@ export class CircuitBreakers {
       return this.probes < Math.max(1, concurrency * probesShare) ? 1 : 0
     }
     const free = Math.max(0, concurrency - this.inFlight)
-    const unknownMax = Math.min(perHostMax, Math.max(1, Math.floor(free * unknownShare)))
-    if (host === undefined) return unknownMax
-    const lately = answeredLately(host, nowMs)
-    const max = lately === 0 ? unknownMax : perHostMax + lately
-    return Math.max(0, Math.floor(Math.min(max, host.share)) - host.inFlight)
+    const pool = this.options.poolOf?.(name)
+    const connections = pool?.ownLimit ?? perHostMax
+    const inFlight = host?.inFlight ?? 0
+    const lately = host === undefined ? 0 : answeredLately(host, nowMs)
+    let max = inFlightMax(connections, lately, pool)
+    if (connections > perHostMax) {
+      const spare = concurrency * raisedShare - (this.inFlight - inFlight)
+      max = Math.max(inFlightMax(perHostMax, lately, pool), Math.min(max, spare))
+    }
+    if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
+    return Math.max(0, Math.floor(Math.min(max, host?.share ?? Infinity)) - inFlight)
   }
 
   private added(name: string, nowMs: number): Host {
@@ -259,6 +284,14 @@ export class CircuitBreakers {
     drop((host) => host.open === undefined && answeredLately(host, nowMs) === 0)
     if (this.hosts.size >= hostLimits.hostsMax) drop(() => true)
   }
+}
+
+/** LIMIT-6. More would only wait for a connection, in slots that other hosts could use. */
+function inFlightMax(connections: number, lately: number, pool: HostPool | undefined): number {
+  if (pool === undefined) return connections + lately
+  if (pool.latencyMs === undefined) return Math.min(connections + lately, hostLimits.untimedMax)
+  const carried = Math.ceil((connections * hostLimits.aheadMs) / pool.latencyMs)
+  return connections + Math.min(lately, carried)
 }
 
 function answered(host: Host, permit: HostPermit, nowMs: number): void {

@@ -19,8 +19,15 @@ export interface Addressed {
  */
 export function hostOfTask({ key, definition }: Addressed): string {
   const { connection, url } = addressOf(definition.spec)
-  const host = connection === '' ? originOf(url) : `connection ${connection}`
-  const namespace = namespaceOf(key)
+  return nameOf(namespaceOf(key), connection === '' ? originOf(url) : `connection ${connection}`)
+}
+
+/** The same name, from a webhook's URL. */
+export function hostOfUrl(namespace: string, url: string): string {
+  return nameOf(namespace, originOf(url))
+}
+
+function nameOf(namespace: string, host: string): string {
   if (host !== last.host || namespace !== last.namespace) {
     last = { host, namespace, name: host === '' ? '' : joinKey(namespace, host) }
   }

@@ -147,14 +147,14 @@ const webhook = z.strictObject({
     .int()
     .min(1)
     .max(10_000)
-    .default(512)
+    .default(2_048)
     .describe('Attempts that this node runs at the same time.'),
   connectionsPerOrigin: z
     .int()
     .min(1)
     .max(1_000)
     .default(64)
-    .describe('Connections from this node to one scheme, host and port.'),
+    .describe('Connections from this node to one scheme, host and port that has no own limit.'),
   batchSize: z
     .int()
     .min(1)

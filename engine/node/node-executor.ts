@@ -7,6 +7,7 @@ import type { Clock } from '#base/clock'
 import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
 import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
+import type { HostConnections } from '#engine/delivery/host-connections'
 import { ExecutorSession, type TargetGuard } from '#engine/scheduler/executor-session'
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { TaskTracer } from '#engine/shard/task-tracer'
@@ -27,6 +28,7 @@ export interface NodeExecutorOptions {
   readonly executor: Executor
   readonly slowStart: SlowStart
   readonly targets?: TargetGuard
+  readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
   readonly router: () => Router
   /** Uniform in [0, 65536): the jitter of retries. */

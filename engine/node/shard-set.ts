@@ -8,6 +8,7 @@ import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import type { Topology } from '#engine/cluster/metadata/topology'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
+import { HostConnections } from '#engine/delivery/host-connections'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
 import { NodeHistory } from '#engine/scheduler/history/node-history'
@@ -67,6 +68,7 @@ export class ShardSet {
   readonly prefetcher: Prefetcher
   private readonly limits: LimitView
   private readonly queues: ResourceView
+  private readonly connections: HostConnections
   /** Per destination host. */
   readonly hostBreakers: CircuitBreakers
   /** Per concurrency key; only throttling responses lower their limits. */
@@ -91,7 +93,13 @@ export class ShardSet {
     const replicas = (): ShardReplica[] => [...this.locals.values()].map(({ replica }) => replica)
     this.backfill = new IndexBackfill(options, replicas)
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
+    this.connections = new HostConnections({
+      clock: options.clock,
+      limits: () => options.config.webhook,
+      settingOf: (host) => this.limits.connectionsOf(host),
+    })
     this.hostBreakers = new CircuitBreakers({
+      poolOf: (host) => this.connections.poolOf(host),
       get concurrency() {
         return options.config.webhook.concurrency
       },
@@ -124,6 +132,7 @@ export class ShardSet {
     this.executing = new NodeExecutor({
       ...session,
       executor: options.executor,
+      connections: this.connections,
       slowStart,
       tracer: options.environment.tracer,
       targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
@@ -254,6 +263,8 @@ export class ShardSet {
       limits: this.limits,
       timeSources: sourcesOf(() => this.queues, options.environment.random),
       isSlowStart: () => this.slowStart.rate < Infinity,
+      hostRateOf: (host) => this.connections.rateOf(host),
+      nodeId: options.self,
       bounds: new RetentionCounts(this.queues),
       reasons: this.reasonsOf(replica, grants, hosts),
     })
@@ -446,6 +457,7 @@ export class ShardSet {
         return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (scope) => limits.waitReasonAt(scope),
+      connectionsAt: (host) => this.connections.useOf(host),
       hostReasonAt: (host) => hosts.reasonAt(host),
       receiversOf: (name) => hosts.receiversOf(replica.machine, name, this.options.clock.wallMs()),
       hostDelaysOf: (queue) => hosts.delaysOf(replica.machine, queue, this.options.clock.wallMs()),

@@ -8,6 +8,8 @@ import type { Clock } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import type { DisabledTargets, TargetName } from '#engine/catalog/disabled-targets'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
+import type { HostConnections } from '#engine/delivery/host-connections'
+import { hostOfUrl } from '#engine/delivery/host-of'
 import { SessionDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
@@ -58,6 +60,8 @@ interface ExecutorSessionOptions {
   readonly onResult: () => void
   /** Absent: every target is enabled. */
   readonly targets?: TargetGuard
+  /** Absent: every host has the executor's default. */
+  readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
 }
 
@@ -174,14 +178,19 @@ export class ExecutorSession {
   private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
     const { number } = task
     this.running.get(number)?.run.cut('it was granted again')
-    const run = this.options.executor.start(attempt, (report) => {
+    const { namespace, webhook } = attempt
+    const ticket = webhook && this.options.connections?.begin(hostOfUrl(namespace, webhook.url))
+    const connectionsMax = ticket?.ownLimit
+    const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
+    const run = this.options.executor.start(limited, (report) => {
+      const judged = judge(rules, report)
+      ticket?.end(judged)
       // The lease may have been lost meanwhile, and the task granted again: that is another run.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked) {
         this.options.onResult()
         return
       }
-      const judged = judge(rules, report)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
       this.finish(number, token, snoozeIfUnsent(task, judged))
     })

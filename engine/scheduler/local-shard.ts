@@ -60,6 +60,7 @@ import {
   explainedHold,
   heldByReason,
   holdOf,
+  receiversWithLimits,
   type HoldReason,
   type TaskHold,
   type WaitReasons,
@@ -218,6 +219,8 @@ interface LocalShardOptions {
   /** For forecasts. Absent: there are no calendars. */
   readonly timeSources?: TimeSources
   readonly isSlowStart?: () => boolean
+  readonly hostRateOf?: (host: string) => number | undefined
+  readonly nodeId?: number
 }
 
 export class LocalShard implements ShardHandlers {
@@ -341,7 +344,7 @@ export class LocalShard implements ShardHandlers {
 
   async receivers({ namespace }: RequestOf<'receivers'>): Promise<AnswerOf<'receivers'>> {
     this.checkLeads()
-    return { receivers: this.reasons.receiversOf(namespace) }
+    return { receivers: receiversWithLimits(this.reasons, namespace) }
   }
 
   async queueStats(request: RequestOf<'queueStats'>, timeoutMs: number): Promise<ShardQueueStats> {

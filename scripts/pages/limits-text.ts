@@ -61,6 +61,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 |---|---|---|
 | attempt timeout | {attemptTimeoutMsMin} to {attemptTimeoutPushMsMax} | {attemptTimeoutMsDefault} |
 | connecting a webhook | {delivery/webhook/connector#connectTimeoutMs} | |
+| a host's own connections from each node | {hostConnectionsMax} | |
 | URL | {urlCharsMax} | |
 | headers | {headerCountMax}; name {headerNameCharsMax}, value {headerValueCharsMax} | |
 | headers of an SQS message | {api/tasks/message-input#sqsHeadersMax} | |

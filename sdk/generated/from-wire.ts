@@ -30,6 +30,7 @@ import type {
   CatchupPolicy,
   ChannelFields,
   CompletionPolicy,
+  ConnectionLimit,
   DayOfCalendar,
   DeadLetter,
   DeadLettersCondition,
@@ -958,6 +959,13 @@ export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
   }
 }
 
+export function connectionLimitOf(wire: MessageOutputs['ConnectionLimit']): ConnectionLimit {
+  return {
+    maxPerNode: wire.maxPerNode,
+    adaptive: wire.adaptive,
+  }
+}
+
 export function receiverOf(wire: MessageOutputs['Receiver']): ReceiverHealth {
   return {
     namespace: wire.namespace,
@@ -974,6 +982,8 @@ export function receiverOf(wire: MessageOutputs['Receiver']): ReceiverHealth {
     nextProbeTime: dateOf(wire.nextProbeTime),
     disabledCount: wire.disabledCount,
     limit: wire.limit ? rateLimitOf(wire.limit) : undefined,
+    connections: wire.connections ? connectionLimitOf(wire.connections) : undefined,
+    allowedConnections: wire.allowedConnections,
   }
 }
 
@@ -1058,6 +1068,7 @@ export function latePeriodOf(wire: MessageOutputs['LatePeriod']): LatePeriod {
     taskCount: Number(wire.taskCount),
     peakTime: dateOf(wire.peakTime) ?? new Date(0),
     rate: wire.rate,
+    host: wire.host,
   }
 }
 
@@ -1068,6 +1079,7 @@ export function forecastLimitOf(wire: MessageOutputs['ForecastLimit']): Forecast
     rate: wire.rate,
     basis: shortName('FORECAST_BASIS_', wire.basis),
     measureTime: dateOf(wire.measureTime),
+    host: wire.host,
   }
 }
 

@@ -2585,6 +2585,19 @@ export interface BegunOperation {
   readonly selection: string
 }
 
+/**
+ * How many webhooks each node sends to a host at the same time, each on a connection of its own.
+ */
+export interface ConnectionLimit {
+  /** 1 to 1000. With `adaptive` it is the ceiling, and 0 means 1000. */
+  readonly maxPerNode: number
+  /**
+   * Each node starts at its default, adds connections while responses stay fast, and takes some
+   * away when latency rises or the host throttles, as with 429 and 503.
+   */
+  readonly adaptive: boolean
+}
+
 /** A host or a broker connection, and how attempts to it fare. */
 export interface ReceiverHealth {
   /** The tenant. */
@@ -2615,6 +2628,12 @@ export interface ReceiverHealth {
   readonly disabledCount: number
   /** As in HostLimit; unset: none. */
   readonly limit: Limit | undefined
+  /** As in HostLimit; unset: the default of each node. */
+  readonly connections: ConnectionLimit | undefined
+  /**
+   * The connections that a node allows it now, the highest among the nodes. 0: no recent webhooks.
+   */
+  readonly allowedConnections: number
 }
 
 /**
@@ -2768,6 +2787,8 @@ export interface LatePeriod {
   readonly peakTime: Date
   /** Starts per second; 0: unknown. */
   readonly rate: number
+  /** As in ForecastLimit. */
+  readonly host: string
 }
 
 /** How fast the tasks of a queue, a namespace or the cluster can start. */
@@ -2782,6 +2803,11 @@ export interface ForecastLimit {
   readonly basis: ForecastBasis
   /** MEASURED: when. */
   readonly measureTime: Date | undefined
+  /**
+   * CONCURRENCY_LIMIT: the host whose connections are the limit; empty if it is the queue's or
+   * namespace's own.
+   */
+  readonly host: string
 }
 
 /**

@@ -119,8 +119,18 @@ async function receivers({ page, client, receiver, billingUrl, dialog }: Scene):
   await press(dialog, 'Save')
   await dialog.getByRole('alert').getByText('Attempts per second:').waitFor()
   await dialog.getByLabel('Attempts per second').fill('50')
+  for (const wrong of ['many', '5000']) {
+    await dialog.getByLabel('Connections per node').fill(wrong)
+    await press(dialog, 'Save')
+    await dialog
+      .getByRole('alert')
+      .getByText(new RegExp(`^Connections per node:.*${wrong}`))
+      .waitFor()
+  }
+  await dialog.getByLabel('Connections per node').fill('auto:500')
   await press(dialog, 'Save')
   await row.getByText('50/s').waitFor()
+  await row.getByText('connections per node: 64 (auto:500)').waitFor()
   await page.getByRole('heading', { name: 'Disabled URLs' }).waitFor()
   await look(page, 'receivers')
   await press(page, `Enable again: ${goneUrl}`)

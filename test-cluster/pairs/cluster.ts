@@ -2,9 +2,7 @@
 // Owns: virtual time, in seconds, and the way of a call.  Does not: know a case.
 
 import type { NodeId } from '#base/brand'
-import type { Clock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import type { Executor } from '#engine/delivery/attempt'
 import { parseConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
@@ -32,9 +30,9 @@ export class VirtualCluster {
   readonly violations: string[] = []
   readonly queue = new EventQueue()
 
-  constructor(nodeCount: number, executor: (clock: Clock) => Executor) {
+  constructor(nodeCount: number, executor: MachineContext['executor'], shards = 1) {
     const { queue } = this
-    const context = this.contextOf(executor)
+    const context = this.contextOf(executor, shards)
     for (let id = 1; id <= nodeCount; id += 1) {
       const prng = createPrng(id)
       const disk = new VirtualDisk(prng, { writeMs: 0.1, syncMs: 1 })
@@ -104,7 +102,7 @@ export class VirtualCluster {
     return reply
   }
 
-  private contextOf(executor: MachineContext['executor']): MachineContext {
+  private contextOf(executor: MachineContext['executor'], shards: number): MachineContext {
     const { queue, machines, violations } = this
     const prng = createPrng(0)
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
@@ -126,7 +124,7 @@ export class VirtualCluster {
         const nodes = machines.map(({ id: n }) => {
           return { id: n, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
         })
-        const cluster = { name: 'pairs', nodes, shards: 1, replicationFactor: nodes.length }
+        const cluster = { name: 'pairs', nodes, shards, replicationFactor: nodes.length }
         return parseConfig({ node: { id, dataDirectory: `/data-${id}` }, cluster, timing }, 'pairs')
       },
       touched: () => {},

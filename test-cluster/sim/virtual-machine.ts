@@ -8,7 +8,7 @@ import type { Clock, Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Handler } from '#engine/api/request/status'
 import { handlersOf } from '#engine/api/server'
-import type { Executor } from '#engine/delivery/attempt'
+import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/environment'
 import type { SchedNode } from '#engine/node/node'
@@ -36,7 +36,7 @@ export interface MachineContext {
   readonly peers: PeerContext
   readonly location?: VirtualLocation | undefined
   /** The simulation's receivers, or another executor for a process with this clock. */
-  readonly executor: ExecutorContext | ((clock: Clock) => Executor)
+  readonly executor: ExecutorContext | ((clock: Clock, limits: WebhookLimits) => Executor)
   readonly configOf: (node: NodeId) => NodeConfig
   /** Code of the process ran: checkers look at it when the turn is over. */
   readonly touched: (machine: VirtualMachine) => void
@@ -323,7 +323,7 @@ export class VirtualProcess {
       readKeyFile: (path) => Buffer.from(path.padEnd(32).slice(0, 32)).toString('base64'),
       createExecutor: (config, executorClock, secrets) => {
         this.executorClock = executorClock
-        if (typeof sim.executor === 'function') return sim.executor(executorClock)
+        if (typeof sim.executor === 'function') return sim.executor(executorClock, config.webhook)
         return new VirtualExecutor({
           sim: sim.executor,
           clock: executorClock,

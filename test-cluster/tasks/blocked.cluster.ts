@@ -75,7 +75,7 @@ const ways: readonly Way[] = [
     startsSome: true,
     // Each node begins with four of them: with few in each shard the last one may be among these.
     count: 300,
-    says: /^it waits for http.*as many attempts under way/,
+    says: /^it waits for a connection to http.*its node allows 4; .*connectionsPerOrigin/,
   },
   { reason: 'NO_WORKER', task: { worker: {} }, says: /^it waits until a worker .* asks for it$/ },
 ]

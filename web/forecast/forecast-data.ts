@@ -79,9 +79,10 @@ const causes: Readonly<Record<string, string>> = {
 }
 
 export function lateText(period: LatePeriod): string {
-  const { startTime, endTime, maxDelay, taskCount, cause = '', rate } = period
+  const { startTime, endTime, maxDelay, taskCount, cause = '', rate, host } = period
   const what = `${dayAndTime(startTime)}: ${plural(taskCount, 'task')} of ${scopeText(period)}`
   if (endTime === undefined) return `${what} will wait until it is resumed.`
-  const why = cause in causes ? `${causes[cause]} ${count(rate)} a second.` : 'It is paused.'
+  const limit = host ? `The connections to ${host} allow about` : causes[cause]
+  const why = limit ? `${limit} ${count(rate)} a second.` : 'It is paused.'
   return `${what} will start up to ${span(durationMs(maxDelay))} late. ${why}`
 }

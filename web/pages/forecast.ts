@@ -236,8 +236,9 @@ function limitsCard({ limits = [], notes = [] }: Forecast): ComponentChildren {
   )
 }
 
-function rateText({ rate, basis, measureTime }: Message<'ForecastLimit'>): ComponentChildren {
+function rateText({ rate, basis, measureTime, host }: Message<'ForecastLimit'>): ComponentChildren {
   const perSecond = `${count(rate)} a second`
+  if (host) return `about ${perSecond}, by the connections to ${host}`
   if (basis === 'FORECAST_BASIS_RATE_LIMIT') return `${perSecond}, by its rate limit`
   if (basis === 'FORECAST_BASIS_CONCURRENCY_LIMIT')
     return `about ${perSecond}, by its concurrency limit`

@@ -26,6 +26,7 @@ import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { noteLine } from '../tasks/cells.ts'
+import { FieldError } from '../field-error.ts'
 import { numberIn } from '../form-input.ts'
 import { plural } from '../wording.ts'
 
@@ -130,7 +131,7 @@ function columnsOf(context: Context): Column<Receiver>[] {
     { title: 'Receiver', isLong: true, cell: (row) => [tasksLink(row), errorNote(row)] },
     { title: 'State', cell: stateCell },
     { title: 'Failure rate', cell: rateCell },
-    { title: 'Limit', cell: ({ limit }) => limitText(limit) },
+    { title: 'Limit', cell: (row) => [limitText(row.limit), connectionsNote(row)] },
     { title: '', isActions: true, cell: buttons },
   ]
 }
@@ -165,18 +166,39 @@ function limitText({
   return [rate && `${rate}/s`, atOnce && `${atOnce} at a time`].filter(Boolean).join(', ') || 'none'
 }
 
+function connectionsNote({ connections, allowedConnections }: Receiver): ComponentChildren {
+  const set = connectionsText(connections)
+  const now = allowedConnections === undefined ? set : String(allowedConnections)
+  return now && noteLine(`connections per node: ${now}`, set !== '' && set !== now && ` (${set})`)
+}
+
+/** As `schedctl target limit --connections` takes it. */
+function connectionsText({ adaptive, maxPerNode }: Message<'ConnectionLimit'> = {}): string {
+  return [adaptive && 'auto', maxPerNode].filter(Boolean).join(':')
+}
+
+function connectionsIn(text = ''): Message<'ConnectionLimit'> | undefined {
+  const given = text.trim()
+  if (given === '') return undefined
+  if (given === 'auto') return { adaptive: true }
+  const [, auto, max] = /^(auto:)?([1-9]\d{0,8})$/.exec(given) ?? []
+  if (max !== undefined) return { adaptive: auto !== undefined, maxPerNode: Number(max) }
+  throw new FieldError('connections', `"${text}" is no limit. Write it as 200, auto or auto:500.`)
+}
+
 function limitForm(
   { route, after }: Context,
-  { host = '', limit = {} }: Receiver,
+  { host = '', limit = {}, connections }: Receiver,
 ): Omit<FormProps, 'close'> {
   const { namespace } = route
   const half = { hint: 'no limit', isHalf: true }
-  const isCleared = ({ rate, burst, concurrency }: Values): boolean =>
+  const isUnlimited = ({ rate, burst, concurrency }: Values): boolean =>
     !rate && !burst && !concurrency
+  const isCleared = (values: Values): boolean => isUnlimited(values) && !values['connections']
   return {
     title: host === '' ? 'Limit a host' : `Limit ${host}`,
     button: 'Save',
-    intro: 'The limit holds over all queues and nodes. Empty fields remove it.',
+    intro: 'Attempts count over all queues and nodes. An empty field removes its limit.',
     fields: [
       {
         name: 'host',
@@ -188,12 +210,19 @@ function limitForm(
       { name: 'rate', label: 'Attempts per second', api: 'maxDispatchesPerSecond', ...half },
       { name: 'concurrency', label: 'Attempts at a time', api: 'maxConcurrentDispatches', ...half },
       { name: 'burst', label: 'Burst', api: 'maxBurstSize', hint: 'one second of attempts' },
+      {
+        name: 'connections',
+        label: 'Connections per node',
+        api: 'maxPerNode',
+        hint: "the node's default; or 200, auto, auto:500",
+      },
     ],
     initial: {
       host,
       rate: String(limit.maxDispatchesPerSecond ?? ''),
       concurrency: String(limit.maxConcurrentDispatches ?? ''),
       burst: String(limit.maxBurstSize ?? ''),
+      connections: connectionsText(connections),
     },
     command: ({ host: name = '', ...values }) =>
       schedctl('target limit', [name || 'HOST'], {
@@ -209,7 +238,8 @@ function limitForm(
       }
       const request = {
         host: values['host'],
-        limit: isCleared(values) ? undefined : next,
+        limit: isUnlimited(values) ? undefined : next,
+        connections: connectionsIn(values['connections']),
         requestId,
       }
       await post(path`/v1/namespaces/${namespace}/hostLimits:set`, request)

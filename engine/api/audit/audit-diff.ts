@@ -111,7 +111,8 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
       const { hostLimit } = answer as MessageOutputs['SetHostLimitResponse']
       const host = hostLimit?.host ?? call.request['host']
       const [before, after] = [all.hostLimits.find((one) => one.host === host), hostLimit].map(
-        (one) => toJson('HostLimit', { limit: one?.limit ?? null }),
+        (one) =>
+          toJson('HostLimit', { limit: one?.limit ?? null, connections: one?.connections ?? null }),
       )
       return compare([], before, after)
     }

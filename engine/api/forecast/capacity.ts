@@ -13,8 +13,8 @@ import {
   rateOf,
   type Throughput,
 } from '#engine/scheduler/forecast/throughput-meter'
-import type { LimitView, ScopeLimit } from '#engine/scheduler/limits/limit-view'
-import { keyPrefix, namespaceOf, splitKey } from '#machine'
+import { type LimitView, type ScopeLimit, scopeOfHost } from '#engine/scheduler/limits/limit-view'
+import { idOf, keyPrefix, namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {
   /** A smaller backlog or burst is no measurement. */
@@ -23,6 +23,10 @@ export const capacityLimits = {
   clusterRateMin: 500,
   /** A measured rate replaces a configured one only below this share of it. */
   measuredShareMax: 0.8,
+  /** Fewer samples do not show which hosts a queue calls. */
+  hostSamplesMin: 32,
+  /** Connections that allow a node more than this per second are not what holds it back. */
+  hostRateMax: 10_000,
 } as const
 
 export interface Capacity {
@@ -32,6 +36,8 @@ export interface Capacity {
   readonly rate: number
   readonly basis: 'NOT_MEASURED' | 'RATE_LIMIT' | 'CONCURRENCY_LIMIT' | 'MEASURED'
   readonly measuredMs: number
+  /** The host whose connections are the concurrency limit. */
+  readonly host?: string
   readonly slowStartMs: number
   /** 0: not paused. Infinity: paused without an end. */
   readonly pausedUntilMs: number
@@ -47,7 +53,7 @@ export interface CapacityContext {
   readonly limits: LimitView
 }
 
-type Rate = Pick<Capacity, 'rate' | 'basis' | 'measuredMs'>
+type Rate = Pick<Capacity, 'rate' | 'basis' | 'measuredMs' | 'host'>
 
 const unknown: Rate = { rate: Infinity, basis: 'NOT_MEASURED', measuredMs: 0 }
 
@@ -56,6 +62,10 @@ export class Capacities {
   readonly #parts: readonly ShardForecast[]
   readonly #byQueue: ReadonlyMap<string, readonly QueueThroughput[]>
   readonly #nowMs: number
+  /** What each host's connections allow a node, once for each shard that knows. */
+  readonly #hostRates: ReadonlyMap<string, readonly (readonly [string, number])[]>
+  /** Tasks spread evenly over the shards, so the node that leads the most finishes last. */
+  readonly #busiestShare: number
 
   constructor(context: CapacityContext, parts: readonly ShardForecast[], nowMs: number) {
     this.#context = context
@@ -65,6 +75,12 @@ export class Capacities {
       ({ queue }) => queue,
     )
     this.#nowMs = nowMs
+    this.#hostRates = Map.groupBy(
+      parts.flatMap(({ hostRates = [] }) => hostRates),
+      ([host]) => host,
+    )
+    const byNode = [...Map.groupBy(parts, ({ nodeId }) => nodeId).values()]
+    this.#busiestShare = Math.max(...byNode.map(({ length }) => length)) / parts.length
   }
 
   ofQueue(scope: string): Capacity {
@@ -73,12 +89,14 @@ export class Capacities {
     const measures = this.#byQueue.get(scope) ?? []
     const limited = configured(this.#context.limits.limitOf(scope), measures)
     // A backlog from before the last change may have drained under other limits.
-    const measured = this.#measured(measures, record?.updatedMs ?? 0)
-    const isSlower = measured.rate < limited.rate * capacityLimits.measuredShareMax
+    const changedMs = Math.max(record?.updatedMs ?? 0, this.#hostsChangedMs(measures))
+    const measured = this.#measured(measures, changedMs)
+    const byHost = this.#byConnections(measures)
+    const bound = byHost.rate < limited.rate ? { ...limited, ...byHost, slowStartMs: 0 } : limited
+    const isSlower = measured.rate < bound.rate * capacityLimits.measuredShareMax
     const isHeld = message !== undefined && isPaused(message, this.#nowMs)
     return {
-      ...limited,
-      ...(isSlower ? { ...measured, lacksDuration: false } : {}),
+      ...(isSlower ? { ...limited, ...measured, lacksDuration: false } : bound),
       scope,
       pausedUntilMs: isHeld ? (timestampMs(message.pause?.until) ?? Infinity) : 0,
       overdueMs: durationMs(message?.overdueAfter),
@@ -96,7 +114,15 @@ export class Capacities {
   }
 
   ofCluster(): Capacity {
-    const measured = this.#measured(this.#parts, 0)
+    // A backlog that waited for a host says nothing once that host's limit has changed.
+    const isOutdated = ({ drain, queues }: ShardForecast): boolean =>
+      drain !== undefined &&
+      this.#hostsChangedMs(queues.filter((one) => one.drain?.fromMs === drain.fromMs)) >
+        drain.fromMs
+    const measured = this.#measured(
+      this.#parts.filter((part) => !isOutdated(part)),
+      0,
+    )
     const pause = clusterPauseInForce(this.#context.store.table, this.#nowMs)
     return {
       ...(measured.rate < capacityLimits.clusterRateMin ? unknown : measured),
@@ -106,6 +132,32 @@ export class Capacities {
       lacksDuration: false,
       pausedUntilMs: pause === null ? 0 : (timestampMs(pause.until) ?? Infinity),
     }
+  }
+
+  /** The rate of a queue at which the first of its hosts has all connections busy. */
+  #byConnections(measures: readonly QueueThroughput[]): Rate {
+    const samples = measures.flatMap(({ hosts = [] }) => hosts)
+    const total = sum(samples.map(([, count]) => count))
+    let lowest = unknown
+    if (total < capacityLimits.hostSamplesMin) return lowest
+    for (const [host, ofHost] of Map.groupBy(samples, ([name]) => name)) {
+      const rates = this.#hostRates.get(host)?.map(([, rate]) => rate) ?? [Infinity]
+      const share = sum(ofHost.map(([, count]) => count)) / total
+      const ofNode = sum(rates) / rates.length / share
+      const rate = ofNode / this.#busiestShare
+      if (ofNode > capacityLimits.hostRateMax || rate >= lowest.rate) continue
+      lowest = { rate, basis: 'CONCURRENCY_LIMIT', measuredMs: 0, host: idOf(host) }
+    }
+    return lowest
+  }
+
+  /** When the limit of one of their hosts was last set; 0: none has one. */
+  #hostsChangedMs(measures: readonly QueueThroughput[]): number {
+    return measures
+      .flatMap(({ hosts = [] }) => hosts)
+      .filter(([host]) => host !== '')
+      .map(([host]) => this.#context.store.table.get('hostLimit', scopeOfHost(host)))
+      .reduce((latestMs, record) => Math.max(latestMs, record?.updatedMs ?? 0), 0)
   }
 
   /** Tasks spread evenly over the shards, so one without a measurement counts as the average. */

@@ -18,7 +18,7 @@ export function isLowerBound({ untilMs }: Span, parts: readonly ShardForecast[])
 export function notesOf(
   request: ForecastRequest,
   parts: readonly ShardForecast[],
-  { limits, overdueCount }: Prediction,
+  { limits, overdueCount, latePeriods }: Prediction,
 ): string[] {
   const notes: string[] = []
   const isMeasured = limits[0]?.basis === 'MEASURED'
@@ -45,6 +45,13 @@ export function notesOf(
     notes.push(
       `The concurrency limit of ${listOf(unmeasured)} is left out until an attempt there has ` +
         'ended and shows how long one takes.',
+    )
+  }
+  const hosts = latePeriods.flatMap((one) => (one.isPaused ? [] : (one.capacity.host ?? [])))
+  if (hosts.length > 0) {
+    notes.push(
+      `The connections to ${listOf([...new Set(hosts)])} are the limit, if the coming tasks call ` +
+        'the same hosts as the recent ones. "schedctl target limit --connections" raises it.',
     )
   }
   const sampled = [...new Set(parts.flatMap((part) => part.sampledQueues ?? []))].sort()

@@ -55,6 +55,7 @@ export function periodsToWire(periods: readonly LatePeriod[]): Output<'LatePerio
       taskCount: String(Math.round(taskCount)),
       peakTime: toTimestamp(peakMs),
       rate: rateToWire(capacity),
+      host: isPaused ? '' : (capacity.host ?? ''),
     }
   })
 }
@@ -65,6 +66,7 @@ export function limitsToWire(limits: readonly Capacity[]): Output<'ForecastLimit
     rate: rateToWire(capacity),
     basis: `FORECAST_BASIS_${capacity.basis}`,
     measureTime: toTimestamp(capacity.measuredMs),
+    host: capacity.host ?? '',
   }))
 }
 

@@ -90,12 +90,13 @@ function ignoreOlderNodes(error: unknown): void {
 }
 
 function messageOf({ capacity, fromMs, taskCount, delayMs }: LatePeriod): string {
-  const { scope } = capacity
+  const { scope, host } = capacity
+  const by = host === undefined ? '' : `, which the connections to ${host} allow`
   const ofTenant = scope.endsWith('/') ? `namespace ${scope.slice(0, -1)}` : `queue ${scope}`
   return (
     `from ${new Date(fromMs).toISOString()}, ${Math.round(taskCount)} tasks of ` +
     `${scope === '' ? 'the cluster' : ofTenant} will start up to ${Math.round(delayMs / 1_000)} ` +
-    `s late, at ${rateToWire(capacity)} per second; see "${commandFor(scope)}"`
+    `s late, at ${rateToWire(capacity)} per second${by}; see "${commandFor(scope)}"`
   )
 }
 

@@ -60,6 +60,7 @@ test('it says where it will be late, by how much, and which schedules make the p
       namespace: 'default',
       queue: 'mail',
       cause: 'FORECAST_BASIS_RATE_LIMIT',
+      host: '',
       rate: 1,
       startTime: at(3 * hourMs),
       peakTime: at(3 * hourMs),

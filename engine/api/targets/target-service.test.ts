@@ -11,7 +11,9 @@ import {
 } from '#engine/catalog/disabled-targets'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { assertKnown, type Known, type KnownLevels } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
+import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageName } from '#proto'
 import { bindMethods } from '../testing/bound-methods.ts'
@@ -30,7 +32,7 @@ function fixture() {
   }
   const context = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const targets = new DisabledTargets({ store: () => store, clock, warn })
-  return { store, told, targets, service: bindMethods(targetMethods, context) }
+  return { store, context, told, targets, service: bindMethods(targetMethods, context) }
 }
 
 function wire<Name extends MessageName>(name: Name, message: MessageInputs[Name]) {
@@ -103,4 +105,30 @@ test('a thousand answers that say the same are one change, and have a bound', as
   targets.disable(at, { taskId: 'late', reason: '' })
   await turn()
   assert.match(targets.refusalOf(at) ?? '', /task t-0/, 'the first one stays')
+})
+
+test("a host's connections are checked, wait for the feature level, and are replaced with its limit", async () => {
+  const { store, context } = fixture()
+  const view = new LimitView({ table: () => store.table })
+  const set = async (request: MessageInputs['SetHostLimitRequest']) => {
+    await targetMethods.SetHostLimit?.(
+      context,
+      wire('SetHostLimitRequest', { host: url, ...request }),
+      call,
+    )
+    return view.connectionsOf('default/https://hooks.example')
+  }
+  const connections = { adaptive: true }
+  assert.deepEqual(await set({ connections }), { max: 1_000, isAdaptive: true })
+  assert.deepEqual(await set({ connections: { maxPerNode: 9 } }), { max: 9, isAdaptive: false })
+  assert.equal(view.limitedHosts().size, 0, 'no allowance is needed for it')
+  for (const maxPerNode of [-1, 0, 1_001]) {
+    await assert.rejects(set({ connections: { maxPerNode } }), /max_per_node.*1 to 1000/)
+  }
+  await assert.rejects(set({ host: 'connection events', connections }), /is for webhooks/)
+
+  const upgrading = { state: { nodes: [] }, finalized: 9 } as unknown as KnownLevels
+  Object.assign(store, { assertKnown: (field: Known) => assertKnown(upgrading, field) })
+  assert.equal(await codeOf(set({ connections })), 'UPGRADE_NOT_FINALIZED')
+  assert.equal(await set({ limit: { maxDispatchesPerSecond: 5 } }), undefined)
 })

@@ -1,4 +1,4 @@
-// TargetService: disables and enables webhook targets, and sets the rate limits of hosts. Automatic
+// TargetService: disables and enables webhook targets, and sets the limits of hosts. Automatic
 // disabling is in catalog/disabled-targets.ts; scheduler/limits enforces the limits.
 
 import {
@@ -62,18 +62,22 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     const requestId = checkRequestId(v, request.requestId)
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const host = checkHost(v, request.host)
-    const { limit } = request
+    const { limit, connections } = request
     checkRateLimit({ v, field: 'limit' }, limit)
+    if (connections !== null) checkConnections(v, host, connections)
     v.check()
+    if (connections !== null) context.store.assertKnown?.('connections')
+    const hostLimit = { namespace, host, limit, connections }
+    const isCleared = limit === null && connections === null
     const key = scopeOfHost(joinKey(namespace, host))
     await change(context, { call, requestId, method: 'SetHostLimit' }, () => {
       assertNamespace(context, namespace)
       const version = context.store.table.get('hostLimit', key)?.version
-      if (limit === null && version === undefined) return []
-      const value = limit === null ? undefined : hostLimitCodec.encode({ namespace, host, limit })
+      if (isCleared && version === undefined) return []
+      const value = isCleared ? undefined : hostLimitCodec.encode(hostLimit)
       return [{ kind: 'hostLimit', key, expected: version ?? 'absent', value }]
     })
-    return { hostLimit: { namespace, host, limit } }
+    return { hostLimit }
   },
 }
 
@@ -95,6 +99,20 @@ function checkTarget(v: Violations, request: RequestOf<'EnableTarget'>): TargetN
   }
   v.check()
   return { namespace, url: plainUrl(request.url), credential }
+}
+
+function checkConnections(
+  v: Violations,
+  host: string,
+  { maxPerNode, adaptive }: MessageOutputs['ConnectionLimit'],
+): void {
+  const max = apiLimits.hostConnectionsMax
+  if (connectionPattern.test(host)) {
+    v.add('connections', 'is for webhooks: limit a broker by limit.max_concurrent_dispatches')
+  }
+  if (maxPerNode < (adaptive ? 0 : 1) || maxPerNode > max) {
+    v.add('connections.max_per_node', `is ${maxPerNode}: give 1 to ${max}, or only adaptive`)
+  }
 }
 
 /** Names a host as its circuit breaker does: by the origin of a URL, or as a connection. */

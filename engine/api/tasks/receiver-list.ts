@@ -37,7 +37,7 @@ export const receiverMethods: Methods<'TargetService'> = {
       table
         .list('hostLimit', keyPrefix(namespace))
         .map(({ value }) => apiCodec('HostLimit').decode(value))
-        .map(({ host, limit }) => [host, limit]),
+        .map((one) => [one.host, one]),
     )
     const disabled = Map.groupBy(
       table.list('disabledTarget', keyPrefix(namespace)),
@@ -51,7 +51,8 @@ export const receiverMethods: Methods<'TargetService'> = {
       toWire: (stats) => ({
         namespace,
         ...receiverToWire(stats, disabled.get(stats.host)?.length ?? 0),
-        limit: limits.get(stats.host) ?? null,
+        limit: limits.get(stats.host)?.limit ?? null,
+        connections: limits.get(stats.host)?.connections ?? null,
       }),
     })
     const window = toDuration(receiverLimits.windowMs)
@@ -62,7 +63,7 @@ export const receiverMethods: Methods<'TargetService'> = {
 function receiverToWire(
   stats: ReceiverStats,
   disabledCount: number,
-): Omit<Output<'Receiver'>, 'namespace' | 'limit'> {
+): Omit<Output<'Receiver'>, 'namespace' | 'limit' | 'connections'> {
   const { host } = stats
   return {
     host,
@@ -77,6 +78,7 @@ function receiverToWire(
     openTime: toTimestamp(stats.openSinceMs),
     nextProbeTime: toTimestamp(stats.nextProbeMs),
     disabledCount,
+    allowedConnections: stats.connectionsMax ?? 0,
   }
 }
 

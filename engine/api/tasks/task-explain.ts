@@ -4,6 +4,7 @@
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
 import { isPaused } from '#engine/catalog/queue-record'
+import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
@@ -209,6 +210,7 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
     case 'KEY_PAUSED':
       return since(`queue ${queue} was paused, and goes on`)
     default:
+      if (hold.connections !== undefined) return since(awaitedConnection(hold.connections))
       return hold.host === undefined ? since('it waits for its host') : awaitsHost(hold.host)
   }
 }
@@ -234,6 +236,20 @@ function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay
   }[reason]
   const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
   return finding(hostReasons[reason], message, nextTryMs)
+}
+
+function awaitedConnection({ host, limit, source, latencyMs }: ConnectionUse): string {
+  const raise = 'raise it with "schedctl target limit --connections", to a number or auto'
+  const why = {
+    DEFAULT: `that is webhook.connectionsPerOrigin: ${raise}`,
+    FIXED: `that is the host's own limit: ${raise}`,
+    ADAPTIVE: 'the limit is auto, and grows up to its ceiling while answers stay fast',
+    SLOTS: "the host's limit is higher, but the node is short of slots: raise webhook.concurrency",
+  }[source]
+  const rate = Number(((limit * 1_000) / latencyMs).toPrecision(2))
+  const pace =
+    latencyMs < 1 ? '' : `, good for ${rate} a second at ${Math.round(latencyMs)} ms an answer`
+  return `it waits for a connection to ${idOf(host)}: its node allows ${limit}${pace}; ${why}`
 }
 
 /** Handlers that an explanation names. */

@@ -72,6 +72,7 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   missed_runs: 10,
   ics_only: 10,
   ics_except: 10,
+  connections: 10,
   joinToken: 10,
   newNodeId: 10,
 }

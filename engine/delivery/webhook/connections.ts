@@ -1,6 +1,6 @@
 // The HTTP connection pool: one attempt at a time per connection, and a wait queue per origin.
-//   DELIVERY-3. An origin with `perOriginMax` connections, opening and aborted ones included, gets
-//       no further one.
+//   DELIVERY-3. An origin at its limit of connections, opening and aborted ones included, gets no
+//       further one. The limit is that of its newest attempt, or else `perOriginMax`.
 //   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
 // undici's Pool costs the same (measured: 17 to 19 µs of CPU per attempt), but cannot dequeue an
@@ -50,24 +50,25 @@ export class Connections {
 
   /** Sends at once if a connection is free or may be opened; otherwise queues the attempt. */
   submit(delivery: Delivery): void {
-    const name = poolOf(delivery.destination)
+    const name = poolOf(delivery)
     let origin = this.origins.get(name)
     if (origin === undefined) {
       origin = new Origin(name, delivery.destination)
       this.origins.set(name, origin)
     }
+    this.resize(origin, delivery.attempt.connectionsMax)
     const connection = origin.idle.pop()
     if (connection !== undefined) {
       this.idle.delete(connection)
       connection.send(delivery, this.options.clock.monotonicMs())
-    } else if (origin.connectionCount < this.perOriginMax) {
+    } else if (origin.connectionCount < this.limitOf(origin)) {
       this.connect(origin).send(delivery, this.options.clock.monotonicMs())
     } else origin.enqueue(delivery)
   }
 
   /** Removes an attempt from its wait queue, if it is queued. */
   withdraw(delivery: Delivery): void {
-    this.origins.get(poolOf(delivery.destination))?.remove(delivery)
+    this.origins.get(poolOf(delivery))?.remove(delivery)
   }
 
   /** No connection that is open now carries a further attempt. Those under way go on. */
@@ -84,6 +85,19 @@ export class Connections {
     for (const origin of this.origins.values()) {
       for (const connection of origin.connections) this.close(connection)
     }
+  }
+
+  private limitOf(origin: Origin): number {
+    return origin.ownLimit ?? this.perOriginMax
+  }
+
+  /** Busy connections beyond a lowered limit close when their attempts end. */
+  private resize(origin: Origin, ownLimit: number | undefined): void {
+    if (ownLimit === origin.ownLimit) return
+    origin.ownLimit = ownLimit
+    const excess = Math.max(0, origin.connectionCount - this.limitOf(origin))
+    for (const connection of origin.idle.slice(0, excess)) this.close(connection)
+    this.refill(origin)
   }
 
   private connect(origin: Origin): Connection {
@@ -112,7 +126,8 @@ export class Connections {
   /** Called by a connection: its attempt is over. */
   settled(connection: Connection, clean: boolean): void {
     const { origin } = connection
-    if (!clean || connection.isClosed || connection.isRetired) {
+    const isExcess = origin.connectionCount > this.limitOf(origin)
+    if (!clean || connection.isClosed || connection.isRetired || isExcess) {
       // Deferred, to leave the failed client's call and keep repeated failures off the stack.
       queueMicrotask(() => {
         this.close(connection)
@@ -131,12 +146,13 @@ export class Connections {
   }
 
   private refill(origin: Origin): void {
-    if (origin.connectionCount >= this.perOriginMax) return
-    const next = origin.dequeue()
-    if (next === undefined) return
-    // The origin was forgotten if this was its last connection.
-    this.origins.set(origin.name, origin)
-    this.connect(origin).send(next, this.options.clock.monotonicMs())
+    while (origin.connectionCount < this.limitOf(origin)) {
+      const next = origin.dequeue()
+      if (next === undefined) return
+      // The origin was forgotten if this was its last connection.
+      this.origins.set(origin.name, origin)
+      this.connect(origin).send(next, this.options.clock.monotonicMs())
+    }
   }
 
   private closeOldest(): void {
@@ -162,9 +178,10 @@ export class Connections {
   }
 }
 
-/** Each client certificate has a separate pool. */
-function poolOf({ origin, certificate }: Destination): string {
-  return certificate === undefined ? origin : `${origin} ${certificate.id}`
+/** Each client certificate has a separate pool, and so has a namespace with a limit of its own. */
+function poolOf({ destination: { origin, certificate }, attempt }: Delivery): string {
+  const name = certificate === undefined ? origin : `${origin} ${certificate.id}`
+  return attempt.connectionsMax === undefined ? name : `${name} of ${attempt.namespace}`
 }
 
 class Connection implements Carrier {
@@ -203,6 +220,7 @@ class Origin {
   readonly connections = new Set<Connection>()
   /** A stack, so that connections not needed in a quiet period time out. */
   readonly idle: Connection[] = []
+  ownLimit: number | undefined
   private first: Delivery | undefined
   private last: Delivery | undefined
 

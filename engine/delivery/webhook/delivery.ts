@@ -140,7 +140,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
     } else if (this.stage === 'WAITING') {
       const why = `all connections to ${place} were busy for ${this.waitMs} ms`
-      this.fail('NOT_SENT', `never sent: ${why} (webhook.connectionsPerOrigin)`)
+      const isDefault = this.attempt.connectionsMax === undefined
+      const limit = isDefault ? 'webhook.connectionsPerOrigin' : "the host's connection limit"
+      this.fail('NOT_SENT', `never sent: ${why} (${limit})`)
     } else if (this.stage === 'CONNECTING') {
       const why = `never sent: no connection to ${place} within ${timeoutMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONNECT')

@@ -71,6 +71,7 @@ export type StartFields = [
   body: Uint8Array,
   contentType: string,
   trace: [traceparent: string, tracestate: string] | null,
+  connectionsMax: number | null,
 ]
 
 export type Order = CutFields | StartFields
@@ -124,6 +125,7 @@ export function startFieldsOf(
     webhook.body,
     webhook.contentType,
     trace === undefined ? null : [trace.traceparent, trace.tracestate],
+    attempt.connectionsMax ?? null,
   ]
 }
 
@@ -139,6 +141,7 @@ export function attemptOfFields(f: StartFields, trust: LeaseDeadline | undefined
     scheduleId: f[9],
     timeoutMs: f[10],
     trust,
+    connectionsMax: f[15] ?? undefined,
     webhook: storedRequest(readWebhookTarget(f[11]), { body: f[12], contentType: f[13], trace }),
   }
 }

@@ -33,7 +33,7 @@ export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
   readonly route?: Route
 }
 
-const idleConnectionsDefault = 1_024
+const idleConnectionsDefault = 2_048
 /** With less time left, a second request after a 401 is not worth sending. */
 const secondMsMin = 100
 

@@ -63,6 +63,9 @@ export interface ShardForecast extends Throughput {
   /** A what-if's zone and current jitter were honoured. */
   readonly narrowsWhatIf?: true
   readonly queues: readonly QueueThroughput[]
+  /** The leader, and the webhooks a second that its connections to the queues' hosts allow. */
+  readonly nodeId?: number
+  readonly hostRates?: readonly (readonly [host: string, rate: number])[]
 }
 
 interface Options {
@@ -72,6 +75,8 @@ interface Options {
   readonly timeSources?: TimeSources
   readonly limits?: Pick<LimitView, 'limitOf'>
   readonly isSlowStart?: () => boolean
+  readonly hostRateOf?: (host: string) => number | undefined
+  readonly nodeId?: number
 }
 
 interface BuiltPlan {
@@ -130,6 +135,7 @@ export class ShardForecaster {
     const isWhole = taskSlots.isWhole && runSlots.isWhole
     const plannedUntilMs = Math.min(span?.untilMs ?? 0, plan?.counts.limitMs ?? 0)
     const nowMs = clock.wallMs()
+    const queues = this.#meter.ofQueues(nowMs).filter(({ queue }) => isWanted(queue))
     return {
       taskSlots: taskSlots.found,
       sampledQueues: taskSlots.sampledQueues,
@@ -142,8 +148,18 @@ export class ShardForecaster {
       changedCount: plan?.schedules.changedCount ?? 0,
       narrowsWhatIf: true,
       ...this.#meter.ofShard(nowMs),
-      queues: this.#meter.ofQueues(nowMs).filter(({ queue }) => isWanted(queue)),
+      queues,
+      nodeId: this.#options.nodeId ?? 0,
+      hostRates: this.#hostRatesOf(queues),
     }
+  }
+
+  #hostRatesOf(queues: readonly QueueThroughput[]): [string, number][] {
+    const names = new Set(queues.flatMap(({ hosts = [] }) => hosts.map(([host]) => host)))
+    return [...names].flatMap((host) => {
+      const rate = this.#options.hostRateOf?.(host)
+      return rate === undefined ? [] : [[host, rate]]
+    })
   }
 
   #flushed(changes: readonly RecordChange[]): void {

@@ -6,6 +6,7 @@
 
 import { setBounded } from '#engine/kernel/caches'
 import { type Measurement, QueueNamer } from '#machine'
+import { HostMix } from './host-mix.ts'
 
 export const meterLimits = {
   /** A start that is this late shows a backlog. */
@@ -60,6 +61,8 @@ export interface QueueThroughput extends Throughput {
   readonly queue: string
   /** The mean duration of an attempt; undefined: none has succeeded. */
   readonly attemptMs: number | undefined
+  /** Samples of its successful attempts by host. Version 0.5.0 sends none. */
+  readonly hosts?: readonly (readonly [host: string, count: number])[]
 }
 
 class DrainMeter {
@@ -130,6 +133,7 @@ class DrainMeter {
 
 interface MeasuredQueue {
   readonly meter: DrainMeter
+  readonly mix: HostMix
   /** The last attempt to end has failed. */
   isFailing: boolean
   attemptCount: number
@@ -161,8 +165,10 @@ export class ThroughputMeter {
       const [, name] = this.#names.of(one.key, one.queue)
       const queue = this.#queues.get(name) ?? this.#track(name)
       if (one.type === 'attempted') {
-        if (one.outcome === 'SUCCEEDED') this.#succeeded(queue, atMs, one.durationMs)
-        else if (one.outcome !== 'CANCELLED') this.#failed(queue)
+        if (one.outcome === 'SUCCEEDED') {
+          this.#succeeded(queue, atMs, one.durationMs)
+          queue.mix.note(one)
+        } else if (one.outcome !== 'CANCELLED') this.#failed(queue)
       } else if (one.delayMs < meterLimits.lateMs || (isSlowStart ??= conditions.isSlowStart())) {
         queue.meter.interrupt()
         this.#shard.interrupt()
@@ -181,11 +187,12 @@ export class ThroughputMeter {
   }
 
   ofQueues(nowMs: number): QueueThroughput[] {
-    return [...this.#queues].map(([queue, { meter, attemptCount, attemptMs }]) => ({
+    return [...this.#queues].map(([queue, { meter, mix, attemptCount, attemptMs }]) => ({
       queue,
       drain: faster([meter.latest], nowMs),
       bursts: meter.burstsAt(nowMs),
       attemptMs: attemptCount === 0 ? undefined : attemptMs,
+      hosts: mix.counts(),
     }))
   }
 
@@ -203,7 +210,13 @@ export class ThroughputMeter {
   }
 
   #track(name: string): MeasuredQueue {
-    const queue = { meter: new DrainMeter(), isFailing: false, attemptCount: 0, attemptMs: 0 }
+    const queue = {
+      meter: new DrainMeter(),
+      mix: new HostMix(),
+      isFailing: false,
+      attemptCount: 0,
+      attemptMs: 0,
+    }
     setBounded(this.#queues, name, queue, meterLimits.queuesMax)
     return queue
   }

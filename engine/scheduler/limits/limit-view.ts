@@ -1,9 +1,10 @@
-// The configured rate limits, concurrency limits and key weights, decoded once per catalog change.
+// The configured limits and key weights, decoded once per catalog change.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
+import type { ConnectionSetting } from '#engine/delivery/host-connections'
 import { durationMs } from '#engine/kernel/wire-time'
-import { childKey, keyPrefix, siblingKey } from '#machine'
-import { apiCodec, type MessageOutputs } from '#proto'
+import { childKey, joinKey, keyPrefix, siblingKey } from '#machine'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 
 /** The scope of a limit: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
 export type LimitScope = string
@@ -35,6 +36,7 @@ export class LimitView {
   private keys: ReadonlyMap<LimitScope, ScopeLimit | undefined> = new Map()
   private weights: ReadonlyMap<LimitScope, number> = new Map()
   private hosts: ReadonlySet<LimitScope> = new Set()
+  private connections: ReadonlyMap<string, ConnectionSetting> = new Map()
 
   constructor(source: { readonly table: () => ResourceReader }) {
     this.table = source.table
@@ -60,6 +62,12 @@ export class LimitView {
   limitedHosts(): ReadonlySet<LimitScope> {
     this.refresh()
     return this.hosts
+  }
+
+  /** The connections that each node may have to `namespace/host`; undefined: its default. */
+  connectionsOf(host: string): ConnectionSetting | undefined {
+    this.refresh()
+    return this.connections.get(host)
   }
 
   limitOf(scope: LimitScope): ScopeLimit | undefined {
@@ -104,12 +112,21 @@ export class LimitView {
       const queue = queues.get(key.slice(0, key.indexOf('/', key.indexOf('/') + 1)))
       keys.set(key, limitFrom(limit, queue?.slowStartMs ?? slowStartDefaultMs))
     }
-    const hosts = table.list('hostLimit')
-    for (const { key, value } of hosts) {
-      keys.set(key, limitFrom(apiCodec('HostLimit').decode(value).limit, 0))
+    const hosts: LimitScope[] = []
+    const settings = new Map<string, ConnectionSetting>()
+    for (const { key, value } of table.list('hostLimit')) {
+      const { namespace, host, limit, connections } = apiCodec('HostLimit').decode(value)
+      if (connections !== null) {
+        const max = connections.maxPerNode || apiLimits.hostConnectionsMax
+        settings.set(joinKey(namespace, host), { max, isAdaptive: connections.adaptive })
+      }
+      if (limit === null) continue
+      keys.set(key, limitFrom(limit, 0))
+      hosts.push(key)
     }
-    const isSame = hosts.length === this.hosts.size && hosts.every(({ key }) => this.hosts.has(key))
-    if (!isSame) this.hosts = new Set(hosts.map(({ key }) => key))
+    this.connections = settings
+    const isSame = hosts.length === this.hosts.size && hosts.every((key) => this.hosts.has(key))
+    if (!isSame) this.hosts = new Set(hosts)
     this.queues = queues
     this.keys = keys
     this.weights = weights

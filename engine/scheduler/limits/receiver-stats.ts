@@ -31,6 +31,8 @@ export interface ReceiverStats {
   readonly reason: HostWait['reason'] | ''
   readonly openSinceMs: number
   readonly nextProbeMs: number
+  /** The highest limit of connections among the nodes; 0 or absent: unknown. */
+  readonly connectionsMax?: number
 }
 
 export function quietReceiver(host: string): ReceiverStats {
@@ -99,6 +101,7 @@ export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] 
       attemptCount: a.attemptCount + b.attemptCount,
       failureCount: a.failureCount + b.failureCount,
       waitingCount: a.waitingCount + b.waitingCount,
+      connectionsMax: Math.max(a.connectionsMax ?? 0, b.connectionsMax ?? 0),
       lastSuccessMs: Math.max(a.lastSuccessMs, b.lastSuccessMs),
       reason: reasonOrder.indexOf(a.reason) > reasonOrder.indexOf(b.reason) ? a.reason : b.reason,
       openSinceMs: earliest(a.openSinceMs, b.openSinceMs),

@@ -2,7 +2,15 @@
 
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
-import { type Machine, parseWaitList, type TaskRecord, type VisibleTaskState } from '#machine'
+import type { ConnectionUse } from '#engine/delivery/host-connections'
+import { hostOfTask } from '#engine/delivery/host-of'
+import {
+  joinKey,
+  type Machine,
+  parseWaitList,
+  type TaskRecord,
+  type VisibleTaskState,
+} from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
@@ -23,10 +31,19 @@ export interface WaitReasons {
   readonly throttledUntilMs: (key: string) => number
   /** Why tasks wait for `namespace/host`. */
   readonly hostReasonAt: (host: string) => HostWait['reason']
+  /** This node's connections to `namespace/host`. */
+  readonly connectionsAt?: (host: string) => ConnectionUse | undefined
   /** Hosts that tasks of `namespace/queue` wait for. */
   readonly hostDelaysOf: (queue: string) => readonly HostDelay[]
   /** How the hosts of a namespace fare. */
   readonly receiversOf: (namespace: string) => readonly ReceiverStats[]
+}
+
+export function receiversWithLimits(reasons: WaitReasons, namespace: string): ReceiverStats[] {
+  return reasons.receiversOf(namespace).map((stats) => ({
+    ...stats,
+    connectionsMax: reasons.connectionsAt?.(joinKey(namespace, stats.host))?.limit ?? 0,
+  }))
 }
 
 export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
@@ -89,6 +106,8 @@ export interface TaskHold {
   readonly ahead?: TaskAhead | undefined
   /** The host that the task waits for. */
   readonly host?: HostDelay | undefined
+  /** For HOST_BUSY: the connections that it waits for. */
+  readonly connections?: ConnectionUse | undefined
 }
 
 export interface TaskAhead {
@@ -104,8 +123,15 @@ export function holdOf(
   task: TaskRecord,
   reasons: WaitReasons,
 ): TaskHold | undefined {
-  const waitList = machine.stateOf(task) === 'READY' ? machine.heldAt(task.key) : undefined
+  if (machine.stateOf(task) !== 'READY') return undefined
+  const waitList = machine.heldAt(task.key)
   const reason = waitList === undefined ? undefined : reasonAt(waitList, reasons)
+  // Most of a busy host's backlog has not been moved to its wait list yet.
+  if (reason === undefined || reason === 'HOST_BUSY') {
+    const connections = reasons.connectionsAt?.(hostOfTask(task))
+    const isCause = connections?.isFull === true || connections?.source === 'SLOTS'
+    if (isCause) return { reason: 'HOST_BUSY', connections }
+  }
   return reason && { reason }
 }
 

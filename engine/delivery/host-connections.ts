@@ -1,0 +1,141 @@
+// How many connections this node may have to each host: the node's default, the host's own number,
+// or an adaptive one. The pool enforces it, and the circuit breakers admit attempts to match.
+// Hosts are named as in host-of.ts.
+
+import type { Clock } from '#base/clock'
+import { setBounded } from '#engine/kernel/caches'
+import { AdaptiveLimit } from './adaptive-limit.ts'
+import type { AttemptReport, WebhookLimits } from './attempt.ts'
+import { hostLimits, type HostPool, raisedShare } from './circuit-breaker.ts'
+
+/** A host's own limit. `max` is the ceiling of an adaptive one. */
+export interface ConnectionSetting {
+  readonly max: number
+  readonly isAdaptive: boolean
+}
+
+/** Sent between nodes. */
+export interface ConnectionUse {
+  readonly host: string
+  readonly limit: number
+  /** SLOTS: the node's slots allow less than the host's own limit (LIMIT-18). */
+  readonly source: 'DEFAULT' | 'FIXED' | 'ADAPTIVE' | 'SLOTS'
+  /** Every connection carries an attempt. */
+  readonly isFull: boolean
+  /** 0: unknown. */
+  readonly latencyMs: number
+}
+
+/** An attempt in flight. */
+export interface ConnectionTicket {
+  /** Undefined: the host has no limit of its own. */
+  readonly ownLimit: number | undefined
+  /** Call once, with the report after the retry rules. */
+  end(report: AttemptReport): void
+}
+
+interface Options {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly limits: () => Omit<WebhookLimits, 'allowNetworks'>
+  readonly settingOf: (host: string) => ConnectionSetting | undefined
+}
+
+/** After this long without an attempt, an adaptive limit starts over. */
+export const adaptiveIdleMs = 60_000
+/** The mean latency follows about this many responses. */
+const responsesAveraged = 100
+
+interface Host {
+  inFlight: number
+  endedMs: number
+  responses: number
+  latencyMs: number
+  adaptive: { readonly max: number; readonly finder: AdaptiveLimit } | undefined
+}
+
+export class HostConnections {
+  private readonly options: Options
+  private readonly hosts = new Map<string, Host>()
+  private inFlight = 0
+
+  constructor(options: Options) {
+    this.options = options
+  }
+
+  begin(name: string): ConnectionTicket {
+    const host = this.hosts.get(name) ?? this.added(name)
+    const ownLimit = this.ownLimitOf(name, host)
+    host.inFlight += 1
+    this.inFlight += 1
+    return { ownLimit, end: (report) => this.ended(host, report) }
+  }
+
+  poolOf(name: string): HostPool {
+    const host = this.hosts.get(name)
+    const latencyMs = host === undefined || host.responses === 0 ? undefined : host.latencyMs
+    return { ownLimit: this.ownLimitOf(name, host), latencyMs }
+  }
+
+  /** Undefined: this node has sent it no webhook. */
+  useOf(name: string): ConnectionUse | undefined {
+    const host = this.hosts.get(name)
+    if (host === undefined) return undefined
+    const own = this.ownLimitOf(name, host)
+    const wanted = own ?? this.options.limits().connectionsPerOrigin
+    const limit = this.withinSlots(wanted, this.inFlight - host.inFlight)
+    const kind = own === undefined ? 'DEFAULT' : host.adaptive ? 'ADAPTIVE' : 'FIXED'
+    const source = limit < wanted ? 'SLOTS' : kind
+    return { host: name, limit, source, isFull: host.inFlight >= limit, latencyMs: host.latencyMs }
+  }
+
+  /** Webhooks a second that the limit allows at most; undefined: none has been answered. */
+  rateOf(name: string): number | undefined {
+    const latencyMs = this.hosts.get(name)?.latencyMs ?? 0
+    const max = this.options.settingOf(name)?.max ?? this.options.limits().connectionsPerOrigin
+    return latencyMs === 0 ? undefined : (this.withinSlots(max, 0) * 1_000) / latencyMs
+  }
+
+  private withinSlots(wanted: number, ofOthers: number): number {
+    const { concurrency, connectionsPerOrigin } = this.options.limits()
+    const spare = Math.floor(concurrency * raisedShare) - ofOthers
+    return Math.min(wanted, Math.max(connectionsPerOrigin, spare))
+  }
+
+  private ownLimitOf(name: string, host: Host | undefined): number | undefined {
+    const { settingOf, limits, clock } = this.options
+    const setting = settingOf(name)
+    if (setting?.isAdaptive !== true) {
+      if (host !== undefined) host.adaptive = undefined
+      return setting?.max
+    }
+    const { max } = setting
+    const initial = limits().connectionsPerOrigin
+    if (host === undefined) return Math.min(initial, max)
+    const isStale = host.inFlight === 0 && clock.monotonicMs() - host.endedMs > adaptiveIdleMs
+    if (host.adaptive?.max !== max || isStale) {
+      host.adaptive = { max, finder: new AdaptiveLimit(initial, max) }
+    }
+    return host.adaptive.finder.limit
+  }
+
+  private ended(host: Host, { outcome, startedAtMs, endedAtMs }: AttemptReport): void {
+    host.inFlight -= 1
+    this.inFlight -= 1
+    host.endedMs = this.options.clock.monotonicMs()
+    const tookMs = endedAtMs - startedAtMs
+    const finder = host.adaptive?.finder
+    if (outcome === 'THROTTLED') finder?.throttled(tookMs, host.endedMs)
+    if (outcome === 'TIMED_OUT') finder?.answered(tookMs, host.endedMs)
+    // Errors often come at once, and would pass for a receiver with room to spare.
+    if (outcome !== 'SUCCEEDED' && outcome !== 'ACCEPTED') return
+    finder?.answered(tookMs, host.endedMs)
+    host.responses = Math.min(host.responses + 1, responsesAveraged)
+    host.latencyMs += (tookMs - host.latencyMs) / host.responses
+  }
+
+  private added(name: string): Host {
+    const host = { inFlight: 0, endedMs: 0, responses: 0, latencyMs: 0, adaptive: undefined }
+    setBounded(this.hosts, name, host, hostLimits.hostsMax)
+    return host
+  }
+}
