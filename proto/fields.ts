@@ -300,12 +300,18 @@ export const fieldRows: FieldTable = {
     },
     onConflict: {
       flag: '--on-duplicate <what>',
-      help: 'reject (default), return-existing, replace (if not started), debounce',
+      help: 'reject (default), return-existing, replace (if not started), debounce, collect',
       label: 'If the key is taken',
       choices: {
         REJECT: 'Refuse the new task', RETURN_EXISTING: 'Keep the existing task',
         REPLACE: 'Replace it, if not started', DEBOUNCE: 'Replace and postpone it',
+        COLLECT: 'Add the payload to it (a digest)',
       },
+    },
+    maxCount: {
+      since: 10, flag: '--dedupe-max-count <count>', range: { min: 1, max: 1_000 },
+      help: 'with collect: the digest is due as soon as it has this many events',
+      label: 'Events that make a digest due',
     },
     maxWait: {
       flag: '--dedupe-max-wait <duration>',

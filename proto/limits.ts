@@ -75,6 +75,12 @@ export const apiLimits = {
   jitterMsMax: dayMs,
   reasonCharsMax: 256,
 
+  // --------------------------------------------------------------------------------------- groups
+  childNameBytesMax: 200,
+  predecessorCountMax: 100,
+  groupTimeoutMsMin: secondMs,
+  groupTimeoutMsMax: 366 * dayMs,
+
   // -------------------------------------------------------------------------------------- targets
   hostConnectionsMax: 1_000,
   urlCharsMax: 2_048,

@@ -13,6 +13,7 @@ import { type MessageName, messageType } from './schema.ts'
 /** The limits that the services enforce, by a field's name in any message. */
 const ownLimits: Readonly<Record<string, number>> = {
   tasks: apiLimits.batchCountMax,
+  children: apiLimits.batchCountMax,
   taskIds: apiLimits.batchCountMax,
   requestIds: apiLimits.batchCountMax,
   resources: apiLimits.applyResourceCountMax,

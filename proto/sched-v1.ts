@@ -18,6 +18,8 @@ export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.TaskService/UpdateTask',
   '/sched.v1.TaskService/CancelTask',
   '/sched.v1.TaskService/BatchCancelTasks',
+  '/sched.v1.TaskService/CreateGroup',
+  '/sched.v1.TaskService/AddChildren',
   '/sched.v1.WorkerService/PollTasks',
   '/sched.v1.WorkerService/LeaseTasks',
   '/sched.v1.WorkerService/CompleteTask',

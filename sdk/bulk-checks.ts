@@ -73,6 +73,7 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
   ...shared,
   queue: text,
   scheduleId: text,
+  parentId: text,
   taskIdPrefix: text,
   triggerSources: listOf(text),
   scheduleTime: range,

@@ -75,6 +75,7 @@ import { webhookSecretMethods } from './secrets/webhook-secret-service.ts'
 import type { Warn } from './service/leader-job.ts'
 import { targetMethods } from './targets/target-service.ts'
 import { taskService } from './tasks/task-handlers.ts'
+import { awaitedMethods } from './workers/awaited-service.ts'
 import { WorkerGateway } from './workers/gateway.ts'
 import { allWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
@@ -162,7 +163,12 @@ export function handlersOf(node: ApiNode): Api {
     ...serve('NotificationService', { ...context, sender }, channelMethods),
     ...serve('NotificationService', { ...context, reader }, problemMethods),
     ...serve('SecretService', context, webhookSecretMethods, credentialMethods),
-    ...serve('WorkerService', { gateway, reportTokens: new ReportTokens(keyring) }, workerMethods),
+    ...serve(
+      'WorkerService',
+      { ...context, gateway, reportTokens: new ReportTokens(keyring) },
+      workerMethods,
+      awaitedMethods,
+    ),
     ...serve('WorkerService', node, workerListMethods),
     ...serve('ClusterService', context, clusterMethods, nodeMethods, replicaMethods, pauseMethods),
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),

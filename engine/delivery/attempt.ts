@@ -17,6 +17,8 @@ export interface AttemptBase {
   readonly scheduledMs: number
   /** The schedule that made the task, or ''. */
   readonly scheduleId: string
+  /** The header `task-awaited`; absent: the task has waited for no others. */
+  readonly awaited?: string | undefined
   readonly timeoutMs: number
   /** The deadline that `mayBeSent` checks (LEADER-3); absent: none. */
   readonly trust?: LeaseDeadline | undefined

@@ -45,6 +45,8 @@ export const errorTable = {
   TASK_DELIVERED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** Another task holds the dedupe key; the metadata names it. */
   DEDUPE_KEY_HELD: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
+  /** A rule or limit of groups forbids it; the message says which, and what to do. */
+  GROUP_REFUSED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The resource has changed since the `etag` was read. Read it again, then decide. */
   VERSION_MISMATCH: { grpc: status.ABORTED, tryAgain: 'no' },
   /** The request id was used before for a different request. */

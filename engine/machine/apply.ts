@@ -5,10 +5,12 @@
 import { assert, unreachable } from '#base/assert'
 import { completeAttempts, touchLeases } from './attempts.ts'
 import { advanceClock, isKnownStale } from './clock.ts'
+import { collectEvent } from './collect.ts'
 import type { Command, CommandBatch, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import { settleEnded } from './ended.ts'
 import { endWaits, expireTasks, grantLeases } from './grants.ts'
+import { addChildren, createGroup } from './group-commands.ts'
 import { raiseLevel } from './level.ts'
 import type { EntryPosition } from './machine.ts'
 import {
@@ -83,6 +85,12 @@ function applyCommand(state: State, command: Command): Outcome {
       return advanceClock(state, command)
     case 'CreateTask':
       return createTask(state, command)
+    case 'CollectEvent':
+      return collectEvent(state, command)
+    case 'CreateGroup':
+      return createGroup(state, command)
+    case 'AddChildren':
+      return addChildren(state, command)
     case 'UpdateTask':
       return updateTask(state, command)
     case 'CancelTask':

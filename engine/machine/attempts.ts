@@ -5,6 +5,7 @@
 
 import { assert } from '#base/assert'
 import { cutText, outputAfter, withOlderLog } from './attempt-output.ts'
+import { editBarrier, settleWait } from './barriers.ts'
 import { notifyFailure } from './callbacks.ts'
 import type {
   AttemptResult,
@@ -18,7 +19,7 @@ import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
-import { addExtra, changeTask, dropLease, markEnded, ok, type State } from './state.ts'
+import { addExtra, changeTask, dropLease, markEnded, nowMs, ok, type State } from './state.ts'
 import type { AttemptOutcome } from './states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from './tasks.ts'
 
@@ -99,7 +100,8 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
   if (lease.progress || lease.output) Object.assign(attempt, keptOf(state, lease))
   switch (outcome) {
     case 'SUCCEEDED':
-      endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
+      if (task.extra?.family?.started !== undefined) join(state, task, attempt)
+      else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
       return
     case 'FAILED_PERMANENT':
       endAttempt(state, task, attempt, { to: 'FAILED', reason: 'PERMANENT_ERROR' })
@@ -125,6 +127,20 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       const notBeforeMs = state.clockMs + waitMs
       release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew })
     }
+  }
+}
+
+/** The attempt has succeeded, and the task lasts until the children that it started are over. */
+function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  changeTask(state, task, 'PENDING', (t) => {
+    withAttempt(t, attempt)
+    t.lease = undefined
+    editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
+  })
+  settleWait(state, task)
+  // The schedule's next run has asked it to make room.
+  if (!hasEnded(task) && task.extra?.isReplaced === true && task.origin !== undefined) {
+    changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'REPLACED'))
   }
 }
 

@@ -95,7 +95,9 @@ function snapshotOf(task: TaskRecord, includesPayload: boolean): TaskRecord {
     return kept.output === undefined ? kept : { ...kept, output: { ...kept.output, log: [] } }
   })
   const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
-  return extra === undefined ? copy : { ...copy, extra: { ...extra, cause: undefined } }
+  if (extra === undefined) return copy
+  const { collected: _, ...withoutEvents } = extra
+  return { ...copy, extra: { ...(includesPayload ? extra : withoutEvents), cause: undefined } }
 }
 
 const noBytes = new Uint8Array(0)

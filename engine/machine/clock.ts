@@ -1,20 +1,24 @@
-// The replicated shard clock. AdvanceClock expires sessions, then runs maintenance: leases past
-// their deadline, records past their retention, reservations past their window. It does not fire
-// tasks: they become due by the clock alone, at no cost.
+// The replicated shard clock. AdvanceClock expires sessions, then runs maintenance: leases and
+// waits past their deadline, records past their retention, reservations past their window, sweeps.
+// It does not fire tasks: they become due by the clock alone, at no cost.
 //   WHEEL-1. The clock never goes back.
 //   WHEEL-4. One entry acts on at most `expiriesPerEntryMax` timers, oldest first; the rest stay
 //       due.
 // A restored replica has only the current timer of each record; one that replayed the log may also
 // have stale ones. So each timer is checked against its record, and only valid ones use the budget.
 
+import { keeperOf } from './ancestors.ts'
 import { loseLease } from './attempts.ts'
+import { timeOutWait } from './barriers.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import { removeReservation } from './idempotency.ts'
+import { limits } from './limits.ts'
 import { closeLostPeriod } from './lost-period.ts'
 import type { DueRow } from './machine.ts'
 import { expireSessions, spareSessions } from './sessions.ts'
-import { ok, removeTask, type State } from './state.ts'
+import { amendTask, ok, removeTask, type State } from './state.ts'
+import { sweepChildren } from './sweep.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from './tasks.ts'
 
 export function advanceClock(state: State, command: AdvanceClock): Outcome {
@@ -52,7 +56,10 @@ function actOn(state: State, row: DueRow): boolean {
   }
   const task = state.tasks.read(row.key)
   if (task === undefined || !isTimerOf(task, row)) return false
-  removeTask(state, task)
+  if (row.kind === 'WAIT') timeOutWait(state, task)
+  else if (row.kind === 'SWEEP') sweepChildren(state, task)
+  else if (keeperOf(state.tasks, task) === undefined) removeTask(state, task)
+  else amendTask(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
   return true
 }
 

@@ -2,6 +2,7 @@
 // jitter, the next cron date) is decided once, by the proposing leader, and carried in the command.
 // What a command does is a stored format: never change one, add a new one.
 
+import type { WaitPolicy } from './family-records.ts'
 import type {
   AttemptOutput,
   Reservation,
@@ -60,6 +61,57 @@ export interface CreateTask {
   readonly memoryMs?: number | undefined
   /** A task with this key gives way to the new one. Absent: the command is refused. */
   readonly replaces?: boolean | undefined
+}
+
+/** Adds an event to the digest that holds its dedupe key, or begins one under `key`. */
+export interface CollectEvent {
+  readonly type: 'CollectEvent'
+  readonly key: string
+  /** Without a payload. */
+  readonly definition: TaskDefinition
+  readonly requestHash: number
+  readonly reservation: Reservation
+  /** How long repetitions are recognised. */
+  readonly memoryMs: number
+  readonly event: Uint8Array
+  readonly countMax: number
+}
+
+export interface NewChild {
+  /** It follows from the parent's key and the name, so it is the same after a restore. */
+  readonly key: string
+  readonly name: string
+  readonly definition: TaskDefinition
+  readonly contentHash: number
+  /** A child of this name counts as this one, whatever its content. */
+  readonly keepsExisting: boolean
+  /** The keys of its predecessors, each once. */
+  readonly after: readonly string[]
+  readonly runsIfFailed: boolean
+  /** Makes a child without predecessors an open group. */
+  readonly group: WaitPolicy | undefined
+}
+
+/** Creates a task that waits for its children, with the first of them. */
+export interface CreateGroup {
+  readonly type: 'CreateGroup'
+  readonly key: string
+  readonly definition: TaskDefinition
+  readonly requestHash: number
+  readonly policy: WaitPolicy
+  readonly children: readonly NewChild[]
+  readonly seals: boolean
+}
+
+export interface AddChildren {
+  readonly type: 'AddChildren'
+  readonly key: string
+  /** Of the attempt that starts them; 0: they join the task's open group. */
+  readonly token: number
+  /** With a token. Undefined: unchanged. */
+  readonly policy: WaitPolicy | undefined
+  readonly children: readonly NewChild[]
+  readonly seals: boolean
 }
 
 /** Replaces the definition of a task that has not ended. */
@@ -306,6 +358,9 @@ export interface RemoveSchedule extends Removal {
 export type Command =
   | AdvanceClock
   | CreateTask
+  | CollectEvent
+  | CreateGroup
+  | AddChildren
   | UpdateTask
   | CancelTask
   | RunTask
@@ -352,6 +407,24 @@ export type RefusalCode =
   | 'SCHEDULE_EXISTS'
   | 'SCHEDULE_NOT_FOUND'
   | 'STALE_OCCURRENCE'
+  | 'STALE_LEASE'
+  | 'GROUP_REFUSED'
+
+/** Which rule of groups a command would break. */
+export type GroupFault =
+  | 'NO_GROUP'
+  | 'SEALED'
+  | 'ORDERED'
+  | 'CANCELLED_ABOVE'
+  | 'TOO_DEEP'
+  | 'TOO_MANY_CHILDREN'
+  | 'TOO_MANY_EDGES'
+  | 'NAME_TAKEN'
+  | 'LEFTOVER'
+  | 'NO_PREDECESSOR'
+  | 'AFTER_DEADLINE'
+  | 'STILL_FAILING'
+  | 'STILL_NEEDED'
 
 /**
  * The result of one command. `version` is the record's version after it (0 if there is no record);
@@ -370,7 +443,7 @@ export type Outcome =
       readonly inFlightAttempt?: number
       /** TriggerSchedule: the runs, in request order. */
       readonly runs?: readonly { readonly nominalMs: number; readonly answer: RunAnswer }[]
-      /** RemoveSchedule, DefineSchedule: tasks that were cancelled or changed. */
+      /** RemoveSchedule, DefineSchedule: tasks cancelled or changed. For groups: those added. */
       readonly changedCount?: number
       /** The task of `inFlightAttempt`, if the command names none. */
       readonly inFlightTask?: string
@@ -381,8 +454,11 @@ export type Outcome =
       readonly ok: false
       readonly code: RefusalCode
       readonly version: number
-      /** DEDUPE_KEY_HELD: by this task. */
+      /** DEDUPE_KEY_HELD, STILL_NEEDED: by this task. */
       readonly heldBy?: string
+      /** GROUP_REFUSED: why, and for which of the command's children. */
+      readonly fault?: GroupFault
+      readonly position?: number
       /** TASK_EXISTS: the state of that task. */
       readonly state?: TaskState
     }

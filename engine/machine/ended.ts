@@ -1,12 +1,14 @@
-// Follow-ups of a task's end: releases its reservation, inserts callbacks, updates its schedule.
+// Follow-ups of a task's end: its reservation, its callbacks, its family and its schedule.
 // `changeTask` queues each end. They are handled after the command, when all records are whole.
 //   TASK-3. Every end is handled here once, in order, before the next command. A redriven task ends
 //       again and is handled again.
 
+import { countEnd } from './barriers.ts'
 import { notifyEnd } from './callbacks.ts'
 import { releaseReservation } from './idempotency.ts'
 import { runEnded } from './schedule-runs.ts'
 import type { State } from './state.ts'
+import { sweepChildren } from './sweep.ts'
 
 /** Runs between two commands. A follow-up may end more tasks; the same loop handles them. */
 export function settleEnded(state: State): void {
@@ -16,6 +18,10 @@ export function settleEnded(state: State): void {
   for (const task of ended) {
     if (task.extra !== undefined) releaseReservation(state, task)
     notifyEnd(state, task)
+    if (task.extra?.family !== undefined) {
+      if (task.state === 'CANCELLED') sweepChildren(state, task)
+      countEnd(state, task)
+    }
     if (task.origin?.run !== undefined) runEnded(state, task, task.origin.run)
   }
   ended.length = 0

@@ -13,6 +13,7 @@ import { requeue } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
 import { liveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
+import { cancelIfBelowCancelled } from './sweep.ts'
 import { ageBeginsMs, isReady, isTooOld, missedStart } from './tasks.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {
@@ -35,6 +36,7 @@ function tryGrant(
 ): boolean {
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false
+  if (cancelIfBelowCancelled(state, task)) return false
   if (failIfInDoubt(state, task)) return false
   if (missedStart(task, state.clockMs)) {
     expireTask(state, task)

@@ -1,5 +1,8 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
+export { keeperOf } from './ancestors.ts'
+export { hasFailedWaiting } from './barriers.ts'
+export * from './family-records.ts'
 export { cutText, logBytes, newestLines } from './attempt-output.ts'
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
@@ -19,6 +22,8 @@ export * from './records.ts'
 export * from './schedule-records.ts'
 export { occurrenceKey } from './occurrence-name.ts'
 export {
+  collectedBytes,
+  contentBytes,
   countedAttempts,
   deadRowOf,
   ageBeginsMs,
@@ -33,7 +38,10 @@ export {
   missedStart,
   plainDefinition,
   plainTask,
+  retainedUntilMs,
   retentionMsOf,
+  stateAt,
+  waitDeadlineMs,
   scheduleDueMs,
   initialTask,
 } from './tasks.ts'

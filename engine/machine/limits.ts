@@ -24,7 +24,7 @@ export const limits = {
   responseBytesMax: 64 * 1024,
   /** Bytes of the responses of the attempts before it. */
   olderResponseBytesMax: 1024,
-  /** Lease, retention and reservation timers per AdvanceClock; the rest stay due (WHEEL-4). */
+  /** Timers that an entry acts on, and children that it sweeps; the rest stay due (WHEEL-4). */
   expiriesPerEntryMax: 1_000,
   /** Leases of expired sessions given back per AdvanceClock; the rest follow with the next. */
   leasesLostPerEntryMax: 1_000,
@@ -46,6 +46,20 @@ export const limits = {
   pausesKeptMax: 16,
   /** Milliseconds that a manual run moves on when its time is taken. */
   nominalTriesMax: 1_000,
+  /** Children of one group. */
+  childrenMax: 1_000_000,
+  /** `after` edges among a task's children: bounds what one end or redrive can set off. */
+  edgesPerParentMax: 1_000,
+  /** Generations below a root; each is a read when a lease is granted. */
+  familyDepthMax: 8,
+  /** How long a task waits for others, unless its policy says otherwise. */
+  waitTimeoutMsDefault: 30 * 24 * 60 * 60 * 1_000,
+  /** A record that its family needs is looked at again after this long. */
+  retentionRenewalMs: 24 * 60 * 60 * 1_000,
+  /** Events of one digest; the next one begins another. */
+  collectedEventsMax: 1_000,
+  /** Bytes of a digest's payload, unless it has only one event. */
+  collectedBytesMax: 256 * 1024,
   /** Unchanged tasks cached per shard (memory only). */
   cleanTasksMax: 4_096,
   /** Unchanged schedules, and unchanged reservations, cached per shard (memory only). */

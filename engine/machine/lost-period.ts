@@ -2,10 +2,14 @@
 //   RESTORED-1. An AT_MOST_ONCE task that the old cluster may have started is not started. It fails
 //       with an unknown outcome, and only a redrive runs it. An edit ends it likewise, since
 //       another time would hide the doubt.
+//   RESTORED-2. That includes a restored task whose wait may have ended in the old cluster, and the
+//       children that a handler starts if it may have run there.
 
+import { ancestorsOf } from './ancestors.ts'
+import { type Stage, stageOf } from './family-records.ts'
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
-import { addExtra, changeTask, markEnded, nowMs, type State } from './state.ts'
+import { addExtra, addFamily, changeTask, markEnded, nowMs, type State } from './state.ts'
 import { dueAtMs, isWaiting } from './tasks.ts'
 
 const endNote = 'it may have run in the cluster that this one was restored from'
@@ -22,6 +26,7 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, 'OUTCOME_UNKNOWN')
     addExtra(t, { endNote })
+    if (t.extra?.family !== undefined) addFamily(t, { isInDoubt: false })
   })
   return true
 }
@@ -54,9 +59,36 @@ export function isRunInDoubt(
   return isRestored(state, schedule.number) && isLost(state, fireAtMs)
 }
 
-function isInDoubt(state: State, task: TaskRecord): boolean {
-  const { definition, origin } = task
+/** Whether the old cluster may have had the children that are now added here (RESTORED-2). */
+export function mayStartAgain(state: State, parent: TaskRecord, stage: Stage): boolean {
+  if (state.lostPeriod === undefined) return false
+  const line = [parent, ...ancestorsOf(state.tasks, parent)]
+  const stageAt = (at: number): Stage | undefined =>
+    at === 0 ? stage : line[at - 1]?.extra?.family?.link?.stage
+  return line.some((task, at) => stageAt(at) === 'started' && mayHaveRun(state, task))
+}
+
+function mayHaveRun(state: State, { number, definition, origin, extra }: TaskRecord): boolean {
+  if (isRestored(state, number)) {
+    // The end of a wait and a redrive have moved its time.
+    const hasMoved = extra?.family?.before !== undefined || (extra?.redriveCount ?? 0) > 0
+    return hasMoved || isLost(state, dueAtMs(definition))
+  }
+  if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
+  return isLost(state, origin.nominalMs)
+}
+
+export function isInDoubt(state: State, task: TaskRecord): boolean {
+  if (state.lostPeriod === undefined) return false
+  const { definition, origin, extra } = task
   if (definition.guarantee !== 'AT_MOST_ONCE' || !isWaiting(task)) return false
+  const stage = stageOf(task)
+  if (stage === 'started') return false
+  if (extra?.family?.isInDoubt === true) return true
+  if (stage === 'before') {
+    const earliestMs = Math.max(extra?.family?.before?.sinceMs ?? 0, dueAtMs(definition))
+    return isRestored(state, task.number) && isLost(state, earliestMs)
+  }
   if (isRestored(state, task.number)) return isLost(state, task.nextAttemptAtMs)
   // A restored schedule makes the runs of the lost period once more.
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
@@ -66,7 +98,7 @@ function isInDoubt(state: State, task: TaskRecord): boolean {
   return isLost(state, definition.fireAtMs) && task.nextAttemptAtMs <= dueAtMs(definition)
 }
 
-function isRestored({ lostPeriod }: State, number: number): boolean {
+export function isRestored({ lostPeriod }: State, number: number): boolean {
   return number < (lostPeriod?.belowNumber ?? 0)
 }
 

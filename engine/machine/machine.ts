@@ -28,7 +28,15 @@ export interface RecordReader {
 }
 
 /** In stored order. FIRE and SCHEDULE are hints to the leader; the others act in `apply`. */
-export const timerKinds = ['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM'] as const
+export const timerKinds = [
+  'FIRE',
+  'LEASE',
+  'RETENTION',
+  'SCHEDULE',
+  'CLAIM',
+  'WAIT',
+  'SWEEP',
+] as const
 export type TimerKind = (typeof timerKinds)[number]
 
 /** One row of the due index. A record has exactly one while it has a timer at all. */
@@ -65,7 +73,7 @@ export interface Turn {
 
 /** The fields of a stored task that the shell's secondary indexes depend on. */
 export type StoredTaskPart = Readonly<
-  Pick<TaskRecord, 'number' | 'state' | 'endedAtMs' | 'definition'>
+  Pick<TaskRecord, 'number' | 'state' | 'endedAtMs' | 'definition' | 'extra'>
 >
 
 /** One row of the index of dead letters: a FAILED task has exactly one. */

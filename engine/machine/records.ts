@@ -2,6 +2,7 @@
 // schedule-records.ts). They make up a snapshot; everything else in this folder is derived. In the
 // lists of names, a name's position is its stored number: only append.
 
+import type { Family } from './family-records.ts'
 import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
 
 export const deliveryGuarantees = ['AT_LEAST_ONCE', 'AT_MOST_ONCE'] as const
@@ -106,6 +107,7 @@ export const failureKinds = [
   'LEASE_LOST',
   'CONFIGURATION',
   'TARGET_DISABLED',
+  'DEPENDENCY',
 ] as const
 export type FailureKind = (typeof failureKinds)[number]
 
@@ -206,6 +208,9 @@ export const endReasons = [
   'REPLACED',
   'SCHEDULE_DELETED',
   'SKIPPED',
+  'DEPENDENCY_FAILED',
+  'WAIT_TIMEOUT',
+  'PARENT_CANCELLED',
 ] as const
 export type EndReason = (typeof endReasons)[number]
 
@@ -269,7 +274,7 @@ export interface TaskRecord {
   definition: TaskDefinition
   readonly createdAtMs: number
   updatedAtMs: number
-  /** PENDING: the due time. RETRYING: the next attempt. Otherwise 0. */
+  /** PENDING: the due time. RETRYING: the next attempt. 0 otherwise, and at a barrier. */
   nextAttemptAtMs: number
   /** Attempts begun. */
   attemptCount: number
@@ -302,6 +307,16 @@ export interface TaskExtra {
   readonly released?: ReleasedAttempt | undefined
   /** Restarts the maximum age: set by a snooze, a debounced edit and a late first attempt. */
   readonly agesFromMs?: number | undefined
+  readonly family?: Family | undefined
+  /** The task is a digest. */
+  readonly collected?: Collected | undefined
+}
+
+export interface Collected {
+  /** JSON texts, oldest first. */
+  readonly events: readonly Uint8Array[]
+  /** With this many the task is due at once; 0: it waits for its time. */
+  readonly countMax: number
 }
 
 export interface ReleasedAttempt {
@@ -309,7 +324,13 @@ export interface ReleasedAttempt {
   readonly outcome: OutcomeIn<'released'>
 }
 
-export const dedupeConflicts = ['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'] as const
+export const dedupeConflicts = [
+  'REJECT',
+  'RETURN_EXISTING',
+  'REPLACE',
+  'DEBOUNCE',
+  'COLLECT',
+] as const
 export type DedupeConflict = (typeof dedupeConflicts)[number]
 
 /** A task's request to reserve a dedupe key. */

@@ -14,6 +14,7 @@ import {
   emitScheduleChanged,
   type MachineEvent,
 } from './events.ts'
+import { type Family, isBlocked, noFamily } from './family-records.ts'
 import { LeaseIndex } from './leases.ts'
 import type { limits } from './limits.ts'
 import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
@@ -179,7 +180,7 @@ function bytesOfDefinition({ spec, extra }: TaskDefinition): number {
 
 function bytesOfTask(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
-  let bytes = recordBytes + bytesOfDefinition(task.definition) + event
+  let bytes = recordBytes + bytesOfDefinition(task.definition) + event + tasks.collectedBytes(task)
   for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
   return bytes + logBytes(task.lease?.output)
 }
@@ -201,6 +202,7 @@ export function changeTask(
   const copy = state.transitions && { ...task }
   change(task)
   task.state = to
+  if (isBlocked(task)) task.nextAttemptAtMs = 0
   task.version += 1
   task.updatedAtMs = state.atMs
   const order = tasks.orderOf(task)
@@ -250,6 +252,16 @@ export function dropLease(state: State, task: TaskRecord): void {
   wakeNext(state, tasks.orderOf(task))
 }
 
+/** A change of a task's links or tallies. A million of them are no events, and keep its etag. */
+export function amendTask(state: State, task: TaskRecord, change: Partial<Family>): void {
+  const was = state.tasks.beforeChange(task)
+  addFamily(task, change)
+  const timer = state.tasks.afterChange(task)
+  digestTask(state, task)
+  // A sweep that goes on at the same time has used up its timer.
+  if (timer !== was || change.sweep !== undefined) setTimer(state, timer)
+}
+
 function setTimer(state: State, timer: DueRow): void {
   state.timers.set(timer)
   registerOrder(state, timer)
@@ -266,6 +278,7 @@ export function insertTask(state: State, fresh: NewTask): TaskRecord {
   const task = tasks.initialTask(fresh, { number: takeNumber(state), atMs: state.atMs })
   if (fresh.extra !== undefined) task.extra = fresh.extra
   if (fresh.version !== undefined) task.version = fresh.version
+  if (isBlocked(task)) task.nextAttemptAtMs = 0
   addTask(state, task)
   return task
 }
@@ -316,6 +329,11 @@ function touch(state: State, key: string): void {
 /** Sets rarely used fields; called inside `changeTask`. */
 export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
   task.extra = { ...(task.extra ?? tasks.plainTask), ...more }
+}
+
+/** The same for its family. */
+export function addFamily(task: TaskRecord, more: Partial<Family>): void {
+  addExtra(task, { family: { ...(task.extra?.family ?? noFamily), ...more } })
 }
 
 /** Ends a task for good (TASK-1); called inside `changeTask`. */
@@ -430,6 +448,9 @@ function digestTask(state: State, task: TaskRecord): void {
   mix(digest, task.nextAttemptAtMs)
   mix(digest, task.definition.fireAtMs)
   mix(digest, tasks.timerDueMs(task))
+  const family = task.extra?.family
+  if (family?.before !== undefined) mix(digest, family.before.unfinished)
+  if (family?.started !== undefined) mix(digest, family.started.unfinished)
 }
 
 function digestSchedule(state: State, schedule: ScheduleRecord): void {

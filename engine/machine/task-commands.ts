@@ -1,7 +1,16 @@
 // Client commands on tasks: create (with dedupe and debounce), update, reschedule, run now, cancel,
 // redrive and delete. A repeated request gets its first response, whatever happened since.
 
+import { isBelowCancelled, keeperOf } from './ancestors.ts'
 import { attemptEnded, withAttempt } from './attempts.ts'
+import {
+  countRedrive,
+  hasFailedWaiting,
+  markRedriven,
+  pass,
+  revive,
+  settleWait,
+} from './barriers.ts'
 import type {
   CancelTask,
   ConditionalWrite,
@@ -13,6 +22,7 @@ import type {
   RunTask,
   UpdateTask,
 } from './command.ts'
+import { barrierOf, isBlocked, isTolerable } from './family-records.ts'
 import {
   findRequest,
   holderOf,
@@ -95,6 +105,8 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   // A late repetition must not undo a later replacement or deletion, which forget the record.
   if (remembered(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
   if (task !== undefined) {
+    const needed = removalRefusal(state, task)
+    if (needed !== undefined) return needed
     failIfInDoubt(state, task)
     const { version, lease } = task
     // Also the lease of a cancelled task, whose handler has not stopped yet (LEASE-7).
@@ -105,7 +117,7 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   }
   rememberRequest(state, { key, hash, memoryMs })
   if (task === undefined) return insertNew(state, command)
-  if (task.state === 'PENDING' && task.attempts.length === 0) {
+  if (task.state === 'PENDING' && task.attempts.length === 0 && !task.extra?.family) {
     redefine(state, task, { definition, hash })
     return ok(task.version)
   }
@@ -161,6 +173,7 @@ function resolveConflict(
   if (reused !== undefined) return reused
   switch (reservation.onConflict) {
     case 'REJECT':
+    case 'COLLECT':
       return refused
     case 'RETURN_EXISTING':
       return returned(version)
@@ -169,16 +182,20 @@ function resolveConflict(
       if (failIfInDoubt(state, task) && !isFollowed(reservation)) {
         return { ...refused, version: task.version }
       }
-      if (isFollowed(reservation) && !isWaiting(task)) {
+      // The children that it has started belong to the old content.
+      const isEditable = isWaiting(task) && task.extra?.family === undefined
+      if (isFollowed(reservation) && !isEditable) {
         // A retry of the old content must not arrive after the new task, which takes the key.
-        if (!hasEnded(task)) {
+        if (task.state === 'RETRYING') {
+          cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
+        } else if (!hasEnded(task)) {
           changeTask(state, task, task.state, (t) =>
             addExtra(t, { isReplaced: true, reservation: undefined }),
           )
         }
         return insertNew(state, command)
       }
-      if (!isWaiting(task) || (task.attemptCount > 0 && !isFollowed(reservation))) return refused
+      if (!isEditable || (task.attemptCount > 0 && !isFollowed(reservation))) return refused
       const definition = bounded(command, task)
       redefine(state, task, { definition, hash, resetsRetries: task.attemptCount > 0 })
       rememberRequest(state, answered)
@@ -266,10 +283,18 @@ export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
 export function runTask(state: State, command: RunTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const refused = refusal(task, command)
+  const { requestHash: hash, atMs, expectedVersion } = command
+  const refused = hasFailedWaiting(task)
+    ? (previousOutcome(task, hash) ??
+      versionRefusal(task, expectedVersion) ??
+      cancelledRefusal(state, task))
+    : refusal(task, command)
   if (refused !== undefined) return refused
+  if (hasFailedWaiting(task)) {
+    revive(state, task)
+    countRedrive(state, task)
+  }
   if (!isWaiting(task)) return { ok: false, code: 'TASK_IN_FLIGHT', version: task.version }
-  const { requestHash: hash, atMs } = command
   changeTask(state, task, task.state, (t) => {
     // "Never early" now refers to this moment. The jitter is dropped with the rest of the wait.
     const fireAtMs = Math.min(t.definition.fireAtMs, atMs)
@@ -277,6 +302,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
+  if (isBlocked(task)) pass(state, task, 'FORCED')
   return ok(task.version)
 }
 
@@ -337,27 +363,55 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   const repeated = previousOutcome(task, hash)
   if (repeated !== undefined) return repeated
   if (task.state !== 'FAILED') return { ok: false, code: 'TASK_NOT_FAILED', version: task.version }
-  const refused = versionRefusal(task, command.expectedVersion) ?? dedupeRefusal(state, task)
+  const refused =
+    versionRefusal(task, command.expectedVersion) ??
+    dedupeRefusal(state, task) ??
+    cancelledRefusal(state, task) ??
+    failingRefusal(task)
   if (refused !== undefined) return refused
   const definition = { ...(command.definition ?? task.definition), fireAtMs }
   assertDefinition(definition)
   changeTask(state, task, 'PENDING', (t) => {
     t.definition = definition
     t.nextAttemptAtMs = editedDueMs(state, definition)
-    t.endedAtMs = 0
-    t.endReason = 'NONE'
-    const redriveCount = (t.extra?.redriveCount ?? 0) + 1
-    addExtra(t, { redriveCount, attemptsBefore: t.attemptCount, endNote: '' })
+    markRedriven(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
-  const reservation = task.extra?.reservation
+  const reservation = exclusiveKeyOf(task)
   if (reservation?.windowMs === 0) reserve(state, reservation, task.key)
+  countRedrive(state, task)
+  settleWait(state, task)
   return ok(task.version)
+}
+
+/** Several digests of one key may be under way. */
+function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
+  return extra?.collected === undefined ? extra?.reservation : undefined
+}
+
+function cancelledRefusal(state: State, task: TaskRecord): Outcome | undefined {
+  if (!isBelowCancelled(state.tasks, task)) return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
+}
+
+/** It would fail again at once. */
+function failingRefusal(task: TaskRecord): Outcome | undefined {
+  const barrier = barrierOf(task)
+  if (barrier?.state !== 'SEALED' || barrier.unfinished > 0 || isTolerable(barrier))
+    return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_FAILING' }
+}
+
+/** GROUP-4. */
+function removalRefusal(state: State, task: TaskRecord): Outcome | undefined {
+  const heldBy = keeperOf(state.tasks, task)?.key
+  if (heldBy === undefined) return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_NEEDED', heldBy }
 }
 
 /** The task's end freed its dedupe key, and another task may hold it by now. */
 function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  const reservation = task.extra?.reservation
+  const reservation = exclusiveKeyOf(task)
   const holder = reservation === undefined ? undefined : holderOf(state, reservation.key)
   if (holder === undefined || holder.task === task.key) return undefined
   return { ok: false, code: 'DEDUPE_KEY_HELD', version: task.version, heldBy: holder.task }
@@ -370,7 +424,7 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)
   const task = state.tasks.read(key)
   if (task === undefined) return notFound
-  const refused = versionRefusal(task, expectedVersion)
+  const refused = versionRefusal(task, expectedVersion) ?? removalRefusal(state, task)
   if (refused !== undefined) return refused
   let attempt = 0
   if (!hasEnded(task)) {

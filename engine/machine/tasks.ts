@@ -4,6 +4,7 @@
 //       numbers and tokens.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
+import { type Barrier, barrierOf, isBlocked } from './family-records.ts'
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from './machine.ts'
 import { namespaceOf, siblingKey } from './qualified-name.ts'
 import type {
@@ -22,7 +23,8 @@ export const workLane = 10
 
 /** From each state, the states a change may lead to. All else is our bug and asserts. */
 const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
-  PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'FAILED', 'CANCELLED', 'EXPIRED'],
+  // It completes from here when the children that it started are over.
+  PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'],
   RETRYING: ['RETRYING', 'CLAIMED', 'RUNNING', 'FAILED', 'CANCELLED'],
   CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
@@ -108,19 +110,34 @@ export function countedAttempts(task: TaskRecord): number {
   return task.attemptCount - (task.extra?.attemptsBefore ?? 0)
 }
 
-/** Waits for an attempt, due or not. */
+/** Waits for an attempt, due or not, or for other tasks. */
 export function isWaiting(task: TaskRecord): boolean {
   return task.state === 'PENDING' || task.state === 'RETRYING'
 }
 
 export function isReady(task: TaskRecord, clockMs: number): boolean {
-  return isWaiting(task) && task.nextAttemptAtMs <= clockMs
+  return isWaiting(task) && task.nextAttemptAtMs <= clockMs && !isBlocked(task)
+}
+
+export function waitDeadlineMs(definition: TaskDefinition, barrier: Barrier): number {
+  return Math.max(barrier.sinceMs, dueAtMs(definition)) + barrier.timeoutMs
+}
+
+/** The length of a digest's payload, with its commas and brackets; 0 for other tasks. */
+export function collectedBytes({ extra }: Pick<TaskRecord, 'extra'>): number {
+  return extra?.collected?.events.reduce((bytes, event) => bytes + event.length + 1, 1) ?? 0
+}
+
+/** The bytes that go to the task's executor. */
+export function contentBytes(task: TaskRecord): number {
+  const event = task.extra?.cause?.task
+  return task.definition.spec.length + collectedBytes(task) + (event ? contentBytes(event) : 0)
 }
 
 /** It waited too long for its first attempt. */
 export function missedStart(task: TaskRecord, clockMs: number): boolean {
   const { startDeadlineMs } = task.definition
-  if (startDeadlineMs === 0 || task.state !== 'PENDING') return false
+  if (startDeadlineMs === 0 || task.state !== 'PENDING' || isBlocked(task)) return false
   return clockMs > dueAtMs(task.definition) + startDeadlineMs
 }
 
@@ -135,13 +152,24 @@ export function stateAt(task: TaskRecord, clockMs: number): VisibleTaskState {
 }
 
 function timerKind(task: TaskRecord): TimerKind {
-  if (isWaiting(task)) return 'FIRE'
-  return task.lease === undefined ? 'RETENTION' : 'LEASE'
+  if (isWaiting(task)) return isBlocked(task) ? 'WAIT' : 'FIRE'
+  if (task.lease !== undefined) return 'LEASE'
+  return task.extra?.family?.sweep === undefined ? 'RETENTION' : 'SWEEP'
 }
 
 export function timerDueMs(task: TaskRecord): number {
-  if (isWaiting(task)) return task.nextAttemptAtMs
-  return task.lease === undefined ? task.endedAtMs + retentionMsOf(task) : task.lease.deadlineMs
+  if (isWaiting(task)) {
+    const barrier = barrierOf(task)
+    return barrier === undefined ? task.nextAttemptAtMs : waitDeadlineMs(task.definition, barrier)
+  }
+  if (task.lease !== undefined) return task.lease.deadlineMs
+  const sweep = task.extra?.family?.sweep
+  return sweep === undefined ? retainedUntilMs(task) : sweep.dueMs
+}
+
+/** When an ended task is removed, unless its family still needs it then. */
+export function retainedUntilMs(task: TaskRecord): number {
+  return Math.max(task.endedAtMs + retentionMsOf(task), task.extra?.family?.keptUntilMs ?? 0)
 }
 
 /** How long the task stays readable in its terminal state. */
@@ -226,8 +254,8 @@ export function timerOfReservation(reservation: ReservationRecord): DueRow | und
 }
 
 export function storedPartOf(task: TaskRecord): StoredTaskPart {
-  const { number, state, endedAtMs, definition } = task
-  return { number, state, endedAtMs, definition }
+  const { number, state, endedAtMs, definition, extra } = task
+  return { number, state, endedAtMs, definition, extra }
 }
 
 /** A task's row in the dead-letter index; undefined: it is no dead letter. */

@@ -1,6 +1,6 @@
 // The timers in memory: two timing wheels over the loaded window of the due index.
 // `fire` holds FIRE and SCHEDULE timers, hints for the leader whose removal changes no record.
-// `expiry` holds LEASE, RETENTION and CLAIM timers, which act in `apply`.
+// `expiry` holds all other kinds, which act in `apply`.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
 //       for rows that a load in progress has not delivered yet.
 

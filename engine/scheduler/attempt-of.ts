@@ -8,7 +8,7 @@ import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
 import { payloadOf } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
-import { idOf, namespaceOf, type TaskRecord } from '#machine'
+import { idOf, namespaceOf, type Tally, type TaskRecord } from '#machine'
 
 interface AttemptContext {
   readonly shard: number
@@ -35,6 +35,7 @@ export function attemptOf(
     token: lease.token,
     scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
+    awaited: tallyText(task.extra?.family?.before),
     timeoutMs: definition.attemptTimeoutMs,
     trust: context.trust,
   }
@@ -54,6 +55,13 @@ export function attemptOf(
   const { connection, headers } = queue
   const content = { body: payload, contentType, headers, trace: traceBeside(headers, ownTrace) }
   return { ...base, message: { ...content, connection, destination } }
+}
+
+/** A dictionary of RFC 8941. */
+function tallyText(tally: Tally | undefined): string | undefined {
+  if (tally === undefined) return undefined
+  const columns = ['completed', 'failed', 'cancelled', 'unfinished'] as const
+  return columns.map((column) => `${column}=${tally[column]}`).join(', ')
 }
 
 /** The target's own `traceparent` wins: receivers discard both if a request has two. */

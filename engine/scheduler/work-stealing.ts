@@ -4,7 +4,7 @@
 //       is the shortest path.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type Command, type Machine, missedStart, type TaskRecord } from '#machine'
+import { type Command, contentBytes, type Machine, missedStart, type TaskRecord } from '#machine'
 import { CallQueue, type PendingCall } from './call-queue.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import { WaitReports } from './wait-reports.ts'
@@ -85,7 +85,7 @@ export class WorkStealingSource {
     while (tasks.length < count && bytes < stealLimits.answerBytesMax) {
       const some = take(Math.min(count - tasks.length, stealLimits.tasksPerSizeCheck))
       if (some.length === 0) break
-      for (const task of some) bytes += task.definition.spec.length + itemBytes
+      for (const task of some) bytes += contentBytes(task) + itemBytes
       tasks.push(...some)
     }
     return tasks

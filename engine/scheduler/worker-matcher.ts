@@ -8,6 +8,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { taskView } from '#engine/shard/task-view'
 import {
   type Command,
+  contentBytes,
   levelsGained,
   missedStart,
   namespaceOf,
@@ -317,7 +318,7 @@ export class WorkerMatcher {
         }
         tasks.push(task)
         matching.tasksLeft -= 1
-        matching.bytesLeft -= task.definition.spec.length + itemBytes
+        matching.bytesLeft -= contentBytes(task) + itemBytes
       }
     }
     // Tasks past their start deadline stay in their wait list until MissedStarts expires them.

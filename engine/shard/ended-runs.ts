@@ -31,8 +31,9 @@ export class EndedRuns {
   }
 }
 
-/** An occurrence's key is `namespace/schedule@time`; that of its callback has a second `@`. */
+/** An occurrence's key is `namespace/schedule@time`. Its callbacks and children begin alike. */
 export function scheduleKeyOf(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
-  return at === -1 || taskKey.includes('@', at + 1) ? undefined : taskKey.slice(0, at)
+  if (at === -1 || taskKey.startsWith('c-', at + 1)) return undefined
+  return taskKey.includes('callback-', at) ? undefined : taskKey.slice(0, at)
 }

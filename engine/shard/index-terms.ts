@@ -4,6 +4,7 @@
 import { hash53 } from '#engine/kernel/hash'
 import {
   hasEnded,
+  isBlocked,
   type TaskDefinition,
   type TaskRecord,
   type TaskState,
@@ -11,7 +12,7 @@ import {
 } from '#machine'
 import { connectionOf, searchedPart } from './codec/spec-parts.ts'
 
-type IndexedPart = Pick<TaskRecord, 'state' | 'definition'>
+type IndexedPart = Pick<TaskRecord, 'state' | 'definition' | 'extra'>
 
 /** Pending tasks are found through the due index, running ones through their leases. */
 const indexedStates: ReadonlySet<string> = new Set(['RETRYING', ...terminalStates])
@@ -35,6 +36,12 @@ export const indexTermOf = {
   keyed: recurring('keyed'),
   /** The dead letters of a queue. */
   dead: recurring('dead'),
+  /** The children of a task, by its key; and those of them in two sets of states. */
+  children: recurring('children'),
+  unfinishedChildren: recurring('unfinished'),
+  unsuccessfulChildren: recurring('unsuccessful'),
+  /** The tasks that wait for others, and so are not in the due index at their own time. */
+  blocked: (namespace: string): number => cachedTerm(namespace, 'blocked', ''),
   /** Every task of a namespace (creation-index.ts). */
   created: (namespace: string): number => createdTerm(namespace, ''),
 } as const
@@ -55,6 +62,8 @@ export function termsOf(namespace: string, part: IndexedPart): number[] {
   const concurrencyKey = definition.extra?.concurrencyKey
   if (concurrencyKey !== undefined)
     terms.push(indexTermOf.concurrencyKey(namespace, concurrencyKey))
+  const link = part.extra?.family?.link
+  if (link !== undefined) terms.push(indexTermOf.children(namespace, link.parentKey))
   const { target, labels } = searchedPart(definition.spec)
   if (target !== '') terms.push(indexTermOf.target(namespace, target))
   for (const [name, value] of labels) terms.push(indexTermOf.label(namespace, name, value))
@@ -62,11 +71,18 @@ export function termsOf(namespace: string, part: IndexedPart): number[] {
 }
 
 /** The terms that a task gains and loses without a change of its definition. */
-export function stateTermsOf(namespace: string, { state, definition }: IndexedPart): number[] {
+export function stateTermsOf(namespace: string, part: IndexedPart): number[] {
+  const { state, definition } = part
   const { queue, extra } = definition
   const terms: number[] = []
   if (indexedStates.has(state)) terms.push(indexTermOf.state(namespace, state))
   if (state === 'FAILED') terms.push(indexTermOf.dead(namespace, queue))
+  if (isBlocked(part)) terms.push(indexTermOf.blocked(namespace))
+  const link = part.extra?.family?.link
+  if (link !== undefined && state !== 'COMPLETED') {
+    const kind = hasEnded(part) ? 'unsuccessfulChildren' : 'unfinishedChildren'
+    terms.push(indexTermOf[kind](namespace, link.parentKey))
+  }
   if (hasEnded({ state })) return terms
   if (extra?.concurrencyKey !== undefined) terms.push(indexTermOf.keyed(namespace, queue))
   addConnection(terms, namespace, definition)

@@ -2,7 +2,7 @@
 //   INDEX-1. A task's index entries are a pure function of its stored record.
 //   INDEX-2. Entries and record are written in one batch: a crash leaves both or neither.
 
-import { namespaceOf, type RecordChange } from '#machine'
+import { isBlocked, namespaceOf, type RecordChange } from '#machine'
 import type { IndexWriter } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 import { creationIndexFormat } from './creation-index.ts'
@@ -14,7 +14,9 @@ export function indexChange(index: IndexWriter, change: TaskChange, format: Stat
   const { key, stored, record } = change
   const isSame = stored !== undefined && record !== undefined && stored.number === record.number
   // Most changes affect only times and counts, and leave the terms as they are.
-  if (isSame && stored.state === record.state && stored.definition === record.definition) return
+  const isSameState =
+    isSame && stored.state === record.state && isBlocked(stored) === isBlocked(record)
+  if (isSameState && stored.definition === record.definition) return
   const isSameDefinition = isSame && stored.definition === record.definition
   const termsNow = isSameDefinition ? stateTermsOf : termsOf
   const namespace = namespaceOf(key)

@@ -9,17 +9,19 @@ import {
   type EndReason,
   type FailureKind,
   hasEnded,
+  hasFailedWaiting,
   idOf,
   type Lease,
-  type Reservation,
-  retentionMsOf,
+  retainedUntilMs,
   splitKey,
+  stateAt,
   type TaskRecord,
   timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
 import { toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
+import { parentToWire, progressToWire } from './family-output.ts'
 import { lastFailureKind, triggerSourceOf } from './task-view.ts'
 
 type Task = Output<'Task'>
@@ -31,12 +33,13 @@ const deadLetterReasons: Readonly<Partial<Record<EndReason, Task['deadLetterReas
   PERMANENT_ERROR: 'DEAD_LETTER_REASON_PERMANENT_ERROR',
   OUTCOME_UNKNOWN: 'DEAD_LETTER_REASON_OUTCOME_UNKNOWN',
   TARGET_DISABLED: 'DEAD_LETTER_REASON_TARGET_DISABLED',
+  DEPENDENCY_FAILED: 'DEAD_LETTER_REASON_DEPENDENCY_FAILED',
+  WAIT_TIMEOUT: 'DEAD_LETTER_REASON_WAIT_TIMEOUT',
 }
 
 /** The state at the shard's time: a waiting task whose time has come is READY. */
 export function visibleState(task: TaskRecord, clockMs: number): VisibleTaskState {
-  const waits = task.state === 'PENDING' || task.state === 'RETRYING'
-  return waits && task.nextAttemptAtMs <= clockMs ? 'READY' : task.state
+  return stateAt(task, clockMs)
 }
 
 export interface TaskView {
@@ -71,7 +74,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
-    dedupe: extra?.reservation === undefined ? null : dedupeToWire(extra.reservation),
+    dedupe: dedupeToWire(task),
     retention: toDuration(definition.retentionMs),
     callbacks: spec.callbacks.map((callback) => ({
       ...callback,
@@ -96,12 +99,16 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     missedCount: origin?.run?.missedCount ?? 0,
     firstMissedTime: toTimestamp(origin?.run?.firstMissedMs ?? 0),
     deadLetterReason: deadLetterReasons[task.endReason] ?? 'DEAD_LETTER_REASON_UNSPECIFIED',
-    result: last?.outcome === 'SUCCEEDED' ? resultToWire(last, view.full) : null,
-    expireTime: task.endedAtMs > 0 ? toTimestamp(task.endedAtMs + retentionMsOf(task)) : null,
+    result: last && task.state === 'COMPLETED' ? resultToWire(last, view.full) : null,
+    expireTime: task.endedAtMs > 0 ? toTimestamp(retainedUntilMs(task)) : null,
     shard: view.shard,
     snoozeCount: extra?.snoozeCount ?? 0,
     redriveCount: extra?.redriveCount ?? 0,
     lastStartTime: last === first ? null : toTimestamp(last?.startedAtMs ?? 0),
+    parent: parentToWire(task),
+    awaited: progressToWire(task, 'before'),
+    started: progressToWire(task, 'started'),
+    eventCount: extra?.collected?.events.length ?? 0,
   }
 }
 
@@ -111,17 +118,14 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
 }
 
 /** For a task that ended in a wait list, the error names what it waited for. */
-function lastErrorOf({
-  attempts,
-  extra,
-  state,
-  endedAtMs,
-}: TaskRecord): Output<'AttemptError'> | null {
+function lastErrorOf(task: TaskRecord): Output<'AttemptError'> | null {
+  const { attempts, extra, state, endedAtMs } = task
   const last = attempts.at(-1)
   const message = extra?.endNote ?? ''
   if (message !== '' && (state === 'FAILED' || state === 'EXPIRED')) {
     const nothing = { httpStatus: 0, errorType: '', attemptNumber: 0, stack: '' }
-    return { ...nothing, kind: 'FAILURE_KIND_CONNECT', message, time: toTimestamp(endedAtMs) }
+    const kind = hasFailedWaiting(task) ? 'FAILURE_KIND_DEPENDENCY' : 'FAILURE_KIND_CONNECT'
+    return { ...nothing, kind, message, time: toTimestamp(endedAtMs) }
   }
   const isError = last !== undefined && last.outcome !== 'SUCCEEDED' && last.outcome !== 'CANCELLED'
   return isError ? attemptError(last) : null
@@ -141,10 +145,18 @@ function targetToWire(target: Task['target'], showsHeaders: boolean): Task['targ
   return queue ? { ...target, queue: { ...queue, headers: {} } } : target
 }
 
-/** The payload to deliver. That of a callback is its event, unless a client replaced it. */
+/** The payload to deliver. A callback has its event and a digest its events, unless replaced. */
 export function payloadOf(task: TaskRecord, payload: Uint8Array, shard: number): Uint8Array {
-  const cause = task.extra?.cause
-  return cause === undefined || payload.length > 0 ? payload : eventPayload(task, cause, shard)
+  if (task.extra === undefined || payload.length > 0) return payload
+  const { cause, collected } = task.extra
+  if (collected !== undefined) return jsonArrayOf(collected.events)
+  return cause === undefined ? payload : eventPayload(task, cause, shard)
+}
+
+/** The items are not parsed, so numbers keep all their digits. */
+function jsonArrayOf(items: readonly Uint8Array[]): Uint8Array {
+  const parts = items.flatMap((item, at) => [Buffer.from(at === 0 ? '[' : ','), item])
+  return Buffer.concat([...parts, Buffer.from(']')])
 }
 
 export const etagOf = (version: number): string => `v${version}`
@@ -323,11 +335,14 @@ function eventMessage({ event, task }: CallbackCause): string {
 }
 
 /** The stored key begins with the queue, which the API omits. */
-function dedupeToWire({ key, windowMs, onConflict, maxWaitMs = 0 }: Reservation): Task['dedupe'] {
+function dedupeToWire({ extra }: TaskRecord): Task['dedupe'] {
+  if (extra?.reservation === undefined) return null
+  const { key, windowMs, onConflict, maxWaitMs = 0 } = extra.reservation
   return {
     key: key.slice(key.indexOf('\n') + 1),
     window: windowMs === 0 ? null : toDuration(windowMs),
     onConflict: `DEDUPE_CONFLICT_${onConflict}`,
     maxWait: maxWaitMs === 0 ? null : toDuration(maxWaitMs),
+    maxCount: extra.collected?.countMax ?? 0,
   }
 }

@@ -41,6 +41,18 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | retention after its end | {retentionMsMin} to {retentionMsMax} | {retentionMsDefault} |
 | attempts on record | the last {machine/limits#attemptsKeptMax} | |
 
+## Groups and digests
+
+| | limit |
+|---|---|
+| Children | {batchCountMax} in one call, {machine/limits#childrenMax} in one group |
+| Levels below the root | {machine/limits#familyDepthMax} |
+| Name of a child | {childNameBytesMax} |
+| Predecessors | {predecessorCountMax} of one child |
+| Predecessors of all children of a task | {machine/limits#edgesPerParentMax} |
+| Timeout of a wait | {groupTimeoutMsMin} to {groupTimeoutMsMax}; a child that is due later is refused |
+| Digest | {machine/limits#collectedEventsMax} events and {machine/limits#collectedBytesMax} |
+
 ## Retries
 
 | what | limit | default |

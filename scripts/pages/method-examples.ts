@@ -29,6 +29,7 @@ const ids: Readonly<Record<string, string>> = {
 
 const url = 'https://example.com/hook'
 const target = { webhook: { url } }
+const child = { name: 'customer-7', task: { target } }
 const location = '/mnt/backups/schedd'
 const spec = { cron: ['0 9 * * 1-5'], timeZone: 'Europe/Berlin' }
 const report = { leaseToken: '4711' }
@@ -41,6 +42,8 @@ const node = 'node4.example.com'
 const requests: Readonly<Record<string, object | string>> = {
   CreateTask: { task: { taskId: 'order-1', delay: '1h', target, payloadJson: { order: 1 } } },
   BatchCreateTasks: { tasks: [{ target, delay: '1h' }] },
+  CreateGroup: { task: { taskId: 'billing-1', target }, children: [child], leaveOpen: true },
+  AddChildren: { children: [child], seal: true },
   BatchGetTasks: { taskIds: ['order-1', 'order-2'] },
   ListTasks: 'filter.states=TASK_STATE_FAILED&pageSize=20',
   CountTasks: 'filter.queues=mail',
@@ -73,6 +76,7 @@ const requests: Readonly<Record<string, object | string>> = {
   SnoozeTask: { report, snoozed: { delay: '10m' } },
   HeartbeatTask: { report },
   ReleaseTask: { report },
+  ListAwaitedTasks: { report, states: ['TASK_STATE_FAILED'] },
 
   CreateApiKey: { apiKey: { description: 'shop backend', grants } },
   UpdateApiKey: { apiKey: { grants }, updateMask: 'grants' },

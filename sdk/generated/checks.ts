@@ -134,8 +134,9 @@ export const checkRetryInput: Check = shape<RetryInput>({
 export const checkDedupeInput: Check = shape<DedupeInput>({
   key: text,
   windowMs: elsewhere,
-  onConflict: oneOf('REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'),
+  onConflict: oneOf('REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE', 'COLLECT'),
   maxWaitMs: elsewhere,
+  maxCount: whole,
 })
 
 export const checkJitterInput: Check = shape<JitterInput>({

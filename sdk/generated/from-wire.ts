@@ -45,6 +45,7 @@ import type {
   ForecastLimit,
   ForecastPeak,
   ForecastSource,
+  GroupProgress,
   History,
   HistoryCounts,
   HistoryStep,
@@ -68,6 +69,7 @@ import type {
   NotificationRule,
   OperationFailure,
   PagerDutyChannel,
+  ParentLink,
   PausedSchedulesCondition,
   PausePolicy,
   Problem,
@@ -209,6 +211,7 @@ export function dedupeOf(wire: MessageOutputs['Dedupe']): Dedupe {
     windowMs: msOf(wire.window),
     onConflict: optionalName('DEDUPE_CONFLICT_', wire.onConflict) ?? 'REJECT',
     maxWaitMs: msOf(wire.maxWait),
+    maxCount: wire.maxCount,
   }
 }
 
@@ -285,6 +288,28 @@ export function taskResultOf(wire: MessageOutputs['TaskResult']): TaskResult {
   }
 }
 
+export function parentLinkOf(wire: MessageOutputs['ParentLink']): ParentLink {
+  return {
+    taskId: wire.taskId,
+    name: wire.name,
+    after: wire.after,
+    startedByParent: wire.startedByParent,
+  }
+}
+
+export function groupProgressOf(wire: MessageOutputs['GroupProgress']): GroupProgress {
+  return {
+    totalCount: wire.totalCount,
+    unfinishedCount: wire.unfinishedCount,
+    completedCount: wire.completedCount,
+    failedCount: wire.failedCount,
+    cancelledCount: wire.cancelledCount,
+    sealed: wire.sealed,
+    toleratedFailures: wire.toleratedFailures,
+    deadlineTime: dateOf(wire.deadlineTime),
+  }
+}
+
 export function taskOf(wire: MessageOutputs['Task']): Task {
   const target = targetOf(wire.target ?? unset('Target'))
   return {
@@ -339,6 +364,10 @@ export function taskOf(wire: MessageOutputs['Task']): Task {
     snoozeCount: wire.snoozeCount,
     redriveCount: wire.redriveCount,
     lastStartTime: dateOf(wire.lastStartTime),
+    parent: wire.parent ? parentLinkOf(wire.parent) : undefined,
+    awaited: wire.awaited ? groupProgressOf(wire.awaited) : undefined,
+    started: wire.started ? groupProgressOf(wire.started) : undefined,
+    eventCount: wire.eventCount,
   }
 }
 

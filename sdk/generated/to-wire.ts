@@ -235,6 +235,7 @@ export function dedupeToWire(input: DedupeInput, at: string): MessageInputs['Ded
     window: wireDuration(input.windowMs, `${at}.windowMs`),
     onConflict: wireEnum('DEDUPE_CONFLICT_', input.onConflict ?? 'REJECT'),
     maxWait: wireDuration(input.maxWaitMs, `${at}.maxWaitMs`),
+    maxCount: input.maxCount ?? 0,
   }
 }
 
@@ -614,6 +615,7 @@ export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskF
     minAttemptCount: input.attemptCountMin ?? 0,
     overdueBy: wireDuration(input.overdueByMs, 'overdueByMs'),
     causeId: input.causeId ?? '',
+    parentId: input.parentId ?? '',
   }
 }
 

@@ -234,6 +234,11 @@ export interface DedupeInput {
    * unlimited. 1 second to 30 days.
    */
   readonly maxWaitMs?: number
+  /**
+   * With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
+   * time.
+   */
+  readonly maxCount?: number
 }
 
 /**
@@ -767,6 +772,8 @@ export interface TaskFilterOptions {
   readonly overdueByMs?: number
   /** The `causeId` of a FailureGroup. */
   readonly causeId?: string
+  /** The children of this task. */
+  readonly parentId?: string
 }
 
 /**
@@ -1355,6 +1362,11 @@ export interface Dedupe {
    * unlimited. 1 second to 30 days.
    */
   readonly maxWaitMs: number | undefined
+  /**
+   * With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
+   * time.
+   */
+  readonly maxCount: number
 }
 
 /** A message about the outcome of a task or a schedule, delivered as a task of its own. */
@@ -1451,6 +1463,43 @@ export interface TaskResult {
   readonly attemptNumber: number
   /** When. */
   readonly time: Date | undefined
+}
+
+/** A child's place in its group. */
+export interface ParentLink {
+  /** The parent. */
+  readonly taskId: string
+  /** The child's name among its siblings. */
+  readonly name: string
+  /** The siblings that it runs after. */
+  readonly after: readonly string[]
+  /**
+   * An attempt of the parent started it: it counts in the parent's `started`, not in `awaited`.
+   */
+  readonly startedByParent: boolean
+}
+
+/** How far the tasks are that another one waits for. The counts change without a new `etag`. */
+export interface GroupProgress {
+  /** All of them. */
+  readonly totalCount: number
+  /** Those that are not terminal. */
+  readonly unfinishedCount: number
+  /** Those that are COMPLETED. */
+  readonly completedCount: number
+  /** Those that are FAILED. */
+  readonly failedCount: number
+  /** Those that are CANCELLED or EXPIRED. */
+  readonly cancelledCount: number
+  /** No more can be added. */
+  readonly sealed: boolean
+  /** As in GroupPolicy. */
+  readonly toleratedFailures: number
+  /**
+   * When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
+   * then.
+   */
+  readonly deadlineTime: Date | undefined
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -1560,7 +1609,7 @@ export interface Task extends Target {
   readonly updateTime: Date | undefined
   /**
    * PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has been
-   * due.
+   * due. Unset while it waits for other tasks.
    */
   readonly nextAttemptTime: Date | undefined
   /**
@@ -1611,6 +1660,16 @@ export interface Task extends Target {
    * When the last attempt that has ended was sent. Unset if that is the first: see `startTime`.
    */
   readonly lastStartTime: Date | undefined
+  /** Of a child: its place in its group. */
+  readonly parent: ParentLink | undefined
+  /**
+   * The tasks that come before its run: its predecessors if it has any, otherwise its children.
+   */
+  readonly awaited: GroupProgress | undefined
+  /** The children that its own attempts have started, and that come before its end. */
+  readonly started: GroupProgress | undefined
+  /** Of a digest: how many events its payload lists. */
+  readonly eventCount: number
 }
 
 /** One try to deliver, as it is kept. */
@@ -2935,6 +2994,8 @@ export type FailureKind =
   | 'CONFIGURATION'
   /** The target was disabled by an earlier response. */
   | 'TARGET_DISABLED'
+  /** Tasks that it waited for failed, or were not over in time. No attempt fails in this way. */
+  | 'DEPENDENCY'
 
 /** What follows an attempt. */
 export type RetryAction =
@@ -2971,6 +3032,13 @@ export type DedupeConflict =
    * the last one is always delivered.
    */
   | 'DEBOUNCE'
+  /**
+   * A digest: the payload, which has to be JSON, is appended to the existing task with the same
+   * target, whose payload is a JSON array. The first event sets the time and all other options. If
+   * the run has begun, or the task has 1000 events or 256 KiB, the event begins the next digest.
+   * Needs `delay` or `scheduleTime`, and no `window`.
+   */
+  | 'COLLECT'
 
 /** How the offset in a jitter window is chosen. */
 export type JitterMode =
@@ -3122,7 +3190,7 @@ export type DeadLetterOverflow =
  * terminal: nothing changes them, but that a FAILED task can be redriven.
  */
 export type TaskState =
-  /** Its time has not come. */
+  /** Its time has not come, or it waits for other tasks. */
   | 'PENDING'
   /** Due; waits for capacity, its turn, or a worker. See `blockedBy`. */
   | 'READY'
@@ -3174,6 +3242,10 @@ export type DeadLetterReason =
   | 'LEASE_LOST'
   /** The outcome was lost and the task may run at most once. */
   | 'OUTCOME_UNKNOWN'
+  /** More of the tasks that it waited for did not succeed than it tolerates. */
+  | 'DEPENDENCY_FAILED'
+  /** The tasks that it waited for were not over by its deadline. */
+  | 'WAIT_TIMEOUT'
 
 /** Why an occurrence did not run. */
 export type SkipReason =
@@ -3268,6 +3340,12 @@ export type EndReason =
   | 'LEASE_LOST'
   /** Its schedule was deleted with its tasks (CANCELLED). */
   | 'SCHEDULE_DELETED'
+  /** More of the tasks that it waited for did not succeed than it tolerates (FAILED). */
+  | 'DEPENDENCY_FAILED'
+  /** The tasks that it waited for were not over by its deadline (FAILED). */
+  | 'WAIT_TIMEOUT'
+  /** Its parent, or a task above that, was cancelled (CANCELLED). */
+  | 'PARENT_CANCELLED'
 
 /** What a READY task waits for. */
 export type BlockReason =

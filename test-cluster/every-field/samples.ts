@@ -29,6 +29,9 @@ const valid: Readonly<Record<string, Json | null>> = {
   'Task.contentType': 'text/x-sample',
   'TaskTemplate.contentType': 'text/x-sample',
   'Task.delay': '7200s',
+  // A digest does not read back as it was sent. The conformance suite sends one from each client.
+  'Dedupe.onConflict': 'DEDUPE_CONFLICT_DEBOUNCE',
+  'Dedupe.maxCount': null,
   'WebhookTarget.url': 'http://{host}/{tag}',
   'WebhookTarget.method': 'HTTP_METHOD_PUT',
   'WebhookTarget.signingSecret': 'signer',

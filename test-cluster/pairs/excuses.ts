@@ -31,6 +31,10 @@ export const excuses: readonly (readonly [reason: string, names: readonly string
     'It orders the tasks of a queue, and a case has one schedule: the cases of tasks have it.',
     ['TaskTemplate.priority', 'TaskTemplate.fairness'],
   ],
+  [
+    'It makes one task of many: testkit/digests.test.ts and the simulation have it.',
+    ['DEDUPE_CONFLICT_COLLECT', 'Dedupe.maxCount'],
+  ],
   ['It is the event "pause", at the creation.', ['Schedule.initialPauseReason']],
   ['Their values name outcomes, and are no options.', ['FailureKind', 'TaskState']],
 ]

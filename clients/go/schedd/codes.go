@@ -37,6 +37,7 @@ const (
 	ErrTaskInFlight        Code = "TASK_IN_FLIGHT"
 	ErrTaskDelivered       Code = "TASK_DELIVERED"
 	ErrDedupeKeyHeld       Code = "DEDUPE_KEY_HELD"
+	ErrGroupRefused        Code = "GROUP_REFUSED"
 	ErrVersionMismatch     Code = "VERSION_MISMATCH"
 	ErrRequestReused       Code = "REQUEST_REUSED"
 	ErrStaleLease          Code = "STALE_LEASE"

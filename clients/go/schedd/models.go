@@ -87,7 +87,7 @@ type Task struct {
 	// When it last changed.
 	UpdateTime time.Time
 	// PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has
-	// been due.
+	// been due. Unset while it waits for other tasks.
 	NextAttemptTime time.Time
 	// Attempts that were started, the one in flight included; snoozed and released ones are not
 	// counted.
@@ -131,6 +131,14 @@ type Task struct {
 	RedriveCount int
 	// When the last attempt that has ended was sent. Unset if that is the first: see StartTime.
 	LastStartTime time.Time
+	// Of a child: its place in its group.
+	Parent *ParentLink
+	// The tasks that come before its run: its predecessors if it has any, otherwise its children.
+	Awaited *GroupProgress
+	// The children that its own attempts have started, and that come before its end.
+	Started *GroupProgress
+	// Of a digest: how many events its payload lists.
+	EventCount int
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`
 }
@@ -354,6 +362,8 @@ const (
 	FailureConfiguration FailureKind = "FAILURE_KIND_CONFIGURATION"
 	// The target was disabled by an earlier response.
 	FailureTargetDisabled FailureKind = "FAILURE_KIND_TARGET_DISABLED"
+	// Tasks that it waited for failed, or were not over in time. No attempt fails in this way.
+	FailureDependency FailureKind = "FAILURE_KIND_DEPENDENCY"
 )
 
 // RetryAction says what follows an attempt. Empty: RETRY.
@@ -402,6 +412,9 @@ type Dedupe struct {
 	// With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
 	// unlimited. 1 second to 30 days.
 	MaxWait time.Duration
+	// With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
+	// time.
+	MaxCount int
 }
 
 // DedupeConflict says what happens when the dedupe key is held already. Empty: REJECT.
@@ -419,6 +432,11 @@ const (
 	// run has begun, the new definition becomes a task of its own, and no retry of the old one
 	// follows: the last one is always delivered.
 	DedupeDebounce DedupeConflict = "DEDUPE_CONFLICT_DEBOUNCE"
+	// A digest: the payload, which has to be JSON, is appended to the existing task with the same
+	// target, whose payload is a JSON array. The first event sets the time and all other options.
+	// If the run has begun, or the task has 1000 events or 256 KiB, the event begins the next
+	// digest. Needs `delay` or `schedule_time`, and no `window`.
+	DedupeCollect DedupeConflict = "DEDUPE_CONFLICT_COLLECT"
 )
 
 // Jitter says how an occurrence or a task is moved within a window, to spread what is due at
@@ -514,7 +532,7 @@ const (
 type TaskState string
 
 const (
-	// Its time has not come.
+	// Its time has not come, or it waits for other tasks.
 	TaskPending TaskState = "TASK_STATE_PENDING"
 	// Due; waits for capacity, its turn, or a worker. See `blocked_by`.
 	TaskReady TaskState = "TASK_STATE_READY"
@@ -609,6 +627,12 @@ const (
 	EndReasonLeaseLost = "END_REASON_LEASE_LOST"
 	// Its schedule was deleted with its tasks (CANCELLED).
 	EndReasonScheduleDeleted = "END_REASON_SCHEDULE_DELETED"
+	// More of the tasks that it waited for did not succeed than it tolerates (FAILED).
+	EndReasonDependencyFailed = "END_REASON_DEPENDENCY_FAILED"
+	// The tasks that it waited for were not over by its deadline (FAILED).
+	EndReasonWaitTimeout = "END_REASON_WAIT_TIMEOUT"
+	// Its parent, or a task above that, was cancelled (CANCELLED).
+	EndReasonParentCancelled = "END_REASON_PARENT_CANCELLED"
 )
 
 // TriggerSource is the origin of the task. Empty: not set.
@@ -669,6 +693,10 @@ const (
 	DeadLetterReasonLeaseLost = "DEAD_LETTER_REASON_LEASE_LOST"
 	// The outcome was lost and the task may run at most once.
 	DeadLetterReasonOutcomeUnknown = "DEAD_LETTER_REASON_OUTCOME_UNKNOWN"
+	// More of the tasks that it waited for did not succeed than it tolerates.
+	DeadLetterReasonDependencyFailed = "DEAD_LETTER_REASON_DEPENDENCY_FAILED"
+	// The tasks that it waited for were not over by its deadline.
+	DeadLetterReasonWaitTimeout = "DEAD_LETTER_REASON_WAIT_TIMEOUT"
 )
 
 // BlockReason says what a READY task waits for. Empty: nothing known.
@@ -732,6 +760,40 @@ type Result struct {
 	AttemptNumber int
 	// When.
 	Time time.Time
+}
+
+// ParentLink is a child's place in its group.
+type ParentLink struct {
+	// The parent.
+	TaskID string `api:"taskId"`
+	// The child's name among its siblings.
+	Name string
+	// The siblings that it runs after.
+	After []string
+	// An attempt of the parent started it: it counts in the parent's `started`, not in `awaited`.
+	StartedByParent bool
+}
+
+// GroupProgress says how far the tasks are that another one waits for. The counts change
+// without a new `etag`.
+type GroupProgress struct {
+	// All of them.
+	TotalCount int
+	// Those that are not terminal.
+	UnfinishedCount int
+	// Those that are COMPLETED.
+	CompletedCount int
+	// Those that are FAILED.
+	FailedCount int
+	// Those that are CANCELLED or EXPIRED.
+	CancelledCount int
+	// No more can be added.
+	Sealed bool
+	// As in GroupPolicy.
+	ToleratedFailures int
+	// When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
+	// then.
+	DeadlineTime time.Time
 }
 
 // Attempt is one try to deliver, as it is kept.
@@ -1376,6 +1438,8 @@ type TaskFilter struct {
 	OverdueBy time.Duration
 	// The CauseID of a FailureGroup.
 	CauseID string `api:"causeId"`
+	// The children of this task.
+	ParentID string `api:"parentId"`
 }
 
 // TimeRange is a range of time, half open.

@@ -17,6 +17,9 @@ export function namespacesIn(path: string, request: object): ReadonlySet<string>
     // The batch's namespace is only a default for its tasks.
     const { namespace, tasks } = request as MessageOutputs['BatchCreateTasksRequest']
     for (const task of tasks) found.add(task.namespace || namespace || defaultNamespace)
+  } else if (path === 'TaskService/CreateGroup') {
+    // Children are in the namespace of their parent.
+    found.add((request as MessageOutputs['CreateGroupRequest']).task?.namespace || defaultNamespace)
   } else collect(request as Message, defaultNamespace, found)
   return found.size === 0 ? found.add(defaultNamespace) : found
 }

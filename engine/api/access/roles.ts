@@ -58,6 +58,7 @@ const anybody = { role: undefined, of: 'cluster' } as const
 const methods: Readonly<Record<string, MethodRule>> = {
   'TaskService/GetTaskResult': { role: 'ROLE_EDITOR', of: 'namespace' },
   'TaskService/GetTaskLog': { role: 'ROLE_EDITOR', of: 'namespace' },
+  'WorkerService/ListAwaitedTasks': { role: 'ROLE_WORKER', of: 'namespace' },
   // It asks for more if it has to write a queue.
   'ConfigService/DeclareApplication': { role: 'ROLE_EDITOR', of: 'namespace' },
   'ConfigService/ExportResources': { role: 'ROLE_EDITOR', of: 'namespace' },

@@ -7,6 +7,7 @@ import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import type { Command } from '#machine'
 import { apiLimits } from '#proto'
 import type { ShardContext } from '../request/context.ts'
+import { groupRefusal } from '../request/group-refusals.ts'
 import { deadlineOf, writeOf } from '../request/shard-calls.ts'
 import type { OperationStep, PageOptions, PageResult } from './operation-runner.ts'
 
@@ -173,7 +174,10 @@ export async function changeRecords<R>(
     if (outcome.ok && !outcome.repeated) tally.succeeded += 1
     else if (outcome.ok || harmless.includes(outcome.code)) tally.unchanged += 1
     else if (outcome.code === 'VERSION_MISMATCH') conflicts.push(key)
-    else tally.failures.push(failureOf(key, `it was refused: ${outcome.code}`))
+    else
+      tally.failures.push(
+        failureOf(key, groupRefusal(outcome, key)?.message ?? `it was refused: ${outcome.code}`),
+      )
   }
   return conflicts
 }

@@ -10,6 +10,7 @@ import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { visibleState } from '#engine/shard/task-output'
 import {
   idOf,
+  isBlocked,
   joinKey,
   lifeOf,
   occurrenceKey,
@@ -193,6 +194,13 @@ async function blockingRuns(
         `run ${id} is due, but no worker with the handler ${handler} has taken it; until it is ` +
         `over ${fate}: "schedctl task explain ${id}" says why it waits`
       return [finding('RUN_NOT_TAKEN', message, task.nextAttemptAtMs)]
+    }
+    if (task !== undefined && isBlocked(task)) {
+      const id = idOf(task.key)
+      const message =
+        `run ${id} waits for the children that it has started; until they are over ${fate}: ` +
+        `"schedctl task explain ${id}" names them`
+      return [finding('RUN_AWAITS_TASKS', message, 0)]
     }
     if (task?.state !== 'RETRYING') return []
     const { attemptCount, nextAttemptAtMs } = task

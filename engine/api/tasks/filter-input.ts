@@ -50,6 +50,7 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   const selector = parseSelector(v, at('label_selector'), wire.labelSelector)
   if (selector.length > 0) set('labels', selector)
   set('scheduleId', wire.scheduleId || undefined)
+  set('parentId', wire.parentId || undefined)
   set('idPrefix', wire.taskIdPrefix || undefined)
   checkTargetFilter(within(given, 'target'), wire.target)
   set('target', wire.target || undefined)

@@ -7,7 +7,7 @@ import { isTakenForHost } from '#engine/shard/query/task-plan'
 import { namePatterns } from '#proto'
 import { suffices } from '../access/roles.ts'
 import type { CallContext, ServiceContext } from '../request/context.ts'
-import { assertInForce, onEveryShard } from '../request/shard-calls.ts'
+import { assertInForce, locate, onEveryShard, readShard } from '../request/shard-calls.ts'
 
 /** The namespace `-` means all of them. */
 export async function resolveFilter(
@@ -17,6 +17,7 @@ export async function resolveFilter(
   call: CallContext,
 ): Promise<TaskFilter> {
   if (filter.causeId !== undefined) assertInForce(context, 'failureCauses', 'filter.cause_id')
+  const parentNumber = await parentNumberOf(context, namespace, filter, call)
   // An older leader would ignore both flags, and an operation would cover only some shards.
   if (!context.router.allows('failureCauses')) return filter
   // Whoever can search a response can read it, letter by letter.
@@ -24,9 +25,22 @@ export async function resolveFilter(
   const seeksHandler = await isHandler(context, namespace, filter, call)
   return {
     ...filter,
+    ...(parentNumber !== undefined && { parentNumber }),
     ...(searchesResponse && { searchesResponse }),
     ...(seeksHandler && { seeksHandler }),
   }
+}
+
+async function parentNumberOf(
+  context: ServiceContext,
+  namespace: string,
+  { parentId }: TaskFilter,
+  call: CallContext,
+): Promise<number | undefined> {
+  if (parentId === undefined) return undefined
+  assertInForce(context, 'groups', 'filter.parent_id')
+  const { shard, key } = locate(context, namespace, parentId)
+  return (await readShard(context, shard, { tasks: [key] }, call)).tasks[0]?.number
 }
 
 function readsResults({ caller }: CallContext, namespace: string): boolean {

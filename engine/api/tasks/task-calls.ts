@@ -10,6 +10,7 @@ import { etagOf, executorName, inFlightToWire, taskToWire } from '#engine/shard/
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits, statusObject, wholeMessage } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
+import { groupRefusal } from '../request/group-refusals.ts'
 import {
   type Accepted,
   commandBytes,
@@ -98,11 +99,20 @@ export async function writeTask(
   command: Command,
   call: CallContext,
 ): Promise<WrittenTask> {
-  const specBytes = 'definition' in command ? (command.definition?.spec.length ?? 0) : 0
   const returned = command.type === 'DeleteTask' ? [] : [name.key]
-  const write = writeOf([command], commandBytes + specBytes, returned)
+  const write = writeOf([command], bytesOfCommand(command), returned)
   const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
   return writtenAt(answer, 0, name)
+}
+
+export function bytesOfCommand(command: Command): number {
+  let bytes = commandBytes + ('definition' in command ? (command.definition?.spec.length ?? 0) : 0)
+  if (command.type === 'CollectEvent') bytes += command.event.length
+  if (!('children' in command)) return bytes
+  for (const { key, name, definition, after } of command.children) {
+    bytes += commandBytes + key.length * (1 + after.length) + name.length + definition.spec.length
+  }
+  return bytes
 }
 
 export function writtenAt(answer: WriteAnswer, at: number, { key, shard }: Located): WrittenTask {
@@ -125,7 +135,7 @@ export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean):
 export function accepted(outcome: Outcome | undefined, key: string): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
-  throw refused(outcome, key)
+  throw groupRefusal(outcome, key) ?? refused(outcome, key)
 }
 
 const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
@@ -137,6 +147,7 @@ const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   TASK_NOT_ENDED: 'has not ended; use force to cancel it first',
   TASK_NOT_FAILED: 'is not FAILED: only a dead letter can be retried',
   TASK_IN_FLIGHT: 'has an attempt under way; wait for its end',
+  STALE_LEASE: 'has no attempt under this lease_token any more; stop working on it',
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }
 

@@ -21,6 +21,7 @@ import {
   countedAttempts,
   dueAtMs,
   idOf,
+  isBlocked,
   isSnoozed,
   namespaceOf,
   noSession,
@@ -114,6 +115,11 @@ function created(task: TaskRecord): Explanation {
     const message = `it was created as the ${cause.event} callback of task ${cause.task.key}`
     return finding('CREATED', message, createdAtMs)
   }
+  const link = extra?.family?.link
+  if (link !== undefined) {
+    const message = `it was made as the child ${link.name} of task ${idOf(link.parentKey)}`
+    return finding('CREATED', message, createdAtMs)
+  }
   const by = origin === undefined ? 'by a client' : `by schedule ${origin.scheduleKey}`
   return finding('CREATED', `it was made ${by}`, createdAtMs)
 }
@@ -127,6 +133,8 @@ function attempted(attempt: AttemptRecord): Explanation {
 }
 
 function awaited(task: TaskRecord, moment: Moment): Explanation[] {
+  // group-explain.ts says for whom.
+  if (isBlocked(task)) return paused(moment.pause)
   const state = visibleState(task, moment.clockMs)
   switch (state) {
     case 'PENDING':
@@ -145,6 +153,12 @@ function awaited(task: TaskRecord, moment: Moment): Explanation[] {
 
 function pending(task: TaskRecord): Explanation {
   const { definition, nextAttemptAtMs } = task
+  const collected = task.extra?.collected
+  if (collected !== undefined) {
+    const full = collected.countMax === 0 ? '' : `, or until it has ${collected.countMax}`
+    const message = `it collects events until then${full}; so far ${collected.events.length}`
+    return finding('NOT_DUE', message, nextAttemptAtMs)
+  }
   const spread = nextAttemptAtMs - definition.fireAtMs
   const jitter =
     spread > 0 ? `, ${spread} ms after its time for its place in its jitter window` : ''
@@ -329,7 +343,10 @@ function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
   const age = spanWords(task.definition.retry.maxAgeMs)
   const reason = task.extra?.endNote || (asked ? `${asked} would end after its age of ${age}` : '')
   const why = reason === '' ? '' : `: ${reason}`
-  const kept = state === 'FAILED' ? '; it is a dead letter and can be redriven' : ''
+  const kept =
+    state === 'FAILED' && task.endReason !== 'DEPENDENCY_FAILED'
+      ? '; it is a dead letter and can be redriven'
+      : ''
   const stops = task.lease ? '; its handler is still stopping, and keeps its place until then' : ''
   return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}${stops}`, task.endedAtMs)
 }

@@ -6,7 +6,7 @@ import { hash53 } from '#engine/kernel/hash'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { WireJitter, WireTask } from '#engine/kernel/wire-types'
-import { type Fairness, joinKey, type Reservation } from '#machine'
+import { type Fairness, joinKey, limits, type Reservation } from '#machine'
 import { apiLimits } from '#proto'
 import { checkDuration, checkText } from '../request/policy-input.ts'
 import type { InputContext } from '../request/validate.ts'
@@ -17,6 +17,7 @@ const conflicts: Readonly<Record<string, Reservation['onConflict']>> = {
   DEDUPE_CONFLICT_RETURN_EXISTING: 'RETURN_EXISTING',
   DEDUPE_CONFLICT_REPLACE: 'REPLACE',
   DEDUPE_CONFLICT_DEBOUNCE: 'DEBOUNCE',
+  DEDUPE_CONFLICT_COLLECT: 'COLLECT',
 }
 
 const dedupeRange = { min: apiLimits.dedupeWindowMsMin, max: apiLimits.dedupeWindowMsMax }
@@ -46,7 +47,7 @@ export function reservationOf(
   checkDuration({ v, field: `${path}dedupe.window` }, dedupe.window, dedupeRange)
   const onConflict = conflicts[dedupe.onConflict ?? 'DEDUPE_CONFLICT_UNSPECIFIED']
   if (onConflict === undefined) {
-    const known = 'REJECT, RETURN_EXISTING, REPLACE, DEBOUNCE'
+    const known = 'REJECT, RETURN_EXISTING, REPLACE, DEBOUNCE, COLLECT'
     v.add(`${path}dedupe.on_conflict`, `${dedupe.onConflict} is unknown: use ${known}`)
   }
   const isDebounced = onConflict === 'DEBOUNCE'
@@ -54,12 +55,41 @@ export function reservationOf(
     v.add(`${path}dedupe.max_wait`, 'applies only to DEBOUNCE, where edits postpone the task')
   }
   checkDuration({ v, field: `${path}dedupe.max_wait` }, dedupe.maxWait, dedupeRange)
+  checkCollecting(v, `${path}dedupe.`, dedupe)
+  // An event must not join a digest that goes elsewhere, nor be replaced by a task of another kind.
+  const collected = onConflict === 'COLLECT' ? `+${digestOf(addressOf(task)).slice(0, 26)}` : ''
   const reservation = {
-    key: `${joinKey(namespace, task.queue || defaultQueue)}${ordered}\n${key}`,
+    key: `${joinKey(namespace, task.queue || defaultQueue)}${ordered}${collected}\n${key}`,
     windowMs: durationMs(dedupe.window) ?? 0,
     onConflict: onConflict ?? 'REJECT',
   }
   return isDebounced ? { ...reservation, maxWaitMs: durationMs(dedupe.maxWait) ?? 0 } : reservation
+}
+
+function checkCollecting(
+  v: Violations,
+  path: string,
+  dedupe: NonNullable<WireTask['dedupe']>,
+): void {
+  const { maxCount = 0, onConflict, window } = dedupe
+  if (onConflict !== 'DEDUPE_CONFLICT_COLLECT') {
+    if (maxCount !== 0) v.add(`${path}max_count`, 'applies only to COLLECT')
+    return
+  }
+  if (window) v.add(`${path}window`, 'does not apply to COLLECT: delay says how long to collect')
+  if (maxCount < 0 || maxCount > limits.collectedEventsMax) {
+    v.add(`${path}max_count`, `must be 1 to ${limits.collectedEventsMax}, or 0 for none`)
+  }
+}
+
+/** Where a task goes, whatever its headers. */
+function addressOf({ target }: WireTask): string {
+  const { webhook, worker, queue } = target ?? {}
+  const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue ?? {}
+  const topic =
+    rabbitmq?.exchange ?? nats?.subject ?? redisStream?.key ?? kafka?.topic ?? sqs?.queueUrl
+  const route = rabbitmq?.routingKey ?? kafka?.key ?? sqs?.messageGroupId
+  return JSON.stringify([webhook?.url, worker?.handler, connection, topic, route])
 }
 
 /** The task's offset in its jitter window, in milliseconds. */

@@ -3,6 +3,7 @@
 import { type Handlers, serve } from '../request/methods.ts'
 import { deadLetterMethods } from './dead-letter-service.ts'
 import { failureMethods } from './failure-counts.ts'
+import { groupMethods } from './group-service.ts'
 import { receiverMethods } from './receiver-list.ts'
 import { taskActionMethods } from './task-actions.ts'
 import { taskListMethods } from './task-list.ts'
@@ -17,7 +18,7 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
   const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
   const tables = [taskWriteMethods, taskActionMethods, taskReadMethods, taskListMethods]
   return {
-    ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods),
+    ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
     ...serve('OperationService', context, bulkTaskMethods),

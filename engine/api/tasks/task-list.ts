@@ -7,7 +7,7 @@ import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ListRequest } from '#engine/scheduler/local-shard'
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import { taskToWire } from '#engine/shard/task-output'
-import { apiLimits } from '#proto'
+import { apiLimits, shardOf } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
@@ -148,6 +148,12 @@ async function listByShard(
     if (shard > count) {
       at += 1
       shard = 1
+      continue
+    }
+    const { parentId } = query.filter
+    // Children are on their parent's shard.
+    if (parentId !== undefined && shard !== shardOf(namespace, parentId, count)) {
+      shard += 1
       continue
     }
     if (tasks.length >= size || scanned >= scanPerPageMax || bytes >= apiLimits.pageBytesMax) {

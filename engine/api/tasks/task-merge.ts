@@ -3,6 +3,7 @@
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { camelCase } from '#proto'
 import { isSet, maskPaths, mergeMasked } from '../request/field-mask.ts'
@@ -29,6 +30,11 @@ export function mergeTask(
   if (isSet(merged.delay) && !named.has('scheduleTime')) merged = { ...merged, scheduleTime: null }
   if (before.extra?.orderingKey !== undefined && (merged.queue || defaultQueue) !== before.queue) {
     v.add('task.queue', 'can not be changed: the order of its ordering key is that of its queue')
+  }
+  if (current.eventCount) {
+    if (named.has('payload')) v.add('task.payload', 'of a digest is its events, and can not change')
+    // Stored as they are now, they would hide those that are still to come.
+    merged = { ...merged, payload: decodeSpec(before.spec).payload }
   }
   v.check()
   // A field that is named but unset reverts to the queue's value, as at creation.

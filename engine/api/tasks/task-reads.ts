@@ -16,6 +16,7 @@ import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
 import { filterOf } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
+import { explainWait } from './group-explain.ts'
 import {
   failedItem,
   foundToWire,
@@ -127,6 +128,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const workers = read.hold?.reason === 'NO_WORKER' ? await context.workers() : []
     const pause = pauseOf(context, read.task)
     const explanations = explain(read.task, { ...read, pause, workers })
+    explanations.push(...(await explainWait(context, read, call)))
     return { task: withBlockReason(context, read, false), explanations }
   },
 

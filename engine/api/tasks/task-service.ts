@@ -1,54 +1,39 @@
 // TaskService methods that define tasks: CreateTask, BatchCreateTasks and UpdateTask.
-// Each validates, writes at the shard's leader and encodes the reply. Task ids are generated here.
+// Each validates, writes at the shard's leader and encodes the reply.
 
 import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
-import { drawHex, type RandomInt } from '#base/prng'
-import { defaultNamespace } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/local-shard'
 import { payloadLengthOf } from '#engine/shard/codec/spec-parts'
 import { taskToWire } from '#engine/shard/task-output'
 import {
-  type Command,
-  type DedupeConflict,
   hasEnded,
   idOf,
   initialTask,
   isWaiting,
-  type Reservation,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import { apiLimits, namePatterns } from '#proto'
+import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
-  commandBytes,
   deadlineOf,
   guardsOf,
-  hashOf,
   isRefused,
-  locate,
-  type Located,
   parseEtag,
   readShard,
   writeOf,
 } from '../request/shard-calls.ts'
-import {
-  checkNamespace,
-  checkRequestId,
-  type InputContext,
-  required,
-  tooMany,
-} from '../request/validate.ts'
-import { distinct, type Warning } from '../request/warnings.ts'
-import { connectionsOf } from './message-input.ts'
+import { checkRequestId, required, tooMany } from '../request/validate.ts'
+import { distinct } from '../request/warnings.ts'
+import { newTask, type NewTask, referencesOf } from './new-task.ts'
 import {
   accepted,
+  bytesOfCommand,
   changeReply,
   failedItem,
   foundToWire,
@@ -66,33 +51,12 @@ import {
   resolveReferences,
   type TaskReferences,
 } from './task-defaults.ts'
-import { digestOf, reservationOf } from './task-extras.ts'
-import { definitionOf, momentOf } from './task-input.ts'
+import { momentOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 import { taskWarnings } from './task-warnings.ts'
-import { secretsOf } from './webhook-references.ts'
 
 /** In a call that exceeds a quota, up to this many tasks are checked for being retries. */
 const repetitionsLookedAt = 100
-
-/** Where in a request a task is. */
-interface Origin extends Pick<InputContext, 'path' | 'nowMs' | 'latestMs'> {
-  readonly position: number
-  readonly requestId: string
-  /** Its number among the tasks that share the request id. */
-  readonly serial: number
-  readonly references: TaskReferences
-}
-
-/** A validated task, ready to be written. */
-interface NewTask {
-  readonly origin: Origin
-  readonly name: Located
-  readonly command: Extract<Command, { type: 'CreateTask' }>
-  /** A task that has the id already is the answer. */
-  readonly keepsExisting: boolean
-  readonly warnings: readonly Warning[]
-}
 
 interface Creations {
   readonly shard: GroupId
@@ -215,42 +179,6 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   },
 }
 
-function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violations): NewTask {
-  const { path, requestId, references, nowMs, latestMs } = origin
-  const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
-  const reservation = reservationOf(task, namespace, { violations: v, path, nowMs })
-  checkOrdered(v, path, task)
-  if (task.taskId && !namePatterns.taskId.test(task.taskId)) {
-    v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
-  }
-  const id = task.taskId || newTaskId(context.random, task, origin, reservation)
-  const name = locate(context, namespace, id)
-  const jitter = { stableKey: name.key, random: context.random }
-  const { connections, payloadBytesMax } = inputRules(context, namespace)
-  const input = { violations: v, path, nowMs, latestMs, jitter, connections, payloadBytesMax }
-  checkReferences(context, references, input)
-  const definition = definitionOf(inherit(context, namespace, task), input)
-  const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
-  const plain = { type: 'CreateTask', key: name.key, definition, requestHash } as const
-  const ifExists = ifExistsOf(v, path, task)
-  let command: NewTask['command'] = plain
-  if (reservation !== undefined) {
-    command = { ...plain, reservation, ...memoryOf(reservation.onConflict, requestId) }
-  } else if (ifExists === 'IF_EXISTS_REPLACE') {
-    command = { ...plain, replaces: true, ...memoryOf('REPLACE', requestId) }
-  }
-  const warnings = v.any ? [] : taskWarnings(path, task, definition)
-  return { origin, name, command, keepsExisting: ifExists === 'IF_EXISTS_KEEP', warnings }
-}
-
-function ifExistsOf(v: Violations, path: string, task: WireTask): WireTask['ifExists'] {
-  const { ifExists, taskId } = task
-  if (!taskId && (ifExists === 'IF_EXISTS_KEEP' || ifExists === 'IF_EXISTS_REPLACE')) {
-    v.add(`${path}if_exists`, 'needs a task_id; for a dedupe key there is dedupe.on_conflict')
-  }
-  return ifExists
-}
-
 /**
  * Throws if a draining queue or a quota refuses the tasks. A task that already exists is exempt:
  * its request is a retry after a lost reply, and creates nothing. A duplicate needs no room.
@@ -278,9 +206,10 @@ async function unlessKnown(context: TaskContext, task: NewTask, call: CallContex
   const { reservation } = command
   const read = { tasks: [name.key], dedupeKeys: reservation === undefined ? [] : [reservation.key] }
   const [own, holder] = (await readShard(context, name.shard, read, call)).tasks
-  // An edit that comes too late for the holder becomes a task of its own.
-  const isDuplicate = holder && (reservation?.onConflict !== 'DEBOUNCE' || isWaiting(holder))
-  if (own !== undefined && command.replaces === true) {
+  // An edit or event that comes too late for the holder becomes a task of its own.
+  const mayFollow = reservation?.onConflict === 'DEBOUNCE' || command.type === 'CollectEvent'
+  const isDuplicate = holder && (!mayFollow || isWaiting(holder))
+  if (own !== undefined && command.type === 'CreateTask' && command.replaces === true) {
     return [{ ...origin.references, isDuplicate: !hasEnded(own) }]
   }
   return own === undefined ? [{ ...origin.references, isDuplicate: isDuplicate === true }] : []
@@ -328,8 +257,8 @@ const kept = { existingTask: undefined, repeated: true } as const
 
 function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
   const commands = tasks.map(({ command }) => command)
-  let bytes = commands.length * commandBytes
-  for (const { key, definition } of commands) bytes += key.length + definition.spec.length
+  let bytes = 0
+  for (const command of commands) bytes += command.key.length + bytesOfCommand(command)
   return writeOf(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
 }
 
@@ -338,65 +267,6 @@ function asCreated(key: string, definition: TaskDefinition, atMs: number): TaskR
   return initialTask({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
 }
 
-function referencesOf(task: WireTask, namespace: string): Required<TaskReferences> {
-  return {
-    namespace: task.namespace || namespace || defaultNamespace,
-    queue: task.queue ?? '',
-    payloadBytes: task.payload?.length ?? 0,
-    secrets: secretsOf(task),
-    connections: connectionsOf(task),
-  }
-}
-
 function failed(taskId: string, error: unknown): Output<'BatchCreateTasksResult'> {
   return { ...failedItem(taskId, error), existing: false }
-}
-
-/** The content that identifies a retry. It omits policies, which may be inherited and change. */
-function contentOf(task: WireTask): number {
-  const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = task
-  return contentBits(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
-}
-
-/** An ordered task's id selects the key's shard, and its time is its position in the order. */
-function checkOrdered(v: Violations, path: string, task: WireTask): void {
-  const { orderingKey, taskId, jitter } = task
-  if (!orderingKey) return
-  if (taskId) {
-    v.add(`${path}task_id`, 'has to be empty with an ordering key: the server makes the id')
-  }
-  if (jitter)
-    v.add(`${path}jitter`, 'has to be empty with an ordering key: it would break the order')
-}
-
-/**
- * Random, or derived from the request id so that a retry gets the same one. With an ordering or
- * dedupe key, the part before the `@` is the key's hash, which puts all its tasks on one shard.
- */
-function newTaskId(
-  random: RandomInt,
-  task: WireTask,
-  origin: Origin,
-  reservation?: Reservation,
-): string {
-  const { requestId, serial } = origin
-  const { namespace } = origin.references
-  const unique =
-    requestId === ''
-      ? drawHex(random, 16)
-      : digestOf(`${namespace}\n${requestId}\n${serial}`).slice(0, 32)
-  if (task.orderingKey) {
-    return `o-${digestOf(`${namespace}\n${task.orderingKey}`).slice(0, 26)}@${unique}`
-  }
-  return reservation === undefined
-    ? `t-${unique}`
-    : `d-${digestOf(reservation.key).slice(0, 26)}@${unique}`
-}
-
-/** Asks for an idempotency record, so that a retry after the holder has ended creates no task. */
-function memoryOf(onConflict: DedupeConflict, requestId: string): { readonly memoryMs?: number } {
-  if (onConflict === 'REJECT') return {}
-  // Without a request id only the engine itself repeats it.
-  const isShort = onConflict === 'RETURN_EXISTING' || requestId === ''
-  return { memoryMs: isShort ? apiLimits.creationMemoryMs : apiLimits.requestIdMemoryMs }
 }

@@ -203,7 +203,8 @@ const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
 }
 
 const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
-  if (task.state !== 'FAILED') return undefined
+  // One that has failed for the sake of others goes on when those are redriven.
+  if (task.state !== 'FAILED' || task.endReason === 'DEPENDENCY_FAILED') return undefined
   // The version keeps a repeated command from redriving a task that has failed again.
   const expectedVersion = task.version
   const definition = withStoredOverrides(task.definition, request)

@@ -11,7 +11,7 @@ import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
 import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
-import { joinKey, namespaceOf, type TaskRecord } from '#machine'
+import { contentBytes, joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
@@ -159,7 +159,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
       for (const task of tasks) {
         spend(task.lease?.sessionId ?? 0)
         assignments.push(leasedOf(gateway, task, group, clockMs))
-        bytesMax -= task.definition.spec.length + itemBytes
+        bytesMax -= contentBytes(task) + itemBytes
       }
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error

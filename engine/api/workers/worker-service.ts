@@ -89,7 +89,11 @@ async function end(
   return { task: taskToWire(task, { shard: held.shard, clockMs, full: false }) }
 }
 
-function heldOf(context: WorkerContext, v: Violations, { report, requestId }: ReportRequest): Held {
+export function heldOf(
+  context: WorkerContext,
+  v: Violations,
+  { report, requestId }: ReportRequest,
+): Held {
   checkRequestId(v, requestId)
   if (report?.reportToken) return heldByReceiver(context, v, report)
   const namespace = checkNamespace(v, 'report.namespace', report?.namespace)

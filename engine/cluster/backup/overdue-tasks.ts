@@ -4,7 +4,7 @@
 import { assert, defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { decodeMeta, decodeTask, encodeTask } from '#engine/shard/codec/record-codec'
-import { dueAtMs, mix, type ShardMeta } from '#machine'
+import { dueAtMs, isBlocked, mix, type ShardMeta } from '#machine'
 import { keys, type Row } from '#storage'
 
 /** It is over before any node of the new cluster has started. */
@@ -22,6 +22,8 @@ export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) 
     const task = decodeTask(row.value)
     const dueMs = dueAtMs(task.definition)
     if (task.state !== 'PENDING' || dueMs <= sinceMs || dueMs > untilMs) return row
+    // It is not due before its wait has ended.
+    if (isBlocked(task)) return row
     const definition = { ...task.definition, startDeadlineMs }
     return { key: row.key, value: encodeTask({ ...task, definition }) }
   }

@@ -37,6 +37,8 @@ const shardsSince = {
   scheduleSearch: 10,
   /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
   owedRuns: 10,
+  /** Tasks have children, and filters name a parent. */
+  groups: 10,
   /** The machine follows its newest rules (machine/level.ts). */
   latestRules: latestLevel,
   /** Requests may set all fields of this build (api/request/field-levels.ts). */

@@ -218,6 +218,8 @@ function messageHeaders(attempt: MessageAttempt): Record<string, string> {
     'scheduled-time': new Date(attempt.scheduledMs).toISOString(),
   }
   if (scheduleId !== '') headers['schedule-id'] = scheduleId
+  // Never beside a schedule's id, so SQS has room for it.
+  if (attempt.awaited !== undefined) headers['task-awaited'] = attempt.awaited
   const { traceparent = '', tracestate = '' } = message.trace ?? {}
   if (traceparent !== '') headers['traceparent'] = traceparent
   if (tracestate !== '') headers['tracestate'] = tracestate

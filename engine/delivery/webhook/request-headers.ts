@@ -70,6 +70,7 @@ export function requestHeaders(
   }
   if (attempt.maxAttempts > 0) headers.push('task-max-attempts', `${attempt.maxAttempts}`)
   if (attempt.scheduleId !== '') headers.push('schedule-id', attempt.scheduleId)
+  if (attempt.awaited !== undefined) headers.push('task-awaited', attempt.awaited)
   if (webhook.trace !== undefined) {
     const { traceparent, tracestate } = webhook.trace
     if (traceparent !== '') headers.push('traceparent', traceparent)

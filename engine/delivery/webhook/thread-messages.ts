@@ -71,6 +71,7 @@ export type StartFields = [
   body: Uint8Array,
   contentType: string,
   trace: [traceparent: string, tracestate: string] | null,
+  awaited: string | null,
   connectionsMax: number | null,
 ]
 
@@ -125,6 +126,7 @@ export function startFieldsOf(
     webhook.body,
     webhook.contentType,
     trace === undefined ? null : [trace.traceparent, trace.tracestate],
+    attempt.awaited ?? null,
     attempt.connectionsMax ?? null,
   ]
 }
@@ -139,9 +141,10 @@ export function attemptOfFields(f: StartFields, trust: LeaseDeadline | undefined
     token: f[7],
     scheduledMs: f[8],
     scheduleId: f[9],
+    awaited: f[15] ?? undefined,
     timeoutMs: f[10],
     trust,
-    connectionsMax: f[15] ?? undefined,
+    connectionsMax: f[16] ?? undefined,
     webhook: storedRequest(readWebhookTarget(f[11]), { body: f[12], contentType: f[13], trace }),
   }
 }

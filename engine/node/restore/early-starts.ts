@@ -3,7 +3,7 @@
 // (ARCHIVE-9).
 
 import { compareText } from '#base/order'
-import { type Command, dueAtMs, type Machine } from '#machine'
+import { type Command, dueAtMs, isBlocked, type Machine } from '#machine'
 
 export interface LostTimes {
   /** The restored point. */
@@ -53,6 +53,13 @@ export class EarlyStarts {
         if (holder !== undefined) this.move(holder, definition.fireAtMs)
         return
       }
+      case 'CollectEvent': {
+        // The event may have filled its digest.
+        const holder = this.machine.readReservation(command.reservation.key)?.task
+        if (holder && this.machine.peekTask(holder)?.extra?.collected?.countMax)
+          this.move(holder, 0)
+        return
+      }
       case 'TriggerSchedule': {
         const guarantee = this.machine.readSchedule(command.key)?.template.guarantee
         if (command.source === 'MANUAL' && guarantee === 'AT_MOST_ONCE') this.triggers.push(command)
@@ -70,7 +77,12 @@ export class EarlyStarts {
   /** Applied at the restored point, they make those tasks due in the lost period. */
   *commands({ fromMs, untilMs }: LostTimes): Generator<Command> {
     for (const [key, toMs] of [...this.moved].sort(([a], [b]) => compareText(a, b))) {
-      const dueMs = this.machine.peekTask(key)?.nextAttemptAtMs ?? 0
+      const task = this.machine.peekTask(key)
+      // RunTask would end its wait.
+      if (task !== undefined && isBlocked(task) && toMs <= untilMs) {
+        yield { type: 'RescheduleTask', key, fireAtMs: fromMs, ...unconditional }
+      }
+      const dueMs = task?.nextAttemptAtMs ?? 0
       if (dueMs <= fromMs || toMs > untilMs) continue
       yield { type: 'RunTask', key, atMs: fromMs, ...unconditional }
     }

@@ -6,7 +6,7 @@ import type { GroupId } from '#base/brand'
 import { createOverdueEnder } from '#engine/cluster/backup/overdue-tasks'
 import { flaw } from '#engine/cluster/backup/part-file'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
-import { hasEnded, type TaskRecord } from '#machine'
+import { dueAtMs, hasEnded, isBlocked, stageOf, type TaskRecord } from '#machine'
 import { keys, type StateStore } from '#storage'
 
 export interface TaskOutlook {
@@ -54,10 +54,11 @@ function decoded(group: GroupId, value: Uint8Array): TaskRecord {
 }
 
 function count(task: TaskRecord, { nowMs, lostUntilMs, outlook }: TaskPass): void {
-  if (hasEnded(task)) return
+  if (hasEnded(task) || stageOf(task) === 'started') return
   const isUnderWay = task.lease !== undefined
-  if (!isUnderWay && task.nextAttemptAtMs <= nowMs) outlook.overdue += 1
-  if (!isUnderWay && task.nextAttemptAtMs > lostUntilMs) return
+  const earliestMs = isBlocked(task) ? dueAtMs(task.definition) : task.nextAttemptAtMs
+  if (!isUnderWay && !isBlocked(task) && earliestMs <= nowMs) outlook.overdue += 1
+  if (!isUnderWay && earliestMs > lostUntilMs) return
   if (task.definition.guarantee === 'AT_MOST_ONCE') outlook.inDoubt += 1
   else outlook.mayRepeat += 1
 }

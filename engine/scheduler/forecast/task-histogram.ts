@@ -6,7 +6,14 @@
 //       one record for every `sampleEvery` tasks.
 
 import type { ShardReplica } from '#engine/shard/replica'
-import { type Machine, QueueNamer, type RecordChange, type ShardMeta, siblingKey } from '#machine'
+import {
+  isBlocked,
+  type Machine,
+  QueueNamer,
+  type RecordChange,
+  type ShardMeta,
+  siblingKey,
+} from '#machine'
 import type { ReadView, StateStore } from '#storage'
 import {
   type DueTask,
@@ -101,7 +108,7 @@ export class TaskHistogram {
       if (putDue?.kind === 'FIRE') this.#correct(putDue, after, 1)
       // A task that only moves to another queue keeps its row.
       if (putDue !== undefined || before === after || record === undefined) continue
-      if (!waitingStates.includes(record.state)) continue
+      if (!waitingStates.includes(record.state) || isBlocked(record)) continue
       const task = { key, number: record.number, dueMs: record.nextAttemptAtMs }
       this.#correct(task, before, -1)
       this.#correct(task, after, 1)

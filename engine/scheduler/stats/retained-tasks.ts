@@ -11,6 +11,7 @@ import type { TaskSource } from '#engine/shard/query/task-scan'
 import {
   hasEnded,
   joinKey,
+  keeperOf,
   keyPrefix,
   type Machine,
   splitKey,
@@ -200,7 +201,8 @@ async function oldestRuns(
   await source.written()
   const scheduleKey = joinKey(namespace, id)
   const from = keys.taskKey(group, `${scheduleKey}@`)
-  const until = keys.taskKey(group, `${scheduleKey}A`)
+  // A time begins with a digit. The children of the runs lie beyond, and may be millions.
+  const until = keys.taskKey(group, `${scheduleKey}@:`)
   const oldest: RetainedTask[] = []
   let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
   for await (const page of store.scan({ from, until })) {
@@ -228,8 +230,9 @@ function finishedOf(
   return task?.definition.queue === scope.id && hasEnded(task) ? task : undefined
 }
 
-/** A task stays long enough for a retried request to find it (idempotency). */
-function isRemovable({ nowMs }: Moment, task: TaskRecord): boolean {
+/** A task stays long enough for a retried request to find it (idempotency), and by GROUP-4. */
+function isRemovable({ nowMs, machine }: Moment, task: TaskRecord): boolean {
+  if (keeperOf({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
 }
 

@@ -11,6 +11,7 @@ import {
   type ResultDetails,
 } from '#machine'
 import { attemptOutput, definition, reservation, resultDetailFields } from './definition-codec.ts'
+import { newChild, waitPolicy } from './family-layout.ts'
 import {
   bytes,
   type Codec,
@@ -21,6 +22,7 @@ import {
   number,
   oneOf,
   optional,
+  orNone,
   packr,
   text,
 } from './layout.ts'
@@ -55,6 +57,8 @@ type Declarations = {
 }
 
 const target = { key: text, expectedVersion: number }
+const creation = { key: text, definition, requestHash: number }
+const additions = { children: listOf(newChild), seals: flag }
 const removal = {
   requestHash: number,
   memoryMs: number,
@@ -123,6 +127,24 @@ const declared: Declarations = {
   },
   EndWaits: { code: 25, since: 0, keys: listOf(text), notes: listOf(text) },
   RaiseLevel: { code: 26, since: 10, level: number },
+  CreateGroup: { code: 27, since: 10, ...creation, policy: waitPolicy, ...additions },
+  AddChildren: {
+    code: 28,
+    since: 10,
+    key: text,
+    token: number,
+    policy: orNone(waitPolicy),
+    ...additions,
+  },
+  CollectEvent: {
+    code: 29,
+    since: 10,
+    ...creation,
+    reservation,
+    memoryMs: number,
+    event: bytes,
+    countMax: number,
+  },
   StepSchedule: { code: 30, since: 0, key: text, step },
   DefineSchedule: {
     code: 31,

@@ -14,6 +14,7 @@ import {
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
+import { groupCommands, groupParts } from '../testing/golden-groups.ts'
 import { metas } from '../testing/golden-metas.ts'
 import {
   livedSchedule,
@@ -128,6 +129,7 @@ const removal = {
   memoryMs: 0,
 } as const
 const commands: { readonly [T in Command['type']]: readonly Extract<Command, { type: T }>[] } = {
+  ...groupCommands(definition),
   AdvanceClock: [
     { type: 'AdvanceClock', clockMs: 1_800_000_000_000, sparesSessions: false },
     { type: 'AdvanceClock', clockMs: 0, sparesSessions: true },
@@ -422,6 +424,7 @@ const firstCases: readonly Case[] = [
     const extra = { ...plainTask, isReplaced: true }
     return ofTask(endReason, { ...task, ...plain, state: 'CANCELLED', endReason, extra })
   }),
+  ofTask('family', { ...task, endReason: 'WAIT_TIMEOUT', extra: { ...plainTask, ...groupParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
   { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
   ...metas.map(([name, meta]) => {
@@ -446,7 +449,7 @@ const firstCases: readonly Case[] = [
     value: { ...scheduleSpec, localDays: true },
     read: decodeScheduleSpec,
   },
-  ...(['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM'] as const).map((kind) =>
+  ...(['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM', 'WAIT', 'SWEEP'] as const).map((kind) =>
     bytesOnly(
       `due.${kind}`,
       encodeDueValue({ dueMs: 1, number: 2, kind, priority: 9, key: 'default/a' }),

@@ -25,6 +25,7 @@ import {
   resultDetailFields,
   taskState,
 } from './definition-codec.ts'
+import { family } from './family-layout.ts'
 import {
   bytes,
   declaredBelow,
@@ -97,7 +98,7 @@ const released = recordLayout<ReleasedAttempt>(2, {
   outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'released outcome'),
 })
 
-const extra = recordLayout<TaskExtra>(9, {
+const extra = recordLayout<TaskExtra>(11, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -112,6 +113,8 @@ const extra = recordLayout<TaskExtra>(9, {
     isNone: (stored: number[]) => stored[0] === 0,
   }),
   agesFromMs: optional(number, { since: 0 }),
+  family: optional(family, { since: 10 }),
+  collected: optional(recordLayout(2, { events: listOf(bytes), countMax: number }), { since: 10 }),
 })
 
 /** In the order of `initialTask`, so that V8 gives all records one shape. */

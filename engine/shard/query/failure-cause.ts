@@ -2,7 +2,12 @@
 // numbers that differ from task to task. A filter names a cause by a hash of that.
 
 import { hash53 } from '#engine/kernel/hash'
-import type { AttemptRecord, FailureKind as RecordedKind, TaskRecord } from '#machine'
+import {
+  type AttemptRecord,
+  type FailureKind as RecordedKind,
+  hasFailedWaiting,
+  type TaskRecord,
+} from '#machine'
 import type { Spec } from '../codec/task-spec.ts'
 import { isUndelivered } from '../task-output.ts'
 import { lastFailure, lastFailureKind } from '../task-view.ts'
@@ -131,6 +136,7 @@ function withoutIds(text: string): string {
 
 /** A dead letter that has no failed attempt grew too old while it waited for its host. */
 export function failureKindOf(task: TaskRecord): FailureKind | undefined {
+  if (hasFailedWaiting(task)) return 'DEPENDENCY'
   const kind = lastFailureKind(task) ?? 'NONE'
   if (kind !== 'NONE') return kind
   return task.state === 'FAILED' ? 'CONNECT' : undefined

@@ -1,15 +1,16 @@
 // Estimates the size of records in a response, to end pages early. A slight underestimate is
 // harmless: a page ends well below the message limit (apiLimits.pageBytesMax).
 
-import { logBytes, type ScheduleRecord, type TaskRecord } from '#machine'
+import { contentBytes, logBytes, type ScheduleRecord, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
 /** The fixed fields of a record or an attempt. */
 const fixedBytes = 512
 
 /** Rough bytes of a task in full view: payload, labels, results. */
-export function recordBytes({ definition, attempts, lease }: TaskRecord): number {
-  let bytes = fixedBytes + definition.spec.length + logBytes(lease?.output)
+export function recordBytes(task: TaskRecord): number {
+  const { attempts, lease } = task
+  let bytes = fixedBytes + contentBytes(task) + logBytes(lease?.output)
   for (const { response, error, output } of attempts) {
     bytes += fixedBytes + response.length + error.length + logBytes(output)
   }

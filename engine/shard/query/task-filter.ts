@@ -1,7 +1,14 @@
 // The API's TaskFilter as plain data that is sent to shard leaders, and its match against a task.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
-import { hasEnded, idOf, type TaskRecord, type VisibleTaskState } from '#machine'
+import {
+  hasEnded,
+  idOf,
+  isBlocked,
+  type Stage,
+  type TaskRecord,
+  type VisibleTaskState,
+} from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'
 import { lastFailure, triggerSourceOf } from '../task-view.ts'
 import { usesConnection } from './connection-use.ts'
@@ -28,6 +35,10 @@ export interface TaskFilter {
   readonly labels?: Selector
   readonly scheduleId?: string
   readonly idPrefix?: string
+  readonly parentId?: string
+  /** With `parentId`: leaves out the children of an earlier task with that id. */
+  readonly parentNumber?: number
+  readonly stage?: Stage
   readonly triggerSources?: readonly string[]
   readonly scheduleTime?: TimeBounds
   readonly createTime?: TimeBounds
@@ -64,6 +75,7 @@ export interface Moment {
 export function matcherOf(filter: TaskFilter): (task: TaskRecord, moment: Moment) => boolean {
   return (task, moment) =>
     matchesRecord(filter, task, moment) &&
+    matchesParent(filter, task) &&
     matchesAttempts(filter, task) &&
     matchesSpec(filter, task)
 }
@@ -86,8 +98,16 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
     isWithin(filter.endTime, endedAtMs) &&
     isWithin(filter.nominalTime, origin?.nominalMs ?? 0) &&
     isWithin(filter.nextAttemptTime, task.nextAttemptAtMs) &&
-    (overdueByMs === undefined || (endedAtMs === 0 && nowMs - definition.fireAtMs > overdueByMs))
+    (overdueByMs === undefined ||
+      (endedAtMs === 0 && !isBlocked(task) && nowMs - definition.fireAtMs > overdueByMs))
   )
+}
+
+function matchesParent({ parentId, parentNumber, stage }: TaskFilter, task: TaskRecord): boolean {
+  if (parentId === undefined) return true
+  const link = task.extra?.family?.link
+  if (link === undefined || idOf(link.parentKey) !== parentId) return false
+  return (parentNumber ?? link.parentNumber) === link.parentNumber && isEqual(stage, link.stage)
 }
 
 function matchesAttempts(filter: TaskFilter, task: TaskRecord): boolean {

@@ -2,7 +2,7 @@
 //   INDEX-3. Every task that matches a filter is in one of the access paths of its plan. The one
 //       exception is a handler named like a host, unless the filter asks for workers or handlers.
 
-import type { TaskState } from '#machine'
+import { columnOf, joinKey, type TaskState } from '#machine'
 import { apiLimits } from '#proto'
 import { indexTermOf, isQueueIndexed, isStateIndexed } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
@@ -43,6 +43,7 @@ export function planOf(
   filter: TaskFilter,
   nowMs: number,
 ): readonly AccessPath[] {
+  if (filter.parentId !== undefined) return [byParent(namespace, filter.parentId, filter)]
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return [{ type: 'keys' }]
   const byTerm = (kind: 'connection' | 'concurrencyKey', name?: string): Plan =>
     name === undefined ? undefined : [termPath(indexTermOf[kind](namespace, name))]
@@ -58,6 +59,16 @@ export function planOf(
     byDueTime(namespace, filter, nowMs) ??
     byStates(namespace, filter) ?? [{ type: 'keys' }]
   )
+}
+
+function byParent(namespace: string, parentId: string, { states }: TaskFilter): AccessPath {
+  const key = joinKey(namespace, parentId)
+  const columns = states?.map((state) => columnOf(state === 'READY' ? 'PENDING' : state))
+  const areAll = (...some: string[]): boolean =>
+    columns?.every((one) => some.includes(one)) ?? false
+  if (areAll('unfinished')) return termPath(indexTermOf.unfinishedChildren(namespace, key))
+  const kind = areAll('failed', 'cancelled') ? 'unsuccessfulChildren' : 'children'
+  return termPath(indexTermOf[kind](namespace, key))
 }
 
 function byLabel(namespace: string, { labels }: TaskFilter): Plan {
@@ -131,6 +142,7 @@ function byDueTime(namespace: string, filter: TaskFilter, nowMs: number): Plan {
     { type: 'due', fromMs: 0, untilMs: nowMs + 1, leavesOut },
     { type: 'due', fromMs: Math.max(fromMs, nowMs + 1), untilMs: lastMs, leavesOut },
     termPath(indexTermOf.state(namespace, 'RETRYING')),
+    termPath(indexTermOf.blocked(namespace)),
   ]
 }
 

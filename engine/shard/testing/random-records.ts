@@ -28,6 +28,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import { defaultRetryPolicy, firstRetryPolicy } from '../codec/definition-codec.ts'
+import { childOf, family, waitPolicy } from './random-families.ts'
 import { lifeOf, origin, scheduleCommandsOf } from './random-schedules.ts'
 import {
   bytes,
@@ -146,6 +147,8 @@ const output = complete<AttemptOutput>({
   ),
 })
 
+const creation = { key: text, definition, requestHash: natural }
+const additions = { children: list(childOf(definition)), seals: fc.boolean() }
 const write = { key: text, expectedVersion: natural, requestHash: natural }
 
 const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: T }>> } = {
@@ -162,6 +165,27 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     reservation: maybe(reservation),
     memoryMs: maybe(positive),
     replaces: maybe(yes),
+  }),
+  CreateGroup: complete({
+    type: typed('CreateGroup'),
+    ...creation,
+    policy: waitPolicy,
+    ...additions,
+  }),
+  AddChildren: complete({
+    type: typed('AddChildren'),
+    key: text,
+    token: natural,
+    policy: orUndefined(waitPolicy),
+    ...additions,
+  }),
+  CollectEvent: complete({
+    type: typed('CollectEvent'),
+    ...creation,
+    reservation,
+    memoryMs: natural,
+    event: bytes,
+    countMax: natural,
   }),
   UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition }),
   CancelTask: complete({ type: typed('CancelTask'), ...write, reason: maybe(text) }),
@@ -299,6 +323,8 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   agesFromMs: maybe(natural),
+  family: maybe(family),
+  collected: maybe(complete({ events: list(bytes), countMax: natural })),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

@@ -172,6 +172,7 @@ FailureKind = Annotated[Literal[
     "LEASE_LOST",
     "CONFIGURATION",
     "TARGET_DISABLED",
+    "DEPENDENCY",
 ], "FAILURE_KIND_"]
 
 
@@ -260,6 +261,7 @@ DedupeConflict = Annotated[Literal[
     "RETURN_EXISTING",
     "REPLACE",
     "DEBOUNCE",
+    "COLLECT",
 ], "DEDUPE_CONFLICT_"]
 
 
@@ -279,6 +281,9 @@ class Dedupe:
     max_wait: Optional[timedelta] = None
     """With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
     unlimited. 1 second to 30 days."""
+    max_count: int = 0
+    """With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
+    time."""
 
 
 JitterMode = Annotated[Literal[
@@ -436,6 +441,9 @@ EndReason = Annotated[Literal[
     "SKIPPED",
     "LEASE_LOST",
     "SCHEDULE_DELETED",
+    "DEPENDENCY_FAILED",
+    "WAIT_TIMEOUT",
+    "PARENT_CANCELLED",
 ], "END_REASON_"]
 
 
@@ -474,6 +482,8 @@ DeadLetterReason = Annotated[Literal[
     "TARGET_DISABLED",
     "LEASE_LOST",
     "OUTCOME_UNKNOWN",
+    "DEPENDENCY_FAILED",
+    "WAIT_TIMEOUT",
 ], "DEAD_LETTER_REASON_"]
 
 
@@ -523,6 +533,44 @@ class TaskResult:
     def decoded(self) -> Any:
         """`data` by its content type: JSON as its value, text as a string, else bytes."""
         return decode_content(self.data, self.content_type)
+
+
+@dataclass(frozen=True)
+class ParentLink:
+    """A child's place in its group."""
+
+    task_id: str = ""
+    """The parent."""
+    name: str = ""
+    """The child's name among its siblings."""
+    after: Sequence[str] = field(default_factory=list)
+    """The siblings that it runs after."""
+    started_by_parent: bool = False
+    """An attempt of the parent started it: it counts in the parent's `started`, not in
+    `awaited`."""
+
+
+@dataclass(frozen=True)
+class GroupProgress:
+    """How far the tasks are that another one waits for. The counts change without a new `etag`."""
+
+    total_count: int = 0
+    """All of them."""
+    unfinished_count: int = 0
+    """Those that are not terminal."""
+    completed_count: int = 0
+    """Those that are COMPLETED."""
+    failed_count: int = 0
+    """Those that are FAILED."""
+    cancelled_count: int = 0
+    """Those that are CANCELLED or EXPIRED."""
+    sealed: bool = False
+    """No more can be added."""
+    tolerated_failures: int = 0
+    """As in GroupPolicy."""
+    deadline_time: Optional[datetime] = None
+    """When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
+    then."""
 
 
 @dataclass(frozen=True)
@@ -614,7 +662,7 @@ class Task:
     """When it last changed."""
     next_attempt_time: Optional[datetime] = None
     """PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has
-    been due."""
+    been due. Unset while it waits for other tasks."""
     attempt_count: int = 0
     """Attempts that were started, the one in flight included; snoozed and released ones are not
     counted."""
@@ -658,6 +706,15 @@ class Task:
     last_start_time: Optional[datetime] = None
     """When the last attempt that has ended was sent. Unset if that is the first: see
     `start_time`."""
+    parent: Optional[ParentLink] = None
+    """Of a child: its place in its group."""
+    awaited: Optional[GroupProgress] = None
+    """The tasks that come before its run: its predecessors if it has any, otherwise its
+    children."""
+    started: Optional[GroupProgress] = None
+    """The children that its own attempts have started, and that come before its end."""
+    event_count: int = 0
+    """Of a digest: how many events its payload lists."""
 
     def decoded(self) -> Any:
         """`payload` by its content type: JSON as its value, text as a string, else bytes."""
@@ -1455,6 +1512,8 @@ class TaskFilter(TypedDict, total=False):
     """Due for longer than this and not terminal."""
     cause_id: str
     """The `cause_id` of a FailureGroup."""
+    parent_id: str
+    """The children of this task."""
 
 
 class ScheduleFilter(TypedDict, total=False):

@@ -1,0 +1,57 @@
+// The machine's refusals about groups, as errors that name the cause and the fix.
+
+import { SchedulerError } from '#engine/kernel/errors'
+import { type GroupFault, idOf, limits, type Outcome } from '#machine'
+
+/** With a field, the sentence is about that field of a child; otherwise about the task. */
+const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?: string]>> = {
+  NO_GROUP: ['is no group; create it by CreateGroup, or give the lease_token of its attempt'],
+  SEALED: ['is sealed and takes no new children; leave a group open until all are added'],
+  ORDERED: ['has an ordering key, which its children would hold up; create a group beside it'],
+  CANCELLED_ABOVE: ['belongs to a group that was cancelled; create a new task'],
+  TOO_DEEP: [`is ${limits.familyDepthMax} levels below its root, the limit; create a new group`],
+  TOO_MANY_CHILDREN: [`would have more than ${limits.childrenMax} children; split the group`],
+  STILL_FAILING: [
+    'would fail again at once; redrive the tasks that it waited for, and it goes on by itself, ' +
+      'or let it go on without them by RunTask',
+  ],
+  STILL_NEEDED: ['is still needed'],
+  TOO_MANY_EDGES: [
+    `makes more than ${limits.edgesPerParentMax} among these siblings; let a handler start the ` +
+      'tasks that follow it',
+    'after',
+  ],
+  NAME_TAKEN: [
+    'is that of a child with another target, payload or predecessors; name each child after what ' +
+      'it works on, or set if_exists to KEEP',
+    'name',
+  ],
+  LEFTOVER: [
+    'is that of an unfinished child of an earlier task with this id; wait, or choose another id',
+    'name',
+  ],
+  NO_PREDECESSOR: ['names a sibling that does not exist yet; add that one first', 'after'],
+  AFTER_DEADLINE: ["is not before the group's deadline; raise its timeout", 'task.schedule_time'],
+}
+
+/** Undefined: the refusal is not about groups. */
+export function groupRefusal(
+  { fault, position, heldBy }: Extract<Outcome, { ok: false }>,
+  key: string,
+): SchedulerError | undefined {
+  if (fault === undefined) return undefined
+  const [description, name] = sentences[fault]
+  const metadata = { task: key, rule: fault }
+  if (name !== undefined) {
+    const field = `children[${position}].${name}`
+    const details = { metadata, violations: [{ field, description }] }
+    return new SchedulerError('INVALID_ARGUMENT', `${field}: ${description}`, details)
+  }
+  const message = `task ${key} ${description}${heldBy === undefined ? '' : neededBy(heldBy, key)}`
+  return new SchedulerError('GROUP_REFUSED', message, { metadata })
+}
+
+function neededBy(keeper: string, key: string): string {
+  if (keeper === key) return ' by its children; cancel it or them, and wait until they have ended'
+  return ` by task ${idOf(keeper)}; it stays until that is completed, cancelled or deleted`
+}

@@ -1,0 +1,75 @@
+// Reads the tasks that another one waits for: its predecessors by key, its children by index.
+
+import type { GroupId } from '#base/brand'
+import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
+import {
+  type Link,
+  splitKey,
+  type Stage,
+  stateAt,
+  type TaskRecord,
+  type VisibleTaskState,
+} from '#machine'
+import type { CallContext, ShardContext } from '../request/context.ts'
+import { deadlineOf, readShard } from '../request/shard-calls.ts'
+import { keyOfChild } from './group-input.ts'
+
+/** Records that one page looks at. */
+const scanMax = 5_000
+
+export interface AwaitedQuery {
+  readonly task: TaskRecord
+  readonly shard: GroupId
+  readonly stage: Stage
+  /** Empty: all. */
+  readonly states: readonly VisibleTaskState[]
+  readonly limit: number
+  /** The `next` of the page before; '': from the start. */
+  readonly after: string
+}
+
+export interface AwaitedPage {
+  readonly tasks: readonly TaskRecord[]
+  readonly clockMs: number
+  readonly next: string | undefined
+}
+
+export async function readAwaited(
+  context: ShardContext,
+  query: AwaitedQuery,
+  call: CallContext,
+): Promise<AwaitedPage> {
+  const { task, shard, stage, states, limit, after: afterId } = query
+  const link = task.extra?.family?.link
+  if (task.extra?.family?.[stage] === undefined) return { tasks: [], clockMs: 0, next: undefined }
+  if (stage === 'before' && link?.after.length)
+    return await predecessors(context, link, query, call)
+  const { namespace, id: parentId } = splitKey(task.key)
+  const filter = {
+    parentId,
+    parentNumber: task.number,
+    stage,
+    ...(states.length > 0 && { states }),
+  }
+  const list = { kind: 'task', namespace, filter, afterId, limit, scanMax, stale: false } as const
+  const page = await context.router.call(shard, 'list', list, deadlineOf(context, call))
+  return { tasks: page.tasks, clockMs: page.clockMs, next: page.nextAfterId }
+}
+
+async function predecessors(
+  context: ShardContext,
+  link: Link,
+  { shard, states, limit, after }: AwaitedQuery,
+  call: CallContext,
+): Promise<AwaitedPage> {
+  const keys = link.after.map((name) => keyOfChild(link.parentKey, link.stage, name))
+  const left = keys.slice(keys.indexOf(after) + 1)
+  const { tasks: found, clockMs } = await readShard(context, shard, { tasks: left }, call)
+  const wanted = found
+    .filter(
+      (one): one is TaskRecord => one?.extra?.family?.link?.parentNumber === link.parentNumber,
+    )
+    .filter((one) => states.length === 0 || states.includes(stateAt(one, clockMs)))
+  const tasks = wanted.slice(0, countThatFits(wanted, limit, recordBytes))
+  return { tasks, clockMs, next: tasks.length < wanted.length ? tasks.at(-1)?.key : undefined }
+}

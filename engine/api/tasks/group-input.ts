@@ -1,0 +1,135 @@
+// Validates the children and the policy of a group, and gives each child its id.
+
+import type { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { contentBits } from '#engine/kernel/hash'
+import { idOf, limits, type NewChild, siblingKey, type Stage, type WaitPolicy } from '#machine'
+import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
+import type { Located } from '../request/shard-calls.ts'
+import { checkSpan, type InputContext, required, tooMany } from '../request/validate.ts'
+import type { Warning } from '../request/warnings.ts'
+import { referencesOf } from './new-task.ts'
+import type { TaskContext } from './task-calls.ts'
+import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
+import { digestOf } from './task-extras.ts'
+import { definitionOf, momentOf } from './task-input.ts'
+import { taskWarnings } from './task-warnings.ts'
+
+type WireChild = MessageOutputs['Child']
+
+/** The part before the `@` is the root's, which keeps a family on one shard. */
+export function keyOfChild(parentKey: string, stage: Stage, name: string): string {
+  const parentId = idOf(parentKey)
+  const [route] = parentId.split('@')
+  const digest = digestOf(`${parentId}\n${stage}\n${name}`).slice(0, 24)
+  return siblingKey(parentKey, `${route}@c-${digest}`)
+}
+
+export function waitPolicyOf(
+  v: Violations,
+  field: string,
+  policy: MessageOutputs['GroupPolicy'] | null,
+): WaitPolicy {
+  const toleratedFailures = policy?.toleratedFailures ?? 0
+  if (toleratedFailures < -1)
+    v.add(`${field}.tolerated_failures`, 'must be 0 or more, or -1 for all')
+  const { groupTimeoutMsMin: min, groupTimeoutMsMax: max } = apiLimits
+  const timeout = { field: `${field}.timeout`, value: policy?.timeout }
+  const timeoutMs = checkSpan(v, timeout, { unset: limits.waitTimeoutMsDefault, min, max })
+  return { toleratedFailures, timeoutMs }
+}
+
+/** For a parent as for a child. */
+export function checkMember(v: Violations, path: string, task: WireTask): void {
+  for (const field of ['dedupe', 'orderingKey'] as const) {
+    if (task[field]) v.add(path + snakeCase(field), 'is not possible in a group; leave it out')
+  }
+  if (task.ifExists === 'IF_EXISTS_REPLACE') {
+    v.add(`${path}if_exists`, 'can not be REPLACE in a group; use KEEP, or update the task')
+  }
+}
+
+/** Throws if there are too many. */
+export function childReferences(
+  v: Violations,
+  children: readonly WireChild[],
+  namespace: string,
+): TaskReferences[] {
+  if (children.length > apiLimits.batchCountMax) {
+    v.add('children', `${tooMany(children, apiLimits.batchCountMax)}; add the rest by AddChildren`)
+    v.check()
+  }
+  return children.map(({ task }) => ({ ...referencesOf(task ?? {}, namespace), namespace }))
+}
+
+interface Siblings {
+  readonly parent: Located
+  readonly stage: Stage
+  readonly children: readonly WireChild[]
+  /** One for each child. */
+  readonly references: readonly TaskReferences[]
+}
+
+/** Throws all violations. */
+export function newChildren(
+  context: TaskContext,
+  v: Violations,
+  { parent, stage, children, references }: Siblings,
+): { readonly children: NewChild[]; readonly warnings: Warning[] } {
+  const { namespace } = parent
+  const rules = { violations: v, ...momentOf(context), ...inputRules(context, namespace) }
+  const warnings: Warning[] = []
+  const names = new Set<string>()
+  const made = children.map((child, at): NewChild => {
+    const { name, group, runIfFailed: runsIfFailed } = child
+    const path = `children[${at}].`
+    const task = required(v, `${path}task`, child.task)
+    if (names.has(name)) v.add(`${path}name`, 'is that of an earlier child; choose another')
+    names.add(name)
+    checkChild(v, path, child, namespace)
+    const key = keyOfChild(parent.key, stage, name)
+    const jitter = { stableKey: key, random: context.random }
+    const input: InputContext = { ...rules, path: `${path}task.`, jitter }
+    checkReferences(context, references[at] as TaskReferences, input)
+    const definition = definitionOf(inherit(context, namespace, task), input)
+    if (!v.any) warnings.push(...taskWarnings(input.path, task, definition))
+    const after = [...new Set(child.after)].map((one) => keyOfChild(parent.key, stage, one))
+    return {
+      key,
+      name,
+      definition,
+      // Not its time, which a handler that is retried computes anew.
+      contentHash: contentBits(task.payload, task.target, after, group !== null),
+      keepsExisting: task.ifExists === 'IF_EXISTS_KEEP',
+      after,
+      runsIfFailed,
+      group: group === null ? undefined : waitPolicyOf(v, `${path}group`, group),
+    }
+  })
+  v.check()
+  return { children: made, warnings }
+}
+
+function checkChild(v: Violations, path: string, child: WireChild, namespace: string): void {
+  const { name, task, after, group, runIfFailed } = child
+  const { childNameBytesMax, predecessorCountMax } = apiLimits
+  if (name === '' || Buffer.byteLength(name) > childNameBytesMax || /[\p{Cc}\p{Cs}]/u.test(name)) {
+    v.add(
+      `${path}name`,
+      `must be 1 to ${childNameBytesMax} bytes of UTF-8 without control characters`,
+    )
+  }
+  if (after.length > predecessorCountMax) {
+    v.add(`${path}after`, `${tooMany(after, predecessorCountMax)}; make them a group of their own`)
+  }
+  if (after.length > 0 && group !== null) {
+    const why = 'its children would not wait; let the handler of this child start them'
+    v.add(`${path}group`, `can not be combined with after: ${why}`)
+  }
+  if (runIfFailed && after.length === 0) v.add(`${path}run_if_failed`, 'needs after')
+  if (task?.taskId) v.add(`${path}task.task_id`, 'has to be empty: the id follows from the name')
+  if (task?.namespace && task.namespace !== namespace) {
+    v.add(`${path}task.namespace`, `has to be empty, or that of its parent: ${namespace}`)
+  }
+  checkMember(v, `${path}task.`, task ?? {})
+}

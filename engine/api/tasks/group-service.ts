@@ -1,0 +1,155 @@
+// TaskService methods that make families: CreateGroup and AddChildren. Each is one command.
+
+import { SchedulerError } from '#engine/kernel/errors'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
+import { idOf, type NewChild } from '#machine'
+import type { CallContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import {
+  assertInForce,
+  hashOf,
+  isRefused,
+  type Located,
+  readShard,
+} from '../request/shard-calls.ts'
+import { checkRequestId, required } from '../request/validate.ts'
+import { distinct } from '../request/warnings.ts'
+import { checkMember, childReferences, newChildren, waitPolicyOf } from './group-input.ts'
+import { contentOf, newTask, referencesOf } from './new-task.ts'
+import {
+  accepted,
+  foundToWire,
+  locateTask,
+  type TaskContext,
+  writeTask,
+  type WrittenTask,
+} from './task-calls.ts'
+import { checkOpen, resolveReferences, type TaskReferences } from './task-defaults.ts'
+import { momentOf } from './task-input.ts'
+
+/** Records in one read between nodes. */
+const readPerCallMax = 100
+
+export const groupMethods: Methods<'TaskService', TaskContext> = {
+  async CreateGroup(context, request, call) {
+    assertInForce(context, 'groups', 'CreateGroup')
+    const v = new Violations()
+    const requestId = checkRequestId(v, request.requestId)
+    const task = required(v, 'task', request.task)
+    const own = referencesOf(task, '')
+    const references = childReferences(v, request.children, own.namespace)
+    const policy = waitPolicyOf(v, 'policy', request.policy)
+    checkMember(v, 'task.', task)
+    await resolveReferences(context, [own, ...references], call)
+    const origin = { position: 0, serial: 0, path: 'task.', requestId, references: own }
+    const root = newTask(context, task, { ...origin, ...momentOf(context) }, v)
+    const { name: parent } = root
+    const siblings = { parent, stage: 'before', children: request.children, references } as const
+    const { children, warnings } = newChildren(context, v, siblings)
+    await admitGroup(context, parent, [own, ...references], call)
+    const seals = !request.leaveOpen
+    const members = children.map(({ name, contentHash }) => [name, contentHash])
+    const content = contentBits(contentOf(task), policy, seals, members)
+    const requestHash = hashOf(context, 'create', requestId, content)
+    const { key, definition } = root.command
+    const command = {
+      type: 'CreateGroup',
+      key,
+      definition,
+      requestHash,
+      policy,
+      children,
+      seals,
+    } as const
+    const written = await writeTask(context, parent, command, call)
+    const isKept = root.keepsExisting && isRefused(written.outcome, 'TASK_EXISTS')
+    return {
+      existing: isKept || accepted(written.outcome, key).repeated,
+      task: parentToWire(written),
+      childIds: isKept ? [] : children.map((child) => idOf(child.key)),
+      warnings: distinct([...root.warnings, ...warnings]),
+    }
+  },
+
+  async AddChildren(context, request, call) {
+    assertInForce(context, 'groups', 'AddChildren')
+    const v = new Violations()
+    checkRequestId(v, request.requestId)
+    const parent = locateTask(context, v, request)
+    const token = Number(request.leaseToken)
+    const { seal: seals } = request
+    if (token !== 0 && seals) v.add('seal', 'is not for an attempt, whose success seals its group')
+    if (token === 0 && request.policy) v.add('policy', 'needs lease_token: a group keeps its first')
+    const policy = request.policy ? waitPolicyOf(v, 'policy', request.policy) : undefined
+    const references = childReferences(v, request.children, parent.namespace)
+    await resolveReferences(context, references, call)
+    const stage = token === 0 ? 'before' : 'started'
+    const siblings = { parent, stage, children: request.children, references } as const
+    const { children, warnings } = newChildren(context, v, siblings)
+    await admitChildren(context, parent, { children, references }, call)
+    const command = {
+      type: 'AddChildren',
+      key: parent.key,
+      token,
+      policy,
+      children,
+      seals,
+    } as const
+    const written = await writeTask(context, parent, command, call)
+    return {
+      addedCount: accepted(written.outcome, parent.key).changedCount ?? 0,
+      task: parentToWire(written),
+      childIds: children.map((child) => idOf(child.key)),
+      warnings: distinct(warnings),
+    }
+  },
+}
+
+/** If the parent exists, the call creates nothing, and needs no room. */
+async function admitGroup(
+  context: TaskContext,
+  { shard, key }: Located,
+  references: readonly TaskReferences[],
+  call: CallContext,
+): Promise<void> {
+  try {
+    checkOpen(context, references)
+    await context.quotas.admit(references, call)
+  } catch (error) {
+    const [existing] = (await readShard(context, shard, { tasks: [key] }, call)).tasks
+    if (existing === undefined) throw error
+  }
+}
+
+/** A draining queue takes them, or their parent could not finish. Repetitions need no room. */
+async function admitChildren(
+  context: TaskContext,
+  parent: Located,
+  added: { readonly children: readonly NewChild[]; readonly references: readonly TaskReferences[] },
+  call: CallContext,
+): Promise<void> {
+  try {
+    await context.quotas.admit(added.references, call)
+  } catch (error) {
+    if (!(error instanceof SchedulerError) || error.code !== 'OVERLOADED') throw error
+    const isNew: boolean[] = []
+    for (let at = 0; at < added.children.length; at += readPerCallMax) {
+      const keys = added.children.slice(at, at + readPerCallMax).map(({ key }) => key)
+      const read = await readShard(context, parent.shard, { tasks: [parent.key, ...keys] }, call)
+      const [own, ...found] = read.tasks
+      isNew.push(
+        ...found.map((one) => one?.extra?.family?.link?.parentNumber !== (own?.number ?? 0)),
+      )
+    }
+    await context.quotas.admit(
+      added.references.filter((_, at) => isNew[at]),
+      call,
+    )
+  }
+}
+
+function parentToWire({ task, shard, clockMs }: WrittenTask): Output<'Task'> | null {
+  return task === undefined ? null : foundToWire({ task, shard, clockMs }, false)
+}

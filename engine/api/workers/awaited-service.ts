@@ -1,0 +1,60 @@
+// ListAwaitedTasks: an attempt reads the results of its task's children or predecessors. Its lease
+// is its right to them, so a worker needs no role that reads other tasks.
+
+import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import { Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
+import { taskToWire } from '#engine/shard/task-output'
+import { wholeMessage } from '#proto'
+import type { ShardContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
+import { readShard } from '../request/shard-calls.ts'
+import { readAwaited } from '../tasks/awaited-tasks.ts'
+import { filterOf } from '../tasks/filter-input.ts'
+import { notFound } from '../tasks/task-calls.ts'
+import type { WorkerGateway } from './gateway.ts'
+import { staleLease } from './poll-stream.ts'
+import { heldOf } from './worker-service.ts'
+
+interface AwaitedContext extends ShardContext {
+  readonly gateway: WorkerGateway
+  readonly reportTokens: ReportTokens
+}
+
+export const awaitedMethods: Methods<'WorkerService', AwaitedContext> = {
+  async ListAwaitedTasks(context, request, call) {
+    const v = new Violations()
+    const held = heldOf(context, v, request)
+    const { key, shard, byReceiver = false } = held
+    const { pageSize: limit, pageToken } = checkPaging(v, request)
+    const filter = wholeMessage('TaskFilter', { states: request.states })
+    const { states = [] } = filterOf({ v, field: 'request' }, filter)
+    const queryId = fingerprint([key, states])
+    const isOwn = ([id, cursor]: readonly string[]): boolean =>
+      id === queryId && typeof cursor === 'string'
+    const [, after = ''] = decodeToken(v, pageToken, isOwn) ?? []
+    v.check()
+    const [task] = (await readShard(context, shard, { tasks: [key] }, call)).tasks
+    if (task === undefined) throw notFound(key)
+    // A token is easy to guess, so a worker must not pass for the receiver of a webhook.
+    const isHeld =
+      task.lease?.token === held.token && (byReceiver || task.lease.worker !== undefined)
+    if (!isHeld) throw staleLease(held, task)
+    const query = { task, shard, stage: 'before', states, limit, after } as const
+    const { tasks, clockMs, next } = await readAwaited(context, query, call)
+    const view = { shard, clockMs, full: true }
+    return {
+      tasks: tasks.map((one) => awaitedToWire(taskToWire(one, view), byReceiver)),
+      nextPageToken: next === undefined ? '' : encodeToken([queryId, next]),
+    }
+  },
+}
+
+function awaitedToWire(task: Output<'Task'>, hidesPayload: boolean): Output<'AwaitedTask'> {
+  const { taskId, state, endReason, result, lastError, contentType } = task
+  const name = task.parent?.name ?? ''
+  const handler = task.target?.worker?.handler ?? ''
+  const payload = hidesPayload ? new Uint8Array(0) : task.payload
+  return { name, taskId, state, endReason, result, lastError, handler, payload, contentType }
+}

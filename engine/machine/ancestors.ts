@@ -1,0 +1,66 @@
+// Reads along a family's links: a task's ancestors and followers, and who still needs its record.
+//   GROUP-4. A record stays while an ancestor is unfinished or a dead letter, while a follower may
+//       read its result, and while it or an ancestor has unfinished children.
+
+import { groupOf } from './family-records.ts'
+import type { TaskRecord } from './records.ts'
+import { hasEnded } from './tasks.ts'
+
+/** A reader of the shard's tasks. */
+export interface Relatives {
+  read(key: string): TaskRecord | undefined
+}
+
+export function parentOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
+  const link = task.extra?.family?.link
+  if (link === undefined) return undefined
+  const parent = tasks.read(link.parentKey)
+  return parent?.number === link.parentNumber ? parent : undefined
+}
+
+/** The parent first. */
+export function ancestorsOf(tasks: Relatives, task: TaskRecord): TaskRecord[] {
+  const ancestors: TaskRecord[] = []
+  for (let one = parentOf(tasks, task); one; one = parentOf(tasks, one)) ancestors.push(one)
+  return ancestors
+}
+
+/** Not what an earlier parent with the same id has left under the key. */
+export function childAt(
+  tasks: Relatives,
+  key: string,
+  parentNumber: number,
+): TaskRecord | undefined {
+  const child = tasks.read(key)
+  return child?.extra?.family?.link?.parentNumber === parentNumber ? child : undefined
+}
+
+export function isBelowCancelled(tasks: Relatives, task: TaskRecord): boolean {
+  if (task.extra?.family?.link === undefined) return false
+  return ancestorsOf(tasks, task).some(
+    ({ state, extra }) => state === 'CANCELLED' || extra?.family?.sweep !== undefined,
+  )
+}
+
+/** The task for whose sake this one's record must stay, which may be itself (GROUP-4). */
+export function keeperOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
+  const family = task.extra?.family
+  if (family === undefined) return undefined
+  if (hasWorkBelow(task) || (!hasEnded(task) && family.lastChild !== '')) return task
+  const ancestor = ancestorsOf(tasks, task).findLast((one) => mayGoOn(one) || hasWorkBelow(one))
+  const { link } = family
+  if (ancestor !== undefined || link === undefined || task.state !== 'COMPLETED') return ancestor
+  const followers = link.followers.map((key) => childAt(tasks, key, link.parentNumber))
+  return followers.find((follower) => follower !== undefined && mayGoOn(follower))
+}
+
+function mayGoOn(task: TaskRecord): boolean {
+  return !hasEnded(task) || task.state === 'FAILED'
+}
+
+function hasWorkBelow({ extra }: TaskRecord): boolean {
+  const family = extra?.family
+  if (family === undefined) return false
+  const unfinished = (groupOf(family)?.unfinished ?? 0) + (family.started?.unfinished ?? 0)
+  return unfinished > 0 || family.sweep !== undefined
+}

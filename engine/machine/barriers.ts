@@ -1,0 +1,161 @@
+// Barriers: a task waits until its children or its predecessors are over.
+//   GROUP-1. A barrier's tally equals a recount of the tasks that it waits for. It changes in the
+//       entry that ends or redrives one of them, however often an attempt of that one ran.
+//   GROUP-2. A task passes a barrier only if that is sealed, none of its tasks is unfinished and
+//       the failures are tolerated; or by RunTask. Otherwise it ends by its deadline.
+
+import { defined } from '#base/assert'
+import { childAt, isBelowCancelled, parentOf } from './ancestors.ts'
+import {
+  type Barrier,
+  barrierOf,
+  columnOf,
+  isBlocked,
+  isTolerable,
+  type Stage,
+  stageOf,
+  type Tally,
+  totalOf,
+} from './family-records.ts'
+import { editedDueMs, isInDoubt } from './lost-period.ts'
+import type { EndReason, TaskRecord } from './records.ts'
+import {
+  addExtra,
+  addFamily,
+  amendTask,
+  changeTask,
+  markEnded,
+  nowMs,
+  type State,
+} from './state.ts'
+
+export function countEnd(state: State, task: TaskRecord): void {
+  const to = columnOf(task.state)
+  forEachWaiter(state, task, (waiter, stage) => {
+    recount(state, waiter, stage, ['unfinished', to])
+    settleWait(state, waiter)
+  })
+}
+
+/** Those that failed for the task's sake wait again, and so do those behind them. */
+export function countRedrive(state: State, redriven: TaskRecord): void {
+  const revived = [redriven]
+  for (const task of revived) {
+    forEachWaiter(state, task, (waiter, stage) => {
+      const barrier = recount(state, waiter, stage, ['failed', 'unfinished'])
+      if (barrier.state === 'PASSED' && waiter.state === 'PENDING' && waiter.attemptCount === 0) {
+        // It has tolerated the failure, but not begun yet.
+        const again = { state: 'SEALED', sinceMs: nowMs(state) } as const
+        changeTask(state, waiter, 'PENDING', (t) => editBarrier(t, stage, again))
+      } else if (hasFailedWaiting(waiter) && stageOf(waiter) === stage && isTolerable(barrier)) {
+        // Any sooner, it would fail and be reported again after each of many redrives.
+        revive(state, waiter)
+        revived.push(waiter)
+      }
+    })
+  }
+}
+
+function forEachWaiter(
+  state: State,
+  task: TaskRecord,
+  visit: (waiter: TaskRecord, stage: Stage) => void,
+): void {
+  const link = task.extra?.family?.link
+  if (link === undefined) return
+  for (const key of link.followers) {
+    const follower = childAt(state.tasks, key, link.parentNumber)
+    if (follower !== undefined) visit(follower, 'before')
+  }
+  const parent = parentOf(state.tasks, task)
+  if (parent !== undefined) visit(parent, link.stage)
+}
+
+function recount(
+  state: State,
+  waiter: TaskRecord,
+  stage: Stage,
+  [from, to]: readonly [keyof Tally, keyof Tally],
+): Barrier {
+  const barrier = { ...barrierAt(waiter, stage) }
+  barrier[from] -= 1
+  barrier[to] += 1
+  amendTask(state, waiter, stage === 'before' ? { before: barrier } : { started: barrier })
+  return barrier
+}
+
+/** Ends the task's wait if nothing is left to wait for (GROUP-2). */
+export function settleWait(state: State, task: TaskRecord): void {
+  const barrier = barrierOf(task)
+  if (!isBlocked(task) || barrier?.state !== 'SEALED' || barrier.unfinished > 0) return
+  if (isTolerable(barrier)) pass(state, task, 'PASSED')
+  else {
+    const count = `${barrier.failed + barrier.cancelled} of ${totalOf(barrier)}`
+    const note = `${count} awaited tasks did not succeed, and ${barrier.toleratedFailures} may fail`
+    endWaiter(state, task, 'DEPENDENCY_FAILED', note)
+  }
+}
+
+export function timeOutWait(state: State, task: TaskRecord): void {
+  const barrier = defined(barrierOf(task), 'a WAIT timer is that of a barrier')
+  const count = `${barrier.unfinished} of ${totalOf(barrier)}`
+  const seal = barrier.state === 'OPEN' ? ', and its group was never sealed' : ''
+  const note = `at its deadline ${count} awaited tasks were unfinished${seal}`
+  endWaiter(state, task, 'WAIT_TIMEOUT', note)
+}
+
+function endWaiter(state: State, task: TaskRecord, reason: EndReason, endNote: string): void {
+  // The sweep has not come to it yet, and a cancel must leave no dead letters.
+  const isCancelled = isBelowCancelled(state.tasks, task)
+  changeTask(state, task, isCancelled ? 'CANCELLED' : 'FAILED', (t) => {
+    markEnded(state, t, isCancelled ? 'PARENT_CANCELLED' : reason)
+    if (!isCancelled) addExtra(t, { endNote })
+  })
+}
+
+export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): void {
+  if (stageOf(task) === 'started') {
+    changeTask(state, task, 'COMPLETED', (t) => {
+      editBarrier(t, 'started', { state: how })
+      markEnded(state, t, 'SUCCEEDED')
+    })
+    return
+  }
+  // Its new time would hide the doubt (RESTORED-2).
+  const doubt = { isInDoubt: isInDoubt(state, task) }
+  changeTask(state, task, 'PENDING', (t) => {
+    editBarrier(t, 'before', { state: how })
+    addFamily(t, doubt)
+    // The wait counts neither for its start deadline and maximum age, nor as dispatch delay.
+    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    t.nextAttemptAtMs = editedDueMs(state, t.definition)
+  })
+}
+
+export function hasFailedWaiting({ endReason }: TaskRecord): boolean {
+  return endReason === 'DEPENDENCY_FAILED' || endReason === 'WAIT_TIMEOUT'
+}
+
+/** A redrive that no client asked for by name. The caller counts it. */
+export function revive(state: State, task: TaskRecord): void {
+  changeTask(state, task, 'PENDING', (t) => markRedriven(state, t))
+}
+
+/** Called inside `changeTask`. A task that had not passed its barrier gets a new deadline. */
+export function markRedriven(state: State, task: TaskRecord): void {
+  task.endedAtMs = 0
+  task.endReason = 'NONE'
+  const redriveCount = (task.extra?.redriveCount ?? 0) + 1
+  addExtra(task, { redriveCount, attemptsBefore: task.attemptCount, endNote: '' })
+  const stage = stageOf(task)
+  if (stage !== undefined) editBarrier(task, stage, { sinceMs: nowMs(state) })
+}
+
+/** Called inside `changeTask`. */
+export function editBarrier(task: TaskRecord, stage: Stage, change: Partial<Barrier>): void {
+  addFamily(task, { [stage]: { ...barrierAt(task, stage), ...change } })
+}
+
+function barrierAt({ extra }: TaskRecord, stage: Stage): Barrier {
+  return defined(extra?.family?.[stage], 'GROUP-1: a linked task is counted')
+}

@@ -1,0 +1,37 @@
+// Cancels the descendants of a cancelled task: as many as the entry's budget allows, and the rest
+// by a timer, so that a million of them stall no replica and a new leader has nothing to take over.
+//   GROUP-3. No attempt begins below a cancelled task, even where the sweep has not arrived yet.
+
+import { childAt, isBelowCancelled } from './ancestors.ts'
+import type { Sweep } from './family-records.ts'
+import type { TaskRecord } from './records.ts'
+import { amendTask, type State } from './state.ts'
+import { cancelNow } from './task-commands.ts'
+import { hasEnded } from './tasks.ts'
+
+const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
+
+/** Returns whether it ended the task (GROUP-3). */
+export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean {
+  if (!isBelowCancelled(state.tasks, task)) return false
+  cancelNow(state, task, byParent)
+  return true
+}
+
+/** Begins or continues. The newest go first, so a follower goes before its predecessor. */
+export function sweepChildren(state: State, parent: TaskRecord): void {
+  const family = parent.extra?.family
+  let next = family?.sweep?.next ?? family?.lastChild ?? ''
+  if (next === '') return
+  while (next !== '' && state.expiriesLeft > 0) {
+    state.expiriesLeft -= 1
+    const child = childAt(state.tasks, next, parent.number)
+    next = child?.extra?.family?.link?.previous ?? ''
+    if (child === undefined || child.state === 'CANCELLED') continue
+    // One that has failed, or was forced to run, may have unfinished children of its own.
+    if (hasEnded(child)) sweepChildren(state, child)
+    else cancelNow(state, child, byParent)
+  }
+  const rest: Sweep = { next, dueMs: Math.max(state.clockMs, 1) }
+  amendTask(state, parent, { sweep: next === '' ? undefined : rest })
+}

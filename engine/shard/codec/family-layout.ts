@@ -1,0 +1,60 @@
+// Layouts of groups: what a task's record holds of its family, and the children of a command.
+
+import {
+  type Barrier,
+  barrierStates,
+  type Family,
+  type Link,
+  type NewChild,
+  stages,
+  type Sweep,
+  type WaitPolicy,
+} from '#machine'
+import { definition } from './definition-codec.ts'
+import { flag, layout, listOf, number, oneOf, orNone, recordLayout, text } from './layout.ts'
+
+const policyFields = { toleratedFailures: number, timeoutMs: number }
+export const waitPolicy = layout<WaitPolicy>(policyFields)
+
+const barrier = recordLayout<Barrier>(8, {
+  ...policyFields,
+  state: oneOf(barrierStates, 'barrier state'),
+  sinceMs: number,
+  unfinished: number,
+  completed: number,
+  failed: number,
+  cancelled: number,
+})
+
+const link = recordLayout<Link>(8, {
+  parentKey: text,
+  parentNumber: number,
+  stage: oneOf(stages, 'stage'),
+  name: text,
+  contentHash: number,
+  previous: text,
+  after: listOf(text),
+  followers: listOf(text),
+})
+
+export const family = recordLayout<Family>(8, {
+  link: orNone(link),
+  before: orNone(barrier),
+  started: orNone(barrier),
+  lastChild: text,
+  edgeCount: number,
+  sweep: orNone(recordLayout<Sweep>(2, { next: text, dueMs: number })),
+  keptUntilMs: number,
+  isInDoubt: flag,
+})
+
+export const newChild = layout<NewChild>({
+  key: text,
+  name: text,
+  definition,
+  contentHash: number,
+  keepsExisting: flag,
+  after: listOf(text),
+  runsIfFailed: flag,
+  group: orNone(waitPolicy),
+})

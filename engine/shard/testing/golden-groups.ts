@@ -1,0 +1,64 @@
+// The values behind the golden bytes of groups and digests.
+
+import type {
+  AddChildren,
+  Barrier,
+  CollectEvent,
+  CreateGroup,
+  NewChild,
+  TaskDefinition,
+  TaskExtra,
+} from '#machine'
+
+const policy = { toleratedFailures: -1, timeoutMs: 60_000 }
+const tally = { unfinished: 1, completed: 2, failed: 3, cancelled: 4 }
+const barrier: Barrier = { ...policy, state: 'FORCED', sinceMs: 1_800_000_000_000, ...tally }
+
+export const groupParts: Pick<TaskExtra, 'family' | 'collected'> = {
+  family: {
+    link: {
+      parentKey: 'default/p',
+      parentNumber: 5,
+      stage: 'started',
+      name: 'merge',
+      contentHash: 6,
+      previous: 'default/p@c-1',
+      after: ['orders'],
+      followers: ['default/p@c-3'],
+    },
+    before: barrier,
+    started: { ...barrier, state: 'SEALED' },
+    lastChild: 'default/p@c-5',
+    edgeCount: 7,
+    sweep: { next: 'default/p@c-4', dueMs: 8 },
+    keptUntilMs: 9,
+    isInDoubt: true,
+  },
+  collected: { events: [Buffer.from('1'), Buffer.from('{}')], countMax: 10 },
+}
+
+export function groupCommands(definition: TaskDefinition): {
+  CreateGroup: CreateGroup[]
+  AddChildren: AddChildren[]
+  CollectEvent: CollectEvent[]
+} {
+  const key = 'default/p'
+  const creation = { key, definition, requestHash: 1 }
+  const child: NewChild = {
+    key: 'default/p@c-2',
+    name: 'merge',
+    definition,
+    contentHash: 2,
+    keepsExisting: false,
+    after: ['default/p@c-1'],
+    runsIfFailed: true,
+    group: policy,
+  }
+  const reservation = { key: 'default/default\nada', windowMs: 0, onConflict: 'COLLECT' } as const
+  const event = { reservation, memoryMs: 4, event: Buffer.from('{}'), countMax: 5 }
+  return {
+    CreateGroup: [{ type: 'CreateGroup', ...creation, policy, children: [child], seals: true }],
+    AddChildren: [{ type: 'AddChildren', key, token: 3, policy, children: [], seals: false }],
+    CollectEvent: [{ type: 'CollectEvent', ...creation, ...event }],
+  }
+}

@@ -1,0 +1,62 @@
+// The parts of groups as fast-check draws them, for random-records.ts.
+
+import fc from 'fast-check'
+import {
+  type Barrier,
+  barrierStates,
+  type Family,
+  type Link,
+  type NewChild,
+  stages,
+  type TaskDefinition,
+  type WaitPolicy,
+} from '#machine'
+import { complete, list, natural, orUndefined, record, text } from './random-values.ts'
+
+const policyFields = { toleratedFailures: fc.integer({ min: -1 }), timeoutMs: natural }
+export const waitPolicy: fc.Arbitrary<WaitPolicy> = complete(policyFields)
+
+const barrier = complete<Barrier>({
+  ...policyFields,
+  state: fc.constantFrom(...barrierStates),
+  sinceMs: natural,
+  unfinished: natural,
+  completed: natural,
+  failed: natural,
+  cancelled: natural,
+})
+
+const link = complete<Link>({
+  parentKey: text,
+  parentNumber: natural,
+  stage: fc.constantFrom(...stages),
+  name: text,
+  contentHash: natural,
+  previous: text,
+  after: list(text),
+  followers: list(text),
+})
+
+export const family: fc.Arbitrary<Family> = complete({
+  link: orUndefined(link),
+  before: orUndefined(barrier),
+  started: orUndefined(barrier),
+  lastChild: text,
+  edgeCount: natural,
+  sweep: orUndefined(record({ next: text, dueMs: natural })),
+  keptUntilMs: natural,
+  isInDoubt: fc.boolean(),
+})
+
+export function childOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<NewChild> {
+  return complete({
+    key: text,
+    name: text,
+    definition,
+    contentHash: natural,
+    keepsExisting: fc.boolean(),
+    after: list(text),
+    runsIfFailed: fc.boolean(),
+    group: orUndefined(waitPolicy),
+  })
+}
