@@ -71,6 +71,10 @@ test('three nodes that want to know who asks', async (t) => {
     editAndView(one, guarded),
   )
 
+  await t.test('a worker reads what its task waited for, and starts nothing', (one) =>
+    workOnGroup(one, guarded),
+  )
+
   await t.test('a worker works until its key is revoked', async () => {
     const { key, id } = await keyFor('WORKER')
     const { promise: refused, resolve: refuse } = Promise.withResolvers<SchedulerError>()
@@ -142,4 +146,42 @@ async function editAndView(t: TestContext, guarded: Made): Promise<void> {
     headers: { ...headers, 'content-type': 'application/json' },
   })
   assert.equal(cancelled.status, 403)
+}
+
+async function workOnGroup(t: TestContext, { cluster, client }: Made): Promise<void> {
+  const namespace = 'shop'
+  await client.call('CreateNamespace', { namespace: { namespace } })
+  const withRole = async (role: 'ROLE_EDITOR' | 'ROLE_WORKER' | 'ROLE_VIEWER') => {
+    const { key } = await client.call('CreateApiKey', { apiKey: { grants: [{ namespace, role }] } })
+    return clientFor(t, cluster, { apiKey: key })
+  }
+  const [editor, worker] = [await withRole('ROLE_EDITOR'), await withRole('ROLE_WORKER')]
+  const task = { target: { worker: {} } }
+  const group = { task: { ...task, namespace }, children: [{ name: 'a', task }] }
+  assert.equal(await codeOf(worker.call('CreateGroup', group)), 'PERMISSION_DENIED')
+  const foreign = [{ name: 'a', task: { ...task, namespace: 'default' } }]
+  assert.equal(
+    await codeOf(editor.call('CreateGroup', { ...group, children: foreign })),
+    'INVALID_ARGUMENT',
+  )
+  await editor.call('CreateGroup', group)
+  const lease = () =>
+    eventually('a task', async () => {
+      const [one] = (
+        await worker.call('LeaseTasks', { namespace, workerId: 'w', queues: ['default'] })
+      ).assignments
+      return one
+        ? { namespace, taskId: one.task?.taskId ?? '', leaseToken: one.attempt?.leaseToken ?? '' }
+        : 'none is due'
+    })
+  await worker.call('CompleteTask', {
+    report: await lease(),
+    completed: { data: Buffer.from('7') },
+  })
+  const report = await lease()
+  const { tasks } = await worker.call('ListAwaitedTasks', { report })
+  assert.equal(String(tasks[0]?.result?.data), '7')
+  const viewer = await withRole('ROLE_VIEWER')
+  assert.equal(await codeOf(viewer.call('ListAwaitedTasks', { report })), 'PERMISSION_DENIED')
+  assert.equal(await codeOf(worker.call('AddChildren', report)), 'PERMISSION_DENIED')
 }
