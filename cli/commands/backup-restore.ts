@@ -84,11 +84,15 @@ function restore(backupId: string | undefined, options: RestoreOptions): Promise
       },
       say: (message: string) => void process.stderr.write(`${message}\n`),
     }
-    if (!options.dryRun) return printResult(await restoreBackup({ ...request, config }), options)
+    if (!options.dryRun) {
+      const restored = await restoreBackup({ ...request, config })
+      return printResult(restored, config.cluster.nodes.length, options)
+    }
     await withScratch(options.scratch ?? tmpdir(), async (scratch) => {
       const { name, shards } = config.cluster
       const alone = tools.scratchConfig({ scratch, s3, secrets: config.secrets, name, shards })
-      printResult(await restoreBackup({ ...request, config: alone }), options)
+      await restoreBackup({ ...request, config: alone })
+      print('dry run: nothing was restored')
     })
   })
 }
@@ -136,14 +140,14 @@ async function confirm(): Promise<void> {
   throw new Error('the answer was not "y"; no node starts here until a restore is repeated')
 }
 
-function printResult(restored: Restored, { dryRun, paused }: RestoreOptions): void {
+function printResult(restored: Restored, nodeCount: number, { paused }: RestoreOptions): void {
   const { clusterName, point, groups, rows, entries } = restored
   const { backupId } = point.manifest
-  if (dryRun) return print('dry run: nothing was restored')
+  const next = nodeCount === 1 ? 'now start the node' : 'restore the other nodes, then start all'
   const start = paused ? 'paused' : 'delivering at once'
   print(
     `backup/${backupId} restored for cluster ${clusterName}: ${groups.length} groups, ` +
-      `${rows} rows, ${entries} entries; restore the other nodes, then start all (${start})`,
+      `${rows} rows, ${entries} entries; ${next} (${start})`,
   )
 }
 

@@ -69,7 +69,8 @@ async function enter(
   })
   if (bundle.notCopied.length === 0) return
   const settings = bundle.notCopied.join(', ')
-  out.note(`${token.address} also sets ${settings}: add them to ${files.configFile(1)} and restart`)
+  const where = `the file of each node in ${files.directory}`
+  out.note(`${token.address} also sets ${settings}: add them to ${where}, and restart`)
 }
 
 function keepKeys(files: MachineFiles, bundle: setupTools.JoinBundle): void {
