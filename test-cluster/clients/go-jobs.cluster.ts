@@ -48,7 +48,7 @@ test('a worker and a watcher outlast their node, and a second signal ends the wo
   worker.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()))
   const complains = async () => log.includes('could not declare yet') || log
   await eventually('the worker waits for its node', complains, { timeoutMs: 60_000 })
-  cluster.process(1).start()
+  await cluster.restart(1)
 
   await ask('enqueue', { taskId: 'short', input: { millis: 3_000 } })
   await ask('watch', { taskId: 'short', lines: 2 })
