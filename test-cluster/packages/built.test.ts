@@ -21,6 +21,8 @@ test('the stamp changes with the sources, and with nothing else', (t) => {
     assert.ok(changesStamp(path, 'two'), path)
     assert.ok(!changesStamp(path, 'two'), path)
   }
+  assert.ok(changesStamp('clients/python/src/schedd/app.py'), 'the wheel is made of it')
+  assert.ok(!changesStamp('clients/python/src/schedd/__pycache__/app.pyc'))
   for (const path of ['cli/main.test.ts', 'dist/a.js', 'node_modules/a.js', '.schedd/dev/log']) {
     assert.ok(!changesStamp(path), path)
   }
