@@ -120,18 +120,19 @@ function checksOf(status: Status): readonly Check[] {
     versions(status),
     clocks(status),
     // Only warnings: --wait has to pass between the restarts that roll out access control.
-    ...(status.accessWarnings.length > 0
-      ? [{ about: 'access', summary: '', problems: [], warnings: status.accessWarnings }]
-      : []),
+    ...warned('access', status.accessWarnings),
     // Only warnings: a cluster on too few machines can still be upgraded node by node.
-    ...(status.placementWarnings.length > 0
-      ? [{ about: 'machines', summary: '', problems: [], warnings: status.placementWarnings }]
-      : []),
+    ...warned('machines', status.placementWarnings),
+    // Only warnings: a restart may be what mends them.
+    ...warned('backups', status.backupWarnings),
     // Not a problem: --wait has to pass between the restarts of a paused cluster.
     ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
     disks(status),
   ]
 }
+
+const warned = (about: string, warnings: readonly string[]): Check[] =>
+  warnings.length > 0 ? [{ about, summary: '', problems: [], warnings }] : []
 
 function disks({ nodes, warnings }: Status): Check {
   const isMeasured = ({ alive, diskUsedBytes }: Node): boolean => alive && Number(diskUsedBytes) > 0

@@ -98,6 +98,10 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
     exposures: exposuresOf(node.config),
+    backup: {
+      isScheduled: node.config.backup.every !== undefined,
+      ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
+    },
     warnings,
     attempts: shards.executing.status(),
     writeP99Ms: leaderships.disk.times.p99Ms(),

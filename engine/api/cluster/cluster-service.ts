@@ -30,7 +30,8 @@ const idDigits = 10
 export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   async GetClusterStatus({ node }, { omitShards }) {
     const state = node.topology
-    const { nodes, groups, health, warnings, accessWarnings } = await viewCluster(node)
+    const { nodes, groups, health, warnings, accessWarnings, backupWarnings } =
+      await viewCluster(node)
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
     return {
       clusterId: state.clusterName,
@@ -40,6 +41,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       health: node.isReady ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
       warnings: pause === null ? warnings : [pauseWarning(pause), ...warnings],
       accessWarnings,
+      backupWarnings,
       placementWarnings: placementWarnings(state),
       paused: pause !== null,
       pause,

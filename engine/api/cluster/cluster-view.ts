@@ -2,6 +2,7 @@
 // about its group and a node about itself; heartbeats fill in the rest.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { backupScheduleOf } from '#engine/catalog/backup-schedule'
 import { isStillChanging } from '#engine/cluster/metadata/group-status'
 import {
   clockLagMs,
@@ -27,6 +28,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { Duration__Output } from '#proto'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
+import { backupHealth } from './backup-health.ts'
 import { placementWarnings } from './machine-rule.ts'
 
 /** A clock that is off by more than this is worth a warning: leases and due times still hold. */
@@ -44,6 +46,8 @@ export interface ClusterView {
   readonly warnings: readonly string[]
   /** The subset of `warnings` about access control. */
   readonly accessWarnings: readonly string[]
+  /** And that about backups. */
+  readonly backupWarnings: readonly string[]
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -59,7 +63,11 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
     }),
   )
   const warnings = [...warningsOf(node, reports, groups), ...placementWarnings(state), ...ofAccess]
-  return { nodes, groups, health: healthOf(node, groups), warnings, accessWarnings: ofAccess }
+  const schedule = backupScheduleOf(node.resources.table)
+  const backupWarnings = backupHealth(reports, schedule, node.quorumBoundedClock.wallMs())
+  warnings.push(...backupWarnings)
+  const health = healthOf(node, groups)
+  return { nodes, groups, health, warnings, accessWarnings: ofAccess, backupWarnings }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {

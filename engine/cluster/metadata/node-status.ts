@@ -27,6 +27,8 @@ export interface NodeReport extends DiskReport {
   readonly rootKeyId?: string | undefined
   /** Older builds omit it. */
   readonly exposures?: readonly Exposure[]
+  /** Older builds omit it. `archivedMs`, with continuous backup: the archive has all before it. */
+  readonly backup?: { readonly isScheduled: boolean; readonly archivedMs?: number } | undefined
   /** Of recent synced log writes; absent if there were none. */
   readonly writeP99Ms?: number | undefined
   /** When the node last heard from each peer, by its own clock. */
