@@ -29,6 +29,7 @@ export const peerIds = [
   'schedd-1',
   'bullmq-always',
   'bullmq-everysec',
+  'bullmq-replicas',
   'graphile-worker',
   'pg-boss',
 ] as const
@@ -39,7 +40,7 @@ export const usage = `npm run bench -- [name…] [options]
   --tasks N          instead of what the scenario says
   --rate N           precision: tasks a second (default 1,000)
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
-  --peers            burst, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss
+  --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --against VERSION  queries: fills a cluster of this release too, and asks both in turn
   --no-batch         single: every createTask travels alone

@@ -13,6 +13,7 @@ import { forecast } from './scenarios/forecast.ts'
 import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { jobs } from './scenarios/jobs.ts'
+import { midnight } from './scenarios/midnight.ts'
 import { precision } from './scenarios/precision.ts'
 import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
@@ -26,6 +27,7 @@ export const scenarios: readonly Scenario[] = [
   ingest,
   single,
   burst,
+  midnight,
   precision,
   steady,
   workers,
@@ -42,7 +44,14 @@ export const scenarios: readonly Scenario[] = [
 ]
 
 /** Those that other schedulers can run too. */
-export const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]
+export const compared: readonly ComparedScenario[] = [
+  ingest,
+  single,
+  burst,
+  midnight,
+  precision,
+  steady,
+]
 
 export const microBenches: readonly MicroBench[] = [
   lifeBench,

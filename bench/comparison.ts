@@ -67,6 +67,7 @@ async function once(
       faults: result.faults,
     }
   } catch (error) {
+    if (error instanceof MissingTool) throw error
     // A peer that can not do it is a result, too.
     return { contestant, figures: [], faults: [`it did not finish: ${String(error)}`] }
   } finally {

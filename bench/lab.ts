@@ -16,7 +16,7 @@ import { ownBytes, peakBytes, pssBytes } from './process-usage.ts'
 import { payload } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
-import type { DueTask, Refusal, Subject } from './subject.ts'
+import { dailyAt, type DueTask, type Refusal, type Subject } from './subject.ts'
 
 export interface LabOptions {
   readonly nodes: number
@@ -138,13 +138,31 @@ export class Lab implements Subject {
     await this.client.cancelTask(this.ownIds.get(taskId) ?? taskId)
   }
 
+  async addDaily(schedules: readonly DueTask[]): Promise<void> {
+    const inputs = schedules.map(({ taskId, at, url = this.hookUrl }) => ({
+      scheduleId: taskId,
+      cron: dailyAt(at),
+      task: { webhook: url, payload },
+    }))
+    await Promise.all(inputs.map((input) => this.client.createSchedule(input)))
+  }
+
+  async restart(): Promise<void> {
+    await this.quiet()
+    await this.cluster.killAll()
+    await this.cluster.start()
+  }
+
   async storedExactness(prefix: string, count: number): Promise<Exactness> {
     const names = new Map([...this.ownIds].map(([name, id]) => [id, name]))
     return await storedExactness(this.client, { prefix, count, names })
   }
 
-  private inputOf({ taskId, at }: DueTask, more: Partial<TaskInput> = {}): TaskInput {
-    const target = more.worker === undefined ? { webhook: this.hookUrl } : {}
+  private inputOf(
+    { taskId, at, url = this.hookUrl }: DueTask,
+    more: Partial<TaskInput> = {},
+  ): TaskInput {
+    const target = more.worker === undefined ? { webhook: url } : {}
     return { taskId, at, payload, ...target, ...more }
   }
 

@@ -2,7 +2,8 @@
 // Owns: nothing beyond the receiver of test-cluster.  Does not: answer anything but 200.
 // Prints one JSON line when it listens. Control, by requests without a webhook-id: GET /stats,
 // GET /wait?count=1000, POST /clear, GET /latest?from=MS (how late the latest was of those due from
-// then on), GET /exactness?prefix=burst-&count=1000&named=5&suffix=.
+// then on), GET /exactness?prefix=burst-&count=1000&named=5&suffix=, GET /slow?ms=100 (the URL
+// of a further port; from then on every answer takes that long).
 
 import {
   type Answer,
@@ -10,6 +11,8 @@ import {
   startReceiver,
 } from '../test-cluster/receiver/receiver.ts'
 import { IdBitmap } from './id-bitmap.ts'
+
+let slowAnswer: Answer | undefined
 
 function control(request: ReceivedRequest, put: (answer: Answer) => void): boolean {
   const [path = '', query = ''] = request.path.split('?')
@@ -26,6 +29,10 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
     case '/clear':
       receiver.clear()
       json({})
+      return true
+    case '/slow':
+      slowAnswer = { delayMs: Number(parameters.get('ms')) }
+      void receiver.listenFurther().then((url) => json({ url }))
       return true
     case '/latest': {
       const fromMs = Number(parameters.get('from'))
@@ -48,7 +55,7 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
   }
 }
 
-const receiver = await startReceiver({ control })
+const receiver = await startReceiver({ control, respond: () => slowAnswer })
 console.log(JSON.stringify({ url: receiver.url }))
 process.once('SIGTERM', () => void receiver.close())
 // The pipe ends with the benchmark, whatever ended it.

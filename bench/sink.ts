@@ -73,6 +73,12 @@ export class Sink {
     return (await this.ask(`exactness?${ids.toString()}`)) as Exactness
   }
 
+  /** The URLs of `count` hosts. Every answer takes `answerMs` from now on. */
+  async slowHosts(count: number, answerMs: number): Promise<string[]> {
+    const asked = Array.from({ length: count }, () => this.ask(`slow?ms=${answerMs}`))
+    return (await Promise.all(asked)).map((host) => `${(host as { url: string }).url}hook`)
+  }
+
   async clear(): Promise<void> {
     await this.ask('clear')
   }

@@ -10,6 +10,19 @@ export interface DueTask {
   readonly taskId: string
   /** Milliseconds since 1970. */
   readonly at: number
+  /** Absent: the receiver's first port. */
+  readonly url?: string | undefined
+}
+
+/** The cron expression, with seconds and in UTC, of every day at the time of `atMs`. */
+export function dailyAt(atMs: number): string {
+  const at = new Date(atMs)
+  return `${at.getUTCSeconds()} ${at.getUTCMinutes()} ${at.getUTCHours()} * * *`
+}
+
+/** A run is called after its schedule and its time: `daily-7@20271224T180000.000Z`. */
+export function runSuffix(atMs: number): string {
+  return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
 }
 
 /** Why a task was not taken, or not confirmed in time. */
@@ -24,6 +37,13 @@ export interface Subject {
   addMany(tasks: readonly DueTask[]): Promise<readonly Refusal[]>
   add(task: DueTask): Promise<void>
   cancel(taskId: string): Promise<void>
+  /** Schedules that run every day, first at `at`, which is a whole second. */
+  addDaily(schedules: readonly DueTask[]): Promise<void>
+  /**
+   * Restarts the processes that deliver, which empties their caches. A peer's workers then run as
+   * many attempts at a time as a node does, which slow receivers need.
+   */
+  restart(): Promise<void>
   /** Which of a run's tasks are stored and wait. */
   storedExactness(prefix: string, count: number): Promise<Exactness>
   /** Waits until nothing runs any more. */

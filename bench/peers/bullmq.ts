@@ -1,10 +1,10 @@
-// BullMQ on one Redis.
+// BullMQ on one Redis, or on one with two replicas.
 // Owns: its best documented settings for this work.  Does not: measure.
 
 import { startRedis } from '../../test-cluster/servers/redis.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { payload } from '../registration.ts'
-import type { DueTask } from '../subject.ts'
+import { dailyAt, type DueTask, runSuffix } from '../subject.ts'
 import { peerPackage } from './peer-packages.ts'
 import type { Deliver, Peer, PeerClient } from './peer.ts'
 
@@ -21,6 +21,7 @@ interface JobOptions {
 interface Queue {
   add(name: string, data: JobData, options: JobOptions): Promise<unknown>
   addBulk(jobs: readonly { name: string; data: JobData; opts: JobOptions }[]): Promise<unknown>
+  upsertJobScheduler(id: string, repeat: object, template: object): Promise<unknown>
   remove(id: string): Promise<unknown>
   getJobCounts(...types: string[]): Promise<Record<string, number>>
   getRanges(types: readonly string[], start: number, end: number): Promise<string[]>
@@ -36,8 +37,17 @@ interface BullMq {
   ) => { waitUntilReady(): Promise<unknown> }
 }
 
+interface IoRedis {
+  readonly Redis: new (
+    options: object,
+  ) => {
+    wait(replicas: number, timeoutMs: number): Promise<number>
+    disconnect(): void
+  }
+}
+
 const queueName = 'bench'
-const concurrency = 200
+const concurrencyDefault = 200
 const pageSize = 10_000
 
 export function bullMq(fsync: 'always' | 'everysec'): Peer {
@@ -52,19 +62,47 @@ export function bullMq(fsync: 'always' | 'everysec'): Peer {
   }
 }
 
-async function connect(port: number): Promise<PeerClient> {
+/** Callers wait for one of the two replicas. Workers do not: BullMQ has no option for that. */
+export const replicatedBullMq: Peer = {
+  ...bullMq('always'),
+  id: 'bullmq-replicas',
+  name: 'BullMQ, Redis with 2 replicas',
+  durability: 'D3',
+  startServer: () => startRedis(['--repl-diskless-sync-delay', '0']),
+  startReplica: (port) => startRedis(['--replicaof', '127.0.0.1', `${port}`]),
+  connect: (port) => connect(port, true),
+}
+
+async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
   const { Queue } = await peerPackage<BullMq>('bullmq')
-  const queue = new Queue(queueName, { connection: { host: '127.0.0.1', port } })
+  const { Redis } = await peerPackage<IoRedis>('ioredis')
+  const connection = new Redis({ host: '127.0.0.1', port })
+  const queue = new Queue(queueName, { connection })
+  if (hasReplicas) await connection.wait(2, 0)
+  // WAIT blocks the connection, so the writes that were answered before it returns all precede it.
+  let waiting: Promise<unknown> | undefined
+  const kept = async (write: Promise<unknown>): Promise<void> => {
+    await write
+    if (!hasReplicas) return
+    waiting ??= connection.wait(1, 0).finally(() => (waiting = undefined))
+    await waiting
+  }
   return {
     addMany: async (tasks) => {
-      await queue.addBulk(tasks.map((task) => ({ name: 'call', ...jobOf(task) })))
+      await kept(queue.addBulk(tasks.map((task) => ({ name: 'call', ...jobOf(task) }))))
     },
     add: async (task) => {
       const { data, opts } = jobOf(task)
-      await queue.add('call', data, opts)
+      await kept(queue.add('call', data, opts))
       return task.taskId
     },
-    cancel: async (id) => void (await queue.remove(id)),
+    addDaily: (schedule) => {
+      const { taskId, at } = schedule
+      const { data } = jobOf({ ...schedule, taskId: taskId + runSuffix(at) })
+      const template = { name: 'call', data, opts: { removeOnComplete: true } }
+      return kept(queue.upsertJobScheduler(taskId, { pattern: dailyAt(at), tz: 'UTC' }, template))
+    },
+    cancel: (id) => kept(queue.remove(id)),
     openCount: async () => {
       const counts = await queue.getJobCounts('waiting', 'active', 'prioritized')
       return Object.values(counts).reduce((sum, count) => sum + count, 0)
@@ -76,7 +114,7 @@ async function connect(port: number): Promise<PeerClient> {
         if (ids.length < pageSize) return
       }
     },
-    close: () => queue.close(),
+    close: () => queue.close().finally(() => connection.disconnect()),
   }
 }
 
@@ -92,7 +130,11 @@ function jobOf(task: DueTask): { data: JobData; opts: JobOptions } {
   }
 }
 
-async function work(port: number, deliver: Deliver): Promise<void> {
+async function work(
+  port: number,
+  deliver: Deliver,
+  concurrency = concurrencyDefault,
+): Promise<void> {
   const { Worker } = await peerPackage<BullMq>('bullmq')
   const worker = new Worker(queueName, async ({ data }) => await deliver(data, data.payload), {
     connection: { host: '127.0.0.1', port },

@@ -7,11 +7,12 @@ import type { Deliver } from './peer.ts'
 /** As many as schedd has to one receiver. */
 const connections = 64
 
-export function deliverTo(url: string): Deliver {
-  const { origin } = new URL(url)
-  const pool = new Pool(origin, { connections, pipelining: 1 })
-  return ({ taskId, at }, payload) =>
+export function deliverTo(usualUrl: string): Deliver {
+  const pools = new Map<string, Pool>()
+  return ({ taskId, at, url = usualUrl }, payload) =>
     new Promise((resolve, reject) => {
+      const pool = pools.get(url) ?? new Pool(new URL(url).origin, { connections, pipelining: 1 })
+      pools.set(url, pool)
       let status = 0
       const headers = {
         'webhook-id': taskId,

@@ -5,6 +5,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { CostMeter } from '../cost-meter.ts'
 import { type Exactness, IdBitmap } from '../id-bitmap.ts'
@@ -15,27 +16,37 @@ import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
 
 const pollMs = 50
+/** The default of `webhook.concurrency`. */
+const nodeConcurrency = 512
+
+/** The one that clients talk to, and its replicas. */
+type Servers = [ServerProcess, ...ServerProcess[]]
 
 export class PeerLab implements Subject {
   readonly sink: Sink
-  private readonly server: ServerProcess
+  private readonly peer: Peer
+  private readonly servers: Servers
   private readonly client: PeerClient
   private readonly workers: ChildProcess[] = []
   private readonly meters: CostMeter[] = []
   /** What the peer calls single tasks. */
   private readonly ownIds = new Map<string, string>()
 
-  private constructor(sink: Sink, server: ServerProcess, client: PeerClient) {
+  private constructor(peer: Peer, sink: Sink, servers: Servers, client: PeerClient) {
+    this.peer = peer
     this.sink = sink
-    this.server = server
+    this.servers = servers
     this.client = client
   }
 
   static async open(peer: Peer): Promise<PeerLab> {
     const server = await peer.startServer()
-    const lab = new PeerLab(await Sink.start(), server, await peer.connect(server.port))
+    const servers: Servers = [server]
+    while (peer.startReplica && servers.length < 3)
+      servers.push(await peer.startReplica(server.port))
+    const lab = new PeerLab(peer, await Sink.start(), servers, await peer.connect(server.port))
     try {
-      for (let i = 0; i < peer.workers; i += 1) await lab.startWorker(peer.id)
+      for (let i = 0; i < peer.workers; i += 1) await lab.startWorker()
     } catch (error) {
       await lab.close()
       throw error
@@ -54,6 +65,17 @@ export class PeerLab implements Subject {
 
   async cancel(taskId: string): Promise<void> {
     await this.client.cancel(this.ownIds.get(taskId) ?? taskId)
+  }
+
+  async addDaily(schedules: readonly DueTask[]): Promise<void> {
+    const add = this.client.addDaily?.bind(this.client)
+    if (add === undefined) throw new MissingTool('schedules', 'they are not due to the second')
+    await Promise.all(schedules.map(add))
+  }
+
+  async restart(): Promise<void> {
+    await this.stopWorkers()
+    for (let i = 0; i < this.peer.workers; i += 1) await this.startWorker(nodeConcurrency)
   }
 
   async storedExactness(prefix: string, count: number): Promise<Exactness> {
@@ -82,29 +104,34 @@ export class PeerLab implements Subject {
   }
 
   pss(): number[] {
-    const server = this.server.pid ?? 0
+    const server = this.servers[0].pid ?? 0
     return [...this.pids, ...childrenOf(server)].map(pssBytes)
   }
 
   async close(): Promise<void> {
     for (const meter of this.meters) meter.stop()
-    for (const worker of this.workers) {
-      if (worker.exitCode !== null || worker.signalCode !== null) continue
-      worker.kill('SIGKILL')
-      await once(worker, 'exit')
-    }
+    await this.stopWorkers()
     await this.client.close()
-    await this.server.stop()
+    for (const server of this.servers) await server.stop()
     await this.sink.stop()
   }
 
   private get pids(): number[] {
-    return [this.server.pid ?? 0, ...this.workers.map(({ pid }) => pid ?? 0)]
+    return [...this.servers, ...this.workers].map(({ pid }) => pid ?? 0)
   }
 
-  private async startWorker(id: string): Promise<void> {
+  private async stopWorkers(): Promise<void> {
+    for (const worker of this.workers.splice(0)) {
+      if (worker.exitCode !== null || worker.signalCode !== null) continue
+      worker.kill('SIGKILL')
+      await once(worker, 'exit')
+    }
+  }
+
+  private async startWorker(concurrency?: number): Promise<void> {
+    const { id } = this.peer
     const main = join(import.meta.dirname, 'worker-main.ts')
-    const args = [main, id, `${this.server.port}`, this.sink.url]
+    const args = [main, id, `${this.servers[0].port}`, this.sink.url, `${concurrency ?? ''}`]
     const worker = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     this.workers.push(worker)
     const lines = createInterface({ input: worker.stdout })

@@ -11,21 +11,25 @@ export interface Peer {
   /** For the command line. */
   readonly id: string
   readonly name: string
-  /** What an acknowledgement is worth: D2 comes after an fsync, D1 before it. */
-  readonly durability: 'D1' | 'D2'
+  /** What an acknowledgement is worth: D1 precedes the fsync, D2 follows it, D3 a replica's too. */
+  readonly durability: 'D1' | 'D2' | 'D3'
   /** Processes of its workers. */
   readonly workers: number
   startServer(): Promise<ServerProcess>
+  /** Resolves with a server that follows the one at `port`. It is called twice. */
+  startReplica?(port: number): Promise<ServerProcess>
   /** Called once, before any worker runs. */
   connect(port: number): Promise<PeerClient>
   /** In a process of its own: takes due tasks until the process ends. */
-  work(port: number, deliver: Deliver): Promise<void>
+  work(port: number, deliver: Deliver, concurrency?: number): Promise<void>
 }
 
 export interface PeerClient {
   addMany(tasks: readonly DueTask[]): Promise<void>
   /** Resolves with its own id of the task. */
   add(task: DueTask): Promise<string>
+  /** Absent: it has no schedules to the second. */
+  addDaily?(schedule: DueTask): Promise<void>
   /** Takes what `add` resolved with. */
   cancel(ownId: string): Promise<void>
   /** Tasks that are due or run. */

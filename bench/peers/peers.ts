@@ -1,8 +1,14 @@
 // All peers that deliver tasks.
 
-import { bullMq } from './bullmq.ts'
+import { bullMq, replicatedBullMq } from './bullmq.ts'
 import { graphileWorker } from './graphile-worker.ts'
 import type { Peer } from './peer.ts'
 import { pgBoss } from './pg-boss.ts'
 
-export const peers: readonly Peer[] = [bullMq('always'), bullMq('everysec'), graphileWorker, pgBoss]
+export const peers: readonly Peer[] = [
+  bullMq('always'),
+  bullMq('everysec'),
+  replicatedBullMq,
+  graphileWorker,
+  pgBoss,
+]

@@ -4,6 +4,7 @@ import { delivered } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
+import { Probe } from '../probe.ts'
 import { register } from '../registration.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
@@ -18,10 +19,7 @@ const quietBeforeMs = 4_000
 /** What has to be left of that, or the run begins anew. */
 const spareMs = 1_500
 const triesMax = 3
-const probesPerSecond = 100
-/** One probe in so many is cancelled at once. */
-const cancelEvery = 4
-const hourMs = 3_600_000
+const probePace = { perSecond: 100, cancelEvery: 4 }
 
 export const burst: ComparedScenario = {
   name: 'burst',
@@ -34,14 +32,14 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const count = options.tasks ?? tasksDefault
   let perMs = 0
   // Single calls take other code than batches, in the client too.
-  const warmProbe = new Probe(subject, `warm-probe-${options.run}-`)
+  const warmProbe = new Probe(subject, `warm-probe-${options.run}-`, probePace)
   const warming = warmProbe.run()
   await warmUp(async (turn) => {
     perMs = await smallBurst(subject, `warm-${options.run}-${turn}-`)
   }).finally(() => warmProbe.stop())
   await warming
   const { prefix, dueMs, errors } = await registerAhead(subject, { run: options.run, count, perMs })
-  const probe = new Probe(subject, `probe-${options.run}-`)
+  const probe = new Probe(subject, `probe-${options.run}-`, probePace)
   await pause(dueMs - Date.now() - 1_000)
 
   const leadership = await watchLeadership(subject)
@@ -124,49 +122,4 @@ async function registerAhead(
     await subject.sink.arrived(plan.count, drainMsFor(plan.count))
   }
   throw new Error(`the burst could not be registered before it was due, in ${triesMax} tries`)
-}
-
-/** Single calls at a fixed pace; waiting is counted from when a call should have been made. */
-class Probe {
-  readonly ackMs: number[] = []
-  readonly cancelMs: number[] = []
-  readonly errors: string[] = []
-  private readonly subject: Subject
-  private readonly prefix: string
-  private stopped = false
-
-  constructor(subject: Subject, prefix: string) {
-    this.subject = subject
-    this.prefix = prefix
-  }
-
-  async run(): Promise<void> {
-    const startMs = performance.now()
-    const open: Promise<void>[] = []
-    for (let i = 0; !this.stopped; i += 1) {
-      const plannedMs = startMs + (i * 1_000) / probesPerSecond
-      const waitMs = plannedMs - performance.now()
-      if (waitMs > 0) await pause(waitMs)
-      open.push(this.create(i, plannedMs))
-    }
-    await Promise.all(open)
-  }
-
-  stop(): void {
-    this.stopped = true
-  }
-
-  private async create(i: number, plannedMs: number): Promise<void> {
-    const taskId = `${this.prefix}${i}`
-    try {
-      await this.subject.add({ taskId, at: Date.now() + hourMs })
-      this.ackMs.push(performance.now() - plannedMs)
-      if (i % cancelEvery !== 0) return
-      const fromMs = performance.now()
-      await this.subject.cancel(taskId)
-      this.cancelMs.push(performance.now() - fromMs)
-    } catch (error) {
-      this.errors.push(String(error))
-    }
-  }
 }

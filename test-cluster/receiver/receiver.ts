@@ -3,7 +3,8 @@
 // looks at headers. By its own clock it is the witness of what was delivered when.
 //   TESTRECEIVER-1. An arrival is recorded when its last byte is read, before any answer.
 
-import { createServer, type Server, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { type Answer, AnswerLine } from './receiver-answers.ts'
 import { type Arrival, Arrivals, type ReceiverStats } from './receiver-arrivals.ts'
 import { type ReceivedRequest, RequestReader } from './receiver-request.ts'
@@ -33,6 +34,7 @@ export class Receiver {
   readonly arrivals: Arrivals = new Arrivals()
   private readonly options: ReceiverOptions
   private readonly server: Server
+  private readonly furtherServers: Server[] = []
   private readonly sockets = new Set<Socket>()
   private waiters: { isIt: () => boolean; resolve: () => void }[] = []
   connections = 0
@@ -47,6 +49,15 @@ export class Receiver {
       this.server.once('error', reject)
       this.server.listen(this.options.port ?? 0, this.options.host ?? '127.0.0.1', 4_096, resolve)
     })
+  }
+
+  /** Resolves with the URL of one more port, which is another host to a sender. */
+  async listenFurther(): Promise<string> {
+    const { host = '127.0.0.1' } = this.options
+    const server = createServer({ noDelay: true }, (socket) => this.accept(socket))
+    this.furtherServers.push(server)
+    await once(server.listen(0, host, 4_096), 'listening')
+    return `http://${host}:${(server.address() as AddressInfo).port}/`
   }
 
   get port(): number {
@@ -109,7 +120,9 @@ export class Receiver {
   /** Cuts all connections and listens no longer. */
   async close(): Promise<void> {
     for (const socket of this.sockets) socket.destroy()
-    await new Promise<void>((resolve) => this.server.close(() => resolve()))
+    for (const server of [this.server, ...this.furtherServers]) {
+      await new Promise<void>((resolve) => server.close(() => resolve()))
+    }
   }
 
   private accept(socket: Socket): void {
