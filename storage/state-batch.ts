@@ -17,7 +17,7 @@ export type Database = Level<Uint8Array, Uint8Array>
 export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
   /** One batch is one record of LevelDB's log and sits in memory twice while it is written. */
-  batchBytesMax: 64 * 1024 * 1024,
+  batchBytesMax: 256 * 1024 * 1024,
   /** Batches that wait for their turn (STORAGE-6). */
   writesQueuedMax: 256,
   pageRowsMax: 1_000,

@@ -6,6 +6,9 @@ const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'u
 
 export const version: string = (JSON.parse(manifest) as { version: string }).version
 
+/** Every proposal compares versions, and `localeCompare` would make a collator each time. */
+let collator: Intl.Collator | undefined
+
 export const byVersion = (a: string, b: string): number =>
-  a.localeCompare(b, 'en', { numeric: true })
+  a === b ? 0 : (collator ??= new Intl.Collator('en', { numeric: true })).compare(a, b)
 export const isOlder = (a: string, b: string): boolean => byVersion(a, b) < 0

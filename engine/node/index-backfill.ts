@@ -51,7 +51,7 @@ export class IndexBackfill {
   /** Shards take turns, so that one which waits for a snapshot holds up no other. */
   private next(turn: number): ShardReplica | undefined {
     if (this.options.stopping || this.options.stateFormat() < creationIndexFormat) return undefined
-    const lacking = this.replicas().filter(({ durable }) => lacksEntries(durable))
+    const lacking = this.replicas().filter((one) => lacksEntries(one.durable) && !one.isInPeak)
     return lacking[turn % lacking.length]
   }
 }

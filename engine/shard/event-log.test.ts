@@ -7,7 +7,7 @@ import { soloGroup as group } from '#engine/testing/solo-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { StateStore } from '#storage'
-import { EventLog, type EventPosition, eventsRetainedMs } from './event-log.ts'
+import { EventLog, type EventPosition, eventsPerRow, eventsRetainedMs } from './event-log.ts'
 
 const named = (key: string, atMs = 1_000): MachineEvent => ({
   type: 'TASK_CREATED',
@@ -94,4 +94,26 @@ test('a state that came without events promises none', async (t) => {
   const log = await EventLog.open(await temporaryStore(t), group, 70)
   assert.equal(log.reaches({ index: 69, place: 0 }), false)
   assert.ok(log.reaches({ index: 70, place: 0 }))
+})
+
+test('a large flush makes several rows, whose events are read once at every moment', async (t) => {
+  const store = await temporaryStore(t)
+  const log = await EventLog.open(store, group, 0)
+  for (const [at, key] of ['a', 'b', 'c'].entries()) {
+    log.append(at + 1, Array<MachineEvent>(eventsPerRow).fill(named(key)))
+  }
+  const check = async (of: EventLog): Promise<void> => {
+    assert.equal((await of.after(beginning, Infinity)).length, 3 * eventsPerRow)
+    assert.equal(await keysAfter(of, { index: 2, place: eventsPerRow - 1 }, 2), 'bc')
+    const back = await of.before({ index: 2, place: 1 }, 2)
+    assert.equal(back.map(({ key }) => key).join(''), 'ba')
+  }
+  const batch = store.batch()
+  log.flushInto(batch, 4)
+  assert.equal(batch.size, 3)
+  await store.write(batch)
+  await check(log)
+  log.flushed()
+  await check(log)
+  await check(await EventLog.open(store, group, 4))
 })

@@ -1,4 +1,4 @@
-// A shard's event log: the newest events in memory, older ones in the store, one row per flush.
+// A shard's event log: the newest events in memory, older ones in rows of the store.
 //   EVENT-1. An event has the same position on every replica: its entry's index and its offset.
 //   EVENT-2. Events are written in the same batch as the changes they describe, and are part of
 //       snapshots. A reader that resumes from a position gets every later event, or learns that
@@ -28,6 +28,9 @@ export {
 export const eventsRetainedMax = 100_000
 /** How long events are retained at most. */
 export const eventsRetainedMs = 3_600_000
+
+/** A flush begins another row after so many events, since a reader decodes a row whole. */
+export const eventsPerRow = 4_000
 
 /** Events that one search decodes before it gives the event loop back: about 10 ms. */
 const searchedMax = 20_000
@@ -66,6 +69,7 @@ export class EventLog {
   private recent: EntryEvents[] = []
   /** Being written by the flush in progress. */
   private flushing: readonly EntryEvents[] = []
+  private flushingRowCount = 0
   private rows: Row[] = []
   private retainedCount = 0
   /** All events after this index are retained. */
@@ -109,26 +113,35 @@ export class EventLog {
   flushInto(batch: StateBatch, appliedIndex: number, format: StateFormat = 1): void {
     const { recent, group } = this
     if (recent.length === 0) return
-    const newest = recent.at(-1)?.events.at(-1) as LoggedEvent
-    const count = recent.reduce((sum, { events }) => sum + events.length, 0)
-    const row = { index: appliedIndex, atMs: newest.atMs, count }
-    batch.put(keys.eventsKey(group, row), encodeEvents(recent, format))
+    let [from, count, atMs] = [0, 0, 0]
+    for (const [at, { index, events }] of recent.entries()) {
+      const isLast = at === recent.length - 1
+      count += events.length
+      if (count < eventsPerRow && !isLast) continue
+      atMs = (events.at(-1) as LoggedEvent).atMs
+      const row = { index: isLast ? appliedIndex : index, atMs, count }
+      batch.put(keys.eventsKey(group, row), encodeEvents(recent.slice(from, at + 1), format))
+      this.rows.push(row)
+      this.flushingRowCount += 1
+      this.retainedCount += count
+      from = at + 1
+      count = 0
+    }
     this.flushing = recent
     this.recent = []
-    this.rows.push(row)
-    this.retainedCount += row.count
-    this.trimInto(batch, newest.atMs)
+    this.trimInto(batch, atMs)
   }
 
   /** The flush is on disk. */
   flushed(): void {
     this.flushing = []
+    this.flushingRowCount = 0
   }
 
   private trimInto(batch: StateBatch, nowMs: number): void {
     let drop = 0
-    // The row of this flush stays, whatever it holds.
-    while (drop < this.rows.length - 1) {
+    // The rows of this flush stay, whatever they hold.
+    while (drop < this.rows.length - this.flushingRowCount) {
       const row = this.rows[drop] as Row
       if (this.retainedCount <= eventsRetainedMax && row.atMs >= nowMs - eventsRetainedMs) break
       batch.del(keys.eventsKey(this.group, row))
@@ -196,7 +209,10 @@ export class EventLog {
   }
 
   private *newestFirst(toIndex: number, read: (row: Row) => ShardEvent[]): Generator<ShardEvent> {
-    yield* [...this.inMemory(0)].toReversed()
+    for (const { index, events } of this.flushing.concat(this.recent).toReversed()) {
+      if (index > toIndex) continue
+      yield* events.map((event, place) => ({ ...event, index, place })).toReversed()
+    }
     const rows = this.rowsOnDisk
     // A row holds the entries after those of the row before it.
     const reached = rows.filter((_, at) => (rows[at - 1]?.index ?? -1) < toIndex)
@@ -204,7 +220,7 @@ export class EventLog {
   }
 
   private get rowsOnDisk(): readonly Row[] {
-    return this.flushing.length > 0 ? this.rows.slice(0, -1) : this.rows
+    return this.flushing.length > 0 ? this.rows.slice(0, -this.flushingRowCount) : this.rows
   }
 
   private *inMemory(fromIndex: number): Generator<ShardEvent> {

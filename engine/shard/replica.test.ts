@@ -14,7 +14,7 @@ import type { Entry } from '#raft/core'
 import { keys } from '#storage'
 import { encodeMeta } from './codec/record-codec.ts'
 import { encodeSpec } from './codec/task-spec.ts'
-import { flushRecordsMax } from './replica.ts'
+import { flushRecordsMax } from './flush-policy.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 6)
 const entriesPerSeed = 120

@@ -37,6 +37,7 @@ import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
 import { EventLog } from './event-log.ts'
+import { FlushPolicy, flushRecordsMax } from './flush-policy.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
@@ -44,14 +45,6 @@ import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
 import { encodeChanges, recordReader } from './state-rows.ts'
 import type { TaskTracer } from './task-tracer.ts'
 
-/** Changed records that trigger a flush. */
-export const flushRecordsMax = 1_000
-/** Changed bytes that trigger a flush. */
-export const flushBytesMax: number = 4 << 20
-/** Age of the oldest unflushed change at most. */
-export const flushAgeMaxMs = 3_000
-/** Entries without a change of record after which the applied index is written nevertheless. */
-export const flushEntriesMax = 2_000
 /** Due timers moved from the wheel to the ready lanes per applied entry. */
 const collectPerEntryMax = 500
 
@@ -99,6 +92,7 @@ export class ShardReplica implements StateMachine {
   private readonly clock: Clock
   private readonly onFatal: (error: unknown) => void
   private readonly flushScheduler: FlushScheduler
+  readonly flushPolicy: FlushPolicy
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
   /** The last term that this process led: it alone traces the entries of that term. */
@@ -112,7 +106,6 @@ export class ShardReplica implements StateMachine {
   private onApplied: () => void = () => {}
   private listener: Partial<ApplyListener> = {}
   private flushing: Promise<void> | undefined
-  private dirtySinceMs = 0
   private stopped = false
   private term = 0 as Term
   flushCount = 0
@@ -133,11 +126,13 @@ export class ShardReplica implements StateMachine {
     this.tracer = options.tracer
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
+    this.flushPolicy = new FlushPolicy(this.clock, this.flushScheduler)
   }
 
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
     const replica = new ShardReplica(options)
     await replica.restore(options.bootstrap)
+    replica.flushScheduler.replicas.add(replica)
     return replica
   }
 
@@ -225,7 +220,6 @@ export class ShardReplica implements StateMachine {
   }
 
   apply(entries: readonly Entry[], results: unknown[]): number {
-    const wasClean = this.current.dirtyCount === 0
     let taken = 0
     for (const entry of entries) {
       const batch = this.entries.decode(entry)
@@ -248,6 +242,8 @@ export class ShardReplica implements StateMachine {
       this.listener.applied?.(entry, batch.atMs, this.current.measurements())
       const events = this.current.takeEvents()
       this.eventLog.append(entry.index, events)
+      this.flushScheduler.peak.note(this.current.measurements(), this.clock.monotonicMs())
+      this.flushPolicy.applied(this.current, entry.payload.length, events)
       this.endedRuns.note(events)
       this.listener.happened?.(events)
       this.rates.note(events, (key) => this.current.readTask(key))
@@ -255,11 +251,10 @@ export class ShardReplica implements StateMachine {
       this.current.collectDue(collectPerEntryMax)
       taken += 1
     }
-    if (wasClean && this.current.dirtyCount > 0) this.dirtySinceMs = this.clock.monotonicMs()
     const touched = this.current.takeTouched()
     if (touched.length > 0) this.listener.touched?.(touched)
     this.onApplied()
-    if (this.current.dirtyCount >= flushRecordsMax || this.current.dirtyBytes >= flushBytesMax) {
+    if (this.flushPolicy.isFull(this.current)) {
       // In a turn of its own: the host has to note the applied index first.
       this.clock.soon(() => this.flushSoon())
     }
@@ -268,18 +263,26 @@ export class ShardReplica implements StateMachine {
 
   /**
    * Called every fraction of a second: keeps the wheel filled, and flushes what is old enough
-   * unless another shard of the node has just done so. Returns whether it flushed.
+   * unless another shard of the node has just done so. Returns whether it took that turn.
    */
   maintain(mayFlush: boolean): boolean {
     if (this.stopped) return false
-    this.watch(this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs())))
-    const { dirtyCount, appliedIndex } = this.current
-    const old = this.clock.monotonicMs() - this.dirtySinceMs >= flushAgeMaxMs
-    const behind = appliedIndex - this.stored.shard.appliedIndex >= flushEntriesMax
-    const wanted = (dirtyCount > 0 && old) || behind
-    if (!wanted || !mayFlush) return false
+    // A load begins with a pass over the unflushed records, so with many it takes a flush's turn.
+    const isCostly = this.current.dirtyCount >= 2 * flushRecordsMax
+    if (isCostly && !mayFlush) return false
+    const loading = this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
+    this.watch(loading)
+    if (isCostly && loading !== undefined) return true
+    // In line behind other large flushes, it would hold up those that a caller waits for.
+    if (isCostly && this.flushScheduler.isBusy) return false
+    if (!mayFlush || !this.flushPolicy.isWanted(this.current)) return false
     this.flushSoon()
     return true
+  }
+
+  /** Whether the node's housekeeping should wait. */
+  get isInPeak(): boolean {
+    return this.flushScheduler.peak.isOn(this.clock.monotonicMs())
   }
 
   private flushSoon(): void {
@@ -372,9 +375,9 @@ export class ShardReplica implements StateMachine {
     }
     const batch = this.store.batch()
     this.eventLog.flushInto(batch, set.meta.appliedIndex, stored.format)
-    this.dirtySinceMs = this.clock.monotonicMs()
+    const deferredCount = this.flushPolicy.reset()
     const { group, store, clock } = this
-    await encodeChanges(batch, set, { group, store, stored, clock })
+    await encodeChanges(batch, set, { group, store, stored, clock, deferredCount })
     return { batch, stored, applied, changes: set.changes }
   }
 
@@ -409,6 +412,7 @@ export class ShardReplica implements StateMachine {
     await installStream(this.store, this.group, meta)
     // The entries that the snapshot replaces were not counted here.
     this.rates.activity.sinceMs = this.clock.wallMs()
+    this.flushPolicy.reset()
     await this.restore(meta.membership)
     assert(this.appliedIndex === meta.index, 'the installed state is the announced one')
     this.onApplied()
@@ -424,6 +428,7 @@ export class ShardReplica implements StateMachine {
   async stop(): Promise<void> {
     await this.flush()
     this.stopped = true
+    this.flushScheduler.replicas.delete(this)
     this.window.close()
     while (this.flushing !== undefined) await this.flushing
   }

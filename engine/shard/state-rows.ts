@@ -64,6 +64,8 @@ interface FlushOptions {
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
   readonly clock: Clock
+  /** Changes that waited for a peak. They are no sign that flushes lag, so they get more turns. */
+  readonly deferredCount: number
 }
 
 /** Where the changes of one flush go. */
@@ -89,13 +91,15 @@ export async function encodeChanges(
     new IndexWriter({ store, makesPages: format > 1, keyOf: (at, n) => keyOf(group, at, n) })
   const [due, terms] = [index(keys.dueKey), index(keys.indexEntryKey)]
   const to = { batch, group, format, due, terms, dead: new DeadLetterWriter(store, group, format) }
-  const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / flushTurnsMax))
+  const freshCount = Math.max(1, changes.length - options.deferredCount)
+  const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
+  const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
   for (let from = 0; from < changes.length; from += perTurn) {
     if (from > 0) await nextTurn(clock)
     encodeSlice(to, changes.slice(from, from + perTurn))
   }
   for (const writer of [due, terms, to.dead.index]) {
-    const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / flushTurnsMax))
+    const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
     writer.writeTo(batch, blocksPerTurn)
     while (writer.blocksLeft > 0 && !writer.isFull) {
       await nextTurn(clock)

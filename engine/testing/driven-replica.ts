@@ -173,14 +173,18 @@ function inFirstFormat({ key, value }: Row): Row {
 }
 
 /** An entry with these commands, at the end of the log. */
-export function append(log: Entry[], commands: readonly Command[]): Entry {
+export function append(
+  log: Entry[],
+  commands: readonly Command[],
+  atMs = 1_700_000_000_000,
+): Entry {
   // Both formats of an entry, in turns.
   const coder = new EntryCoder(() => log.length % 2 === 0)
   const entry: Entry = {
     index: (log.length + 1) as LogIndex,
     term,
     kind: 'command',
-    payload: coder.encode(1_700_000_000_000, commands.map(commandToFields)),
+    payload: coder.encode(atMs, commands.map(commandToFields)),
   }
   log.push(entry)
   return entry

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { applySliceBytes } from './group.ts'
 import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read } from './testing/trio.ts'
 
@@ -65,4 +66,16 @@ test('entries wait while a machine loads records, and are all applied afterwards
   machine.goOn()
   await trio.settle()
   assert.deepEqual(machine.texts, ['a', 'b'])
+})
+
+test('a long queue is applied in slices, and whole without a further tick', async (t) => {
+  const trio = await startTrio(t, true)
+  for (let i = 0; i < 6; i += 1) await propose(trio.leader(), 'a'.repeat(applySliceBytes / 2))
+  await trio.settle()
+  const { mock } = t.mock.method(trio.node(2).machine, 'apply')
+  await trio.tick()
+  assert.deepEqual(
+    mock.calls.map(({ result }) => result),
+    [2, 2, 2],
+  )
 })

@@ -6,7 +6,7 @@
 import type { Clock } from '#base/clock'
 import type { Group } from './group.ts'
 
-/** Time that one turn spends on lazy followers, beyond the first of them. */
+/** Time that one turn spends on lazy followers, beyond the first slice. */
 const lazyMsPerTurn = 1
 
 export class Applier {
@@ -45,12 +45,12 @@ export class Applier {
     if (this.#due.size > 0) this.#apply(this.#due, this.#clock.monotonicMs() + lazyMsPerTurn)
   }
 
-  /** Always the first group's whole queue, so that no load lets a replica fall behind for good. */
+  /** Slice by slice and in turn, so that a long queue holds up neither calls nor others. */
   #apply(groups: Set<Group>, untilMs: number): void {
     for (const group of groups) {
       groups.delete(group)
       if (group.installing || group.isClosed) continue
-      group.resumeApply()
+      if (group.applySlice()) groups.add(group)
       this.#onApplied(group)
       if (this.#clock.monotonicMs() >= untilMs) return
     }

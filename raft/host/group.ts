@@ -34,6 +34,10 @@ export const catchUpMsMax = 120_000
  * state machine); proposals are then refused and appends dropped.
  */
 export const logBytesMax: number = 128 << 20
+/** Entries that one call applies, in bytes: a few milliseconds of work. */
+export const applySliceBytes: number = 8 << 10
+/** A call takes at least this share of the queue, so that no replica falls behind for good. */
+const applyShareMin = 1 / 32
 
 interface QueuedProposal {
   readonly payload: Uint8Array
@@ -196,11 +200,18 @@ export class Group {
     return this.applyQueue.some(({ kind }) => kind === 'membership')
   }
 
-  /** Applies the queued entries until the state machine has to load records. */
-  resumeApply(): void {
-    if (this.applyQueue.length === 0) return
-    const taken = this.applyNow(this.applyQueue)
+  /** Applies a slice of the queue. False: none is left, or the machine has to load records. */
+  applySlice(): boolean {
+    const queue = this.applyQueue
+    if (queue.length === 0) return false
+    let count = 0
+    for (let bytes = 0; count < queue.length && bytes < applySliceBytes; count += 1) {
+      bytes += (queue[count] as Entry).payload.length
+    }
+    count = Math.max(count, Math.ceil(queue.length * applyShareMin))
+    const taken = this.applyNow(count === queue.length ? queue : queue.slice(0, count))
     this.applyQueue = this.applyQueue.slice(taken)
+    return taken === count && this.applyQueue.length > 0
   }
 
   private applyNow(entries: readonly Entry[]): number {

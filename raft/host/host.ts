@@ -115,7 +115,7 @@ export class Host {
     const group = new Group({ ...options, nowMs, retainedBytes: this.retainedBytes })
     this.groups.set(options.id, group)
     group.machine.attach(() => {
-      group.resumeApply()
+      group.applySlice()
       this.runner.wake(group)
     })
     this.runner.wake(group)

@@ -1,0 +1,95 @@
+// Decides when a replica flushes: after a thousand changes or a few seconds, but in a peak only
+// when it must. The log holds every change meanwhile.
+//   PEAK-2. A flush waits only while the replica's unflushed records, events and log fit its share
+//       of the node's budget. That also bounds the replay after a crash.
+
+import type { Clock } from '#base/clock'
+import type { Machine, MachineEvent } from '#machine'
+import type { FlushScheduler } from './flush-scheduler.ts'
+
+/** Changed records that trigger a flush. */
+export const flushRecordsMax = 1_000
+/** Changed bytes that trigger a flush. */
+export const flushBytesMax: number = 4 << 20
+/** Age of the oldest unflushed change at most. */
+export const flushAgeMaxMs = 3_000
+/** Entries without a change of record after which the applied index is written nevertheless. */
+export const flushEntriesMax = 2_000
+
+/** What counts against the budget beside the records' own bytes: about their size on the heap. */
+const weights = { record: 900, event: 100, entry: 300, logByte: 2 } as const
+/**
+ * Labels and the errors of earlier attempts can add 20 KiB to the rows of one task, and are not
+ * among its counted bytes. So many changes of that kind fit a batch of the store.
+ */
+export const wideChangesMax = 8_000
+
+type Dirty = Pick<Machine, 'dirtyCount' | 'dirtyBytes'>
+
+export class FlushPolicy {
+  readonly #clock: Clock
+  readonly #node: FlushScheduler
+  /** These describe what was applied since the last flush began. */
+  #since = nothingApplied()
+
+  constructor(clock: Clock, node: FlushScheduler) {
+    this.#clock = clock
+    this.#node = node
+  }
+
+  /** After each entry. */
+  applied(dirty: Dirty, logBytes: number, events: readonly MachineEvent[]): void {
+    const since = this.#since
+    const nowMs = this.#clock.monotonicMs()
+    if (dirty.dirtyCount > 0) since.dirtyMs ??= nowMs
+    since.entryCount += 1
+    since.bytes += weights.entry + logBytes * weights.logByte + events.length * weights.event
+    for (const { type, attempt } of events) {
+      const isPlain = type !== 'TASK_CREATED' && type !== 'TASK_UPDATED' && type !== 'TASK_REDRIVEN'
+      if (!isPlain || attempt > 1) since.wideCount += 1
+    }
+    if (this.#node.peak.isOn(nowMs) && this.#fits(dirty)) since.deferredCount = dirty.dirtyCount
+  }
+
+  /** Whether a flush must begin now. After a peak the shards wait for `isWanted`, in turn. */
+  isFull(dirty: Dirty): boolean {
+    if (this.#since.deferredCount > 0 && this.#fits(dirty)) return false
+    return isLarge(dirty)
+  }
+
+  /** Whether a flush should begin when no other shard makes one. */
+  isWanted(dirty: Dirty): boolean {
+    const { dirtyMs, entryCount, isRead } = this.#since
+    const nowMs = this.#clock.monotonicMs()
+    const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
+    if (this.#node.peak.isOn(nowMs) && this.#fits(dirty)) return isOld && isRead
+    return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
+  }
+
+  /** Somebody relies on the flushed state being no older than `flushAgeMaxMs`, also in a peak. */
+  keepRecent(): void {
+    this.#since.isRead = true
+  }
+
+  /** A flush or a snapshot takes all changes. Returns how many of them had waited for a peak. */
+  reset(): number {
+    const { deferredCount } = this.#since
+    this.#since = nothingApplied()
+    return deferredCount
+  }
+
+  #fits({ dirtyCount, dirtyBytes }: Dirty): boolean {
+    const { bytes, wideCount } = this.#since
+    const heldBytes = bytes + dirtyBytes + dirtyCount * weights.record
+    return heldBytes < this.#node.shareBytes && wideCount < wideChangesMax
+  }
+}
+
+function isLarge({ dirtyCount, dirtyBytes }: Dirty): boolean {
+  return dirtyCount >= flushRecordsMax || dirtyBytes >= flushBytesMax
+}
+
+function nothingApplied() {
+  const dirtyMs = undefined as number | undefined
+  return { dirtyMs, entryCount: 0, bytes: 0, wideCount: 0, deferredCount: 0, isRead: false }
+}
