@@ -23,8 +23,8 @@ const answerMs = 100
 const probePace = { perSecond: 25, cancelEvery: 1 }
 /** A scene of this share tells how long the registration takes, and another warms the code up. */
 const sampleShare = 0.05
-/** For the restart, the warm-up and the rest after it, beside what grows with the scene. */
-const preparationMs = 30_000
+/** Beyond the estimated time of registration, restart and warm-up. */
+const spareMs = 20_000
 const quietBeforeMs = 3_000
 const hourMs = 3_600_000
 const drainMsFor = (count: number): number => 120_000 + count
@@ -95,9 +95,13 @@ async function prepare(subject: Subject, count: number): Promise<Scene> {
     const dueMs = Math.ceil((Date.now() + ms) / 1_000) * 1_000
     return { prefix, count: Math.ceil(count * share), dueMs, urls }
   }
+  const beganMs = performance.now()
+  await subject.restart()
+  const restartMs = performance.now() - beganMs
   const coldMs = await registerScene(subject, sceneIn(hourMs, 'cold-', sampleShare))
   const sampleMs = await registerScene(subject, sceneIn(hourMs, 'sample-', sampleShare))
-  const scene = sceneIn(sampleMs / sampleShare + 2 * coldMs + preparationMs, 'midnight-', 1)
+  const neededMs = sampleMs / sampleShare + 2 * (restartMs + coldMs)
+  const scene = sceneIn(neededMs + spareMs, 'midnight-', 1)
   await registerScene(subject, scene)
   await subject.restart()
 
