@@ -15,6 +15,7 @@ export function checkInvariants(state: State): void {
   state.reservations.checkInvariants()
   state.timers.fire.checkInvariants()
   state.timers.expiry.checkInvariants()
+  state.timers.removal.checkInvariants()
   state.ready.checkInvariants()
   state.dueSchedules.checkInvariants()
   state.order.checkInvariants()
@@ -67,7 +68,7 @@ function checkLeases(state: State): void {
 
 /** WHEEL-6 for every record in memory whose timer is within the loaded window. */
 function checkTimers(state: State): void {
-  const expiry = new Set(state.timers.expiry.rows().map(nameOf))
+  const expiry = new Set(state.timers.expiry.rows().concat(state.timers.removal.rows()).map(nameOf))
   const fire = new Set(state.timers.fire.rows().map(nameOf))
   const rows = [
     ...state.tasks.inMemory().map(timerOfTask),

@@ -28,16 +28,19 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   if (jumpMs > 0) closeLostPeriod(state)
   mix(state.digest, state.clockMs)
   expireSessions(state)
-  runMaintenance(state)
+  runMaintenance(state, command.removalsMax ?? Infinity)
   return ok(0)
 }
 
-function runMaintenance(state: State): void {
+function runMaintenance(state: State, removalsMax: number): void {
+  let removalCount = 0
   // One by one: acting on a timer may set another that is already due and must be taken in order.
   while (state.expiriesLeft > 0) {
-    const row = state.timers.expiry.pop(state.clockMs)
+    const row = state.timers.popExpired(state.clockMs, removalCount < removalsMax)
     if (row === undefined) return
-    if (actOn(state, row)) state.expiriesLeft -= 1
+    if (!actOn(state, row)) continue
+    state.expiriesLeft -= 1
+    if (row.kind === 'RETENTION') removalCount += 1
   }
 }
 

@@ -47,6 +47,8 @@ export interface AdvanceClock {
    * not be renewed without a leader. Their executors still stop trusting them earlier (LEADER-3).
    */
   readonly sparesSessions: boolean
+  /** Tasks past their retention that it removes at most. Other timers do not wait for the rest. */
+  readonly removalsMax?: number
 }
 
 export interface CreateTask {

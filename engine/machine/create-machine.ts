@@ -200,8 +200,12 @@ class ShardMachine implements Machine {
     return touched
   }
 
-  nextDueMs(): number | undefined {
-    return leader.nextDueMs(this.#state)
+  nextDueMs(withRemovals = true): number | undefined {
+    return leader.nextDueMs(this.#state, withRemovals)
+  }
+
+  nextRemovalMs(): number {
+    return leader.nextRemovalMs(this.#state)
   }
 
   collectDue(limit: number, asOfMs?: number): number {

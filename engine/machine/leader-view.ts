@@ -26,15 +26,20 @@ import type { TimingWheel } from './timing-wheel.ts'
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
 
-export function nextDueMs(state: State): number | undefined {
+export function nextDueMs(state: State, withRemovals: boolean): number | undefined {
   const first = nextOf(state, state.timers.fire)
   // A timer that the clock has passed needs no further entry, only `collectDue`.
   const fire = first > state.clockMs ? first : Infinity
   const expiry = nextOf(state, state.timers.expiry)
+  const removal = withRemovals ? nextRemovalMs(state) : Infinity
   // A task blocked by its ordering key is still due, so the clock must reach its time.
   const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
-  const dueMs = Math.min(fire, expiry, aside, state.sessions.earliestExpiryMs())
+  const dueMs = Math.min(fire, expiry, removal, aside, state.sessions.earliestExpiryMs())
   return dueMs === Infinity ? undefined : dueMs
+}
+
+export function nextRemovalMs(state: State): number {
+  return nextOf(state, state.timers.removal)
 }
 
 function nextOf(state: State, wheel: TimingWheel): number {

@@ -214,7 +214,9 @@ export interface Machine {
    * The next time that the clock must reach, or that an entry must act on; undefined: nothing is
    * loaded. Tasks that are already due do not count: they wait for `collectDue`.
    */
-  nextDueMs(): number | undefined
+  nextDueMs(withRemovals?: boolean): number | undefined
+  /** When the next retention ends; Infinity: none that is loaded. */
+  nextRemovalMs(): number
   /** Moves up to `limit` due timers from the wheel into the ready lanes; returns how many. */
   collectDue(limit: number, asOfMs?: number): number
   readonly readyCount: number

@@ -1,6 +1,6 @@
-// The timers in memory: two timing wheels over the loaded window of the due index.
+// The timers in memory: three timing wheels over the loaded window of the due index.
 // `fire` holds FIRE and SCHEDULE timers, hints for the leader whose removal changes no record.
-// `expiry` holds all other kinds, which act in `apply`.
+// The others act in `apply`: `removal` holds RETENTION timers, which may wait, `expiry` the rest.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
 //       for rows that a load in progress has not delivered yet.
 
@@ -11,16 +11,17 @@ import { TimingWheel } from './timing-wheel.ts'
 export class Timers {
   readonly fire: TimingWheel = new TimingWheel()
   readonly expiry: TimingWheel = new TimingWheel()
+  readonly removal: TimingWheel = new TimingWheel()
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
-  #sweepFireAt: number
-  #sweepExpiryAt: number
+  readonly #sweepAt = new Map<TimingWheel, number>()
 
   constructor(sweepFromTimers: number) {
     this.#sweepFrom = sweepFromTimers
-    this.#sweepFireAt = sweepFromTimers
-    this.#sweepExpiryAt = sweepFromTimers
+    for (const wheel of [this.fire, this.expiry, this.removal]) {
+      this.#sweepAt.set(wheel, sweepFromTimers)
+    }
   }
 
   /** Everything due before this is in the wheels. */
@@ -56,17 +57,24 @@ export class Timers {
 
   /** Drops stale timers when a wheel has doubled: tasks that changed leave theirs behind. */
   sweep(isStale: (row: DueRow) => boolean): void {
-    if (this.fire.size > this.#sweepFireAt) {
-      this.fire.sweep(isStale)
-      this.#sweepFireAt = Math.max(2 * this.fire.size, this.#sweepFrom)
-    }
-    if (this.expiry.size > this.#sweepExpiryAt) {
-      this.expiry.sweep(isStale)
-      this.#sweepExpiryAt = Math.max(2 * this.expiry.size, this.#sweepFrom)
+    for (const [wheel, size] of this.#sweepAt) {
+      if (wheel.size <= size) continue
+      wheel.sweep(isStale)
+      this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
     }
   }
 
+  /** The next due timer that acts in `apply`, in the order of WHEEL-5 across both wheels. */
+  popExpired(clockMs: number, withRemovals: boolean): DueRow | undefined {
+    const removal = withRemovals ? this.removal.peek(clockMs) : undefined
+    if (removal === undefined) return this.expiry.pop(clockMs)
+    const other = this.expiry.peek(clockMs) ?? removal
+    const isOtherFirst = (other.dueMs - removal.dueMs || other.number - removal.number) < 0
+    return (isOtherFirst ? this.expiry : this.removal).pop(clockMs)
+  }
+
   #wheelOf(row: DueRow): TimingWheel {
+    if (row.kind === 'RETENTION') return this.removal
     return row.kind === 'FIRE' || row.kind === 'SCHEDULE' ? this.fire : this.expiry
   }
 }

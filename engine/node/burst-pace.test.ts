@@ -11,6 +11,7 @@ import {
   callersMs,
   fastestForMs,
   lateAfterMs,
+  refillWaitMsMax,
   restPerLateMs,
 } from './burst-pace.ts'
 import { stepMs, WakeupScheduler } from './wakeup-scheduler.ts'
@@ -30,6 +31,10 @@ function run(options: {
   readonly callsUntilMs?: number
   /** The event loop works all the time until then, and never afterwards. */
   readonly busyUntilMs?: number
+  /** Schedules are due, and no tasks. */
+  readonly stepsSchedules?: boolean
+  /** The executor is full, and this many of its attempts end in a millisecond. */
+  readonly endsPerMs?: number
 }): Grant[] {
   let nowMs = 1
   const timers = new Set<{ readonly atMs: number; readonly act: () => void }>()
@@ -41,15 +46,23 @@ function run(options: {
   const time = (): number => nowMs
   const clock: Clock = { monotonicMs: time, wallMs: time, after, soon: (act) => void after(0, act) }
   const wakeups = new WakeupScheduler(clock, (error) => assert.fail(String(error)))
+  let startedCount = 0
+  const reserve = (wanted: number): number => {
+    const taken = Math.min(wanted, nowMs * (options.endsPerMs ?? Infinity) - startedCount)
+    startedCount += taken
+    return taken
+  }
   const pace = new BurstPace({
     clock,
     batchSize: () => batchSize,
-    slots: { reserve: (wanted) => wanted, release: () => {} },
+    slotCount: () => 400,
+    slots: { reserve, release: () => {} },
     callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
     busyMs: () => Math.min(nowMs, options.busyUntilMs ?? 0),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })
   wakeups.paceBy(pace)
+  const slots = options.stepsSchedules ? pace.scheduleSteps : pace
   const grants: Grant[] = []
   for (const [
     shard,
@@ -58,14 +71,14 @@ function run(options: {
     let isInFlight = false
     const pump = (): void => {
       wakeups.soon(scheduler)
-      const count = isInFlight ? 0 : pace.reserve(due)
+      const count = isInFlight ? 0 : slots.reserve(due)
       if (count === 0) return
       isInFlight = true
       scheduler.grantedAtMs = nowMs
       grants.push({ shard, count, atMs: nowMs })
       after(grants.length === 1 ? firstCommitMs : commitMs, () => {
         isInFlight = false
-        pace.release(count)
+        slots.release(count)
       })
     }
     const scheduler = { grantedAtMs: 0, pump }
@@ -160,4 +173,17 @@ test('once the calls have ended, all shards grant as much as they can', () => {
   const atMs = grants[first]?.atMs ?? 0
   assert.ok(atMs > 200 + callersMs, `from ${atMs} ms`)
   assert.equal(grants.filter((grant) => grant.atMs === atMs && grant.count === 256).length, 3)
+})
+
+test('NODE-7: while clients call, schedules are stepped in batches too', () => {
+  const steps = run({ shards: alike(4, 12), forMs: 500, stepsSchedules: true })
+  assert.deepEqual([...new Set(steps.map(({ count }) => count))], [batchSize / 2])
+  assert.deepEqual(gapsOf(steps), [12])
+})
+
+test('a full executor is refilled by eighths, and no free slot waits for long', () => {
+  const last = (endsPerMs: number) => run({ shards: alike(4, 2), forMs: 500, endsPerMs }).slice(-9)
+  assert.deepEqual([...new Set(last(5).map(({ count }) => count))], [50])
+  assert.deepEqual(gapsOf(last(1)), [refillWaitMsMax])
+  assert.deepEqual(gapsOf(last(15)), [stepMs])
 })

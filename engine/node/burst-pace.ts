@@ -2,8 +2,9 @@
 // time. A batch is committed by the same event loops and disks as a client's write, so a late batch
 // means late calls: the node rests before the next one, and shrinks it if the time went into work.
 // Reasons: docs/internals/decisions/0055-one-batch-at-a-time.md.
-//   NODE-7. While clients call, a scheduler step grants at most one batch. After a full batch the
-//       next step waits until it is applied, and never for more than `batchWaitMsMax`.
+//   NODE-7. While clients call, a scheduler step grants at most one batch, and steps half as many
+//       schedules. After a full batch of either the next step waits until it is applied, and never
+//       for more than `batchWaitMsMax`.
 
 import type { Clock } from '#base/clock'
 import type { Slots } from '#engine/scheduler/leader-options'
@@ -24,10 +25,16 @@ export const batchGrowth = 1.25
 export const batchShareMin = 0.25
 /** The fastest batch is forgotten after this time: it may have been refused, not committed. */
 export const fastestForMs = 10_000
+/** A full executor is refilled when this share of its slots is free, not slot by slot. */
+const refillShare = 1 / 8
+/** Free slots wait for others at most this long. */
+export const refillWaitMsMax = 20
 
 interface BurstPaceOptions {
   readonly clock: Clock
   readonly slots: Slots
+  /** All slots of the executor. */
+  readonly slotCount: () => number
   /** Grants in one step, at most. */
   readonly batchSize: () => number
   /** Calls of clients since the start. */
@@ -44,6 +51,12 @@ export class BurstPace implements Slots {
   /** Slots of grants that are not applied yet, and those among them that earlier steps took. */
   private reserved = 0
   private reservedBefore = 0
+  /** The same for steps of schedules. */
+  private steps = 0
+  private stepsBefore = 0
+  /** This step wanted more slots than the executor had. */
+  private isExecutorFull = false
+  private grantedMs = Number.NEGATIVE_INFINITY
   private callCount = 0
   private calledMs = Number.NEGATIVE_INFINITY
   /** Grants that this step may make. */
@@ -72,20 +85,49 @@ export class BurstPace implements Slots {
       ? Math.ceil(this.options.batchSize() * this.share)
       : Number.POSITIVE_INFINITY
     this.reservedBefore = this.reserved
+    this.stepsBefore = this.steps
+    this.isExecutorFull = false
     this.steppedMs = nowMs
     if (hasCallers) this.busyMsAtStep = this.options.busyMs()
     this.isWaiting = false
   }
 
-  /** The longest wait for the next step; 0: this one has not filled its batch. */
+  /** The longest wait for the next step; 0: it need not wait. */
   endStep(): number {
-    this.isWaiting = this.room <= 0
+    this.isWaiting = this.room <= 0 || this.roomForSteps <= 0
+    const refillMs = this.refillWaitMs()
     // Smaller batches wait less, so the lowest rate is the same for all.
-    return this.isWaiting ? batchWaitMsMax * this.share : 0
+    return this.isWaiting ? batchWaitMsMax * this.share : refillMs
+  }
+
+  /** Slots come free at the rate at which this step found them. */
+  private refillWaitMs(): number {
+    const granted = this.reserved - this.reservedBefore
+    if (granted <= 0) return 0
+    const sinceMs = this.steppedMs - this.grantedMs
+    this.grantedMs = this.steppedMs
+    const wanted = Math.min(this.options.slotCount() * refillShare, this.grantsMax)
+    if (!this.isExecutorFull || granted >= 2 * wanted) return 0
+    return Math.min((sinceMs * wanted) / granted, refillWaitMsMax)
+  }
+
+  /** Creating a run takes no slot of the executor, but as much of the event loops as a grant. */
+  readonly scheduleSteps: Slots = {
+    reserve: (wanted) => {
+      const taken = Math.min(wanted, this.roomForSteps)
+      this.steps += taken
+      return taken
+    },
+    release: (count) => {
+      this.steps -= count
+      this.resumeIfApplied()
+    },
   }
 
   reserve(wanted: number): number {
-    const taken = this.options.slots.reserve(Math.min(wanted, this.room))
+    const asked = Math.min(wanted, this.room)
+    const taken = this.options.slots.reserve(asked)
+    this.isExecutorFull = taken < asked
     this.reserved += taken
     return taken
   }
@@ -93,7 +135,13 @@ export class BurstPace implements Slots {
   release(count: number): void {
     this.options.slots.release(count)
     this.reserved -= count
-    if (!this.isWaiting || this.reserved > this.reservedBefore) return
+    if (count > 0) this.isExecutorFull = false
+    this.resumeIfApplied()
+  }
+
+  private resumeIfApplied(): void {
+    if (!this.isWaiting) return
+    if (this.reserved > this.reservedBefore || this.steps > this.stepsBefore) return
     this.isWaiting = false
     const nowMs = this.options.clock.monotonicMs()
     const tookMs = nowMs - this.steppedMs
@@ -110,6 +158,10 @@ export class BurstPace implements Slots {
       this.options.busyMs() - this.busyMsAtStep >= (nowMs - this.steppedMs) * busyShareMin
     const share = isLate && wasBusy ? this.share / batchGrowth : this.share * batchGrowth
     this.share = Math.min(Math.max(share, batchShareMin), 1)
+  }
+
+  private get roomForSteps(): number {
+    return Math.ceil(this.grantsMax / 2) - (this.steps - this.stepsBefore)
   }
 
   private get room(): number {

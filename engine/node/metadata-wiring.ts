@@ -94,7 +94,11 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     }),
     new Trimmer(context),
     new QueueWatch(context),
-    new ForecastWatch({ ...context, mayEmit: () => isKnown(group.levels, 'FORECAST_LATE') }),
+    new ForecastWatch({
+      ...context,
+      isInPeak: () => node.shards.isInPeak(),
+      mayEmit: () => isKnown(group.levels, 'FORECAST_LATE'),
+    }),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
     new AcknowledgementSweeper(context),

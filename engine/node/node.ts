@@ -412,7 +412,7 @@ export class SchedNode implements NodeParts {
       this.archiver.maintain()
       this.members.maintain([this.metadata.handle, ...this.shards.handles()])
       this.shards.maintain()
-      this.scrubber.maintain()
+      if (!this.shards.isInPeak()) this.scrubber.maintain()
       this.leaderships.maintain()
       if (!this.ready && this.shards.areLed(this.topology)) {
         this.ready = true

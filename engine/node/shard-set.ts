@@ -11,6 +11,7 @@ import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { HostConnections } from '#engine/delivery/host-connections'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
+import { pacerOf } from '#engine/scheduler/forecast/pacer'
 import { NodeHistory } from '#engine/scheduler/history/node-history'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
@@ -35,7 +36,7 @@ import { type RevokedLease, type TaskRecord, waitListKey } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
-import { BurstPace } from './burst-pace.ts'
+import type { BurstPace } from './burst-pace.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -43,6 +44,7 @@ import { NodeExecutor } from './node-executor.ts'
 import { prefetcherOf } from './prefetch.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from './slow-start.ts'
+import { paceSteps } from './step-pacing.ts'
 import { WorkStealer } from './work-stealer.ts'
 
 /** Interval of the sweep for leases with no running attempt. */
@@ -140,7 +142,13 @@ export class ShardSet {
       isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
       onResult: (group) => this.onResult(group),
     })
-    this.pace = this.paceSteps(slowStart)
+    this.pace = paceSteps(options, {
+      slots: this.executing.slots,
+      slowStart,
+      locals: this.locals,
+      wakeWaiting: () => this.onSlotFree(),
+    })
+    pacerOf(clock).isInPeak = this.isInPeak
     this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
@@ -158,27 +166,8 @@ export class ShardSet {
     })
   }
 
-  private paceSteps(slowStart: SlowStart): BurstPace {
-    const { clock, wakeups } = this.options
-    const pace = new BurstPace({
-      clock,
-      slots: this.executing.slots,
-      batchSize: () => this.options.config.webhook.batchSize,
-      callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
-      busyMs: this.options.environment.busyMs ?? (() => 0),
-      resumeAt: (atMs) => wakeups.resumeAt(atMs),
-    })
-    wakeups.paceBy({
-      beginStep: () => pace.beginStep(),
-      endStep: () => {
-        const waitMs = Math.max(pace.endStep(), slowStart.endStep())
-        // The shards that got no slots ask again in the next step.
-        if (waitMs > 0) this.onSlotFree()
-        return waitMs
-      },
-    })
-    return pace
-  }
+  /** Whether housekeeping should wait for late tasks. */
+  readonly isInPeak = (): boolean => this.flushScheduler.peak.isOn(this.options.clock.monotonicMs())
 
   /** Every shard placed here has started and has a leader. */
   areLed({ shards, placement }: Topology): boolean {
@@ -236,6 +225,7 @@ export class ShardSet {
       clock,
       clocks: options.clocks,
       slots: this.pace,
+      scheduleSteps: this.pace.scheduleSteps,
       currentSession: (node) => options.peers.sessionOf(node),
       holds: this.holds,
       limits: grants,

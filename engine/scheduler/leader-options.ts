@@ -30,6 +30,8 @@ export interface LeaderSchedulerOptions {
   readonly clock: Clock
   readonly clocks: ClockQuorum
   readonly slots: Slots
+  /** How many schedules the node's shards may step now. Absent: any number. */
+  readonly scheduleSteps?: Slots
   /** The session that a node's process uses now; undefined: not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache

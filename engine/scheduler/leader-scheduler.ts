@@ -25,7 +25,8 @@ import {
   pauseCondition,
   StartConditions,
 } from './limits/start-conditions.ts'
-import { ScheduleDriver } from './schedules/schedule-driver.ts'
+import { removalsMaxAt } from './removal-pace.ts'
+import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
 import { joined, planOf, type WorkPlan } from './work-plan.ts'
@@ -42,6 +43,8 @@ export const holdsPerStepMax = 5_000
 const firstBatchSize = 16
 /** The delay before the leader retries a refused entry. */
 const afterRefusalMs = 20
+/** In a peak, results wait this long for an entry that the shard needs anyway. */
+export const resultsWaitMsMax = 50
 
 /** Rough bytes of an entry without its parts, and of one grant. */
 const entryBytes = 64
@@ -49,12 +52,15 @@ const grantBytes = 48
 
 export class LeaderScheduler {
   private readonly options: LeaderSchedulerOptions
-  /** When it last planned grants for this node's executor, by the monotonic clock. */
+  /** When it last planned grants for this node's executor or runs, by the monotonic clock. */
   grantedAtMs = 0
   private leading = false
   private term = 0
   private inFlight: WorkPlan | undefined
   private advancedAtMs = Number.NEGATIVE_INFINITY
+  private reportedAtMs = Number.NEGATIVE_INFINITY
+  /** This step found ready tasks, but other shards had taken the slots. */
+  private isWaitingItsTurn = false
   private reconcile = false
   /** The longest TTL among the sessions found in the machine in this term. */
   private inheritedTtlMs = 0
@@ -143,10 +149,12 @@ export class LeaderScheduler {
     const startedMs = this.options.clock.monotonicMs()
     const oldSessions = this.reconcile ? this.planOldSessions() : undefined
     const nowMs = this.options.clocks.approvedMs(this.options.handle.voters.map(nodeOf))
-    const report = this.planReport(nowMs)
+    this.isWaitingItsTurn = false
     // Grants need an approved time: a session opened against the clock from before an outage would
     // expire as soon as the clock advances.
     const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
+    const report = this.mayReportWait(due, startedMs) ? undefined : this.planReport(nowMs)
+    if (report !== undefined) this.reportedAtMs = startedMs
     this.requestAllowances()
     const plan = this.withClock(joined([oldSessions, report, due]), nowMs, startedMs)
     if (plan === undefined || plan.commands.length === 0) {
@@ -172,7 +180,7 @@ export class LeaderScheduler {
     const { replica, hosts, stealing, work, allowsLatestLevel } = this.options
     const asOfMs = Math.max(nowMs, replica.machine.clockMs)
     const grants = this.planGrants(asOfMs, startedMs)
-    const occurrences = this.schedules.plan(asOfMs)
+    const occurrences = this.planOccurrences(asOfMs, startedMs)
     const elsewhere = stealing?.plan(asOfMs, (count) => {
       const taken = this.takeUnheld(count, asOfMs)
       hosts?.moveAway(taken)
@@ -186,6 +194,33 @@ export class LeaderScheduler {
       work?.plan(asOfMs),
       this.waitTimeouts?.plan(asOfMs),
     ])
+  }
+
+  private planOccurrences(asOfMs: number, startedMs: number): WorkPlan {
+    const { scheduleSteps, wakeAt, clock } = this.options
+    if (scheduleSteps === undefined) return this.schedules.plan(asOfMs)
+    const allowed = scheduleSteps.reserve(scheduleDriverLimits.schedulesMax)
+    const plan = this.schedules.plan(asOfMs, allowed)
+    const count = plan.commands.length
+    scheduleSteps.release(allowed - count)
+    if (allowed === 0) wakeAt(clock.wallMs() + 1)
+    if (count === 0) return plan
+    // It goes to the end of the line, unless that would cost it its turn at the slots.
+    if (count === allowed && !this.isWaitingItsTurn) this.grantedAtMs = startedMs
+    const settle: WorkPlan['settle'] = (error) => {
+      scheduleSteps.release(count)
+      plan.settle(error)
+    }
+    return { ...plan, settle }
+  }
+
+  /** An entry costs every replica the same for one result as for a hundred. */
+  private mayReportWait(due: WorkPlan | undefined, startedMs: number): boolean {
+    const { replica, wakeAt, clock } = this.options
+    const leftMs = this.reportedAtMs + resultsWaitMsMax - startedMs
+    if (!this.isWaitingItsTurn || leftMs <= 0 || !replica.isInPeak) return false
+    wakeAt(clock.wallMs() + Math.ceil(leftMs))
+    return due === undefined || due.commands.length === 0
   }
 
   /** Closes the sessions of dead processes, and releases this node's leases without an attempt. */
@@ -244,7 +279,12 @@ export class LeaderScheduler {
     startedMs: number,
   ): WorkPlan | undefined {
     const { machine } = this.options.replica
-    const dueMs = this.nextDueMs()
+    const removalsMax = removalsMaxAt(this.options.replica, Math.max(nowMs ?? 0, machine.clockMs))
+    const paced = {
+      type: 'AdvanceClock',
+      ...(removalsMax !== undefined && { removalsMax }),
+    } as const
+    const dueMs = this.nextDueMs(removalsMax !== 0)
     const earliestMs = this.advancedAtMs + advanceIntervalMs
     const hasOthers = others !== undefined && others.commands.length > 0
     const moves = nowMs !== undefined && nowMs > machine.clockMs
@@ -260,7 +300,7 @@ export class LeaderScheduler {
           ttlMs: this.ttlMs,
           lossMaxMs: clockLagMaxMs,
         })
-        const advance = { type: 'AdvanceClock', clockMs: nowMs, sparesSessions: spares } as const
+        const advance = { ...paced, clockMs: nowMs, sparesSessions: spares }
         return joined([planOf([advance], this.tracking(jumps)), others])
       }
     } else if (hasOthers && this.jumps !== undefined) {
@@ -271,7 +311,7 @@ export class LeaderScheduler {
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
       // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
       const { clockMs } = machine
-      return joined([plan, planOf([{ type: 'AdvanceClock', clockMs, sparesSessions: false }])])
+      return joined([plan, planOf([{ ...paced, clockMs, sparesSessions: false }])])
     }
     if (dueMs === undefined) return plan
     const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
@@ -287,9 +327,9 @@ export class LeaderScheduler {
   }
 
   /** When the clock must advance. A due task becomes READY then, even in a wait list. */
-  private nextDueMs(): number | undefined {
+  private nextDueMs(withRemovals: boolean): number | undefined {
     const { machine } = this.options.replica
-    const timerMs = machine.nextDueMs()
+    const timerMs = machine.nextDueMs(withRemovals)
     if (this.heldDueMs <= machine.clockMs) return timerMs
     return Math.min(timerMs ?? this.heldDueMs, this.heldDueMs)
   }
@@ -316,6 +356,7 @@ export class LeaderScheduler {
     if (machine.readyCount === 0) return undefined
     this.routeWorkerTasks(asOfMs)
     const slots = this.options.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
+    this.isWaitingItsTurn = slots === 0
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []

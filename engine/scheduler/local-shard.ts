@@ -388,6 +388,7 @@ export class LocalShard implements ShardHandlers {
 
   async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {
     if (!request.stale) await this.readIndex(timeoutMs)
+    this.replica.flushPolicy.keepRecent()
     if (request.countsSchedules) await this.replica.flush()
     const scheduleCount = request.countsSchedules ? await countSchedules(this.source, request) : 0
     const { machine, rates, durable } = this.replica
@@ -411,8 +412,10 @@ export class LocalShard implements ShardHandlers {
     this.checkLeads()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
+    const { clock } = this.options
+    const { isInPeak } = this.replica
     return await scan.answer(
-      { ...this.source, nowMs: this.options.clock.wallMs(), written },
+      { ...this.source, nowMs: clock.wallMs(), clock, written, isInPeak },
       request,
     )
   }

@@ -39,8 +39,8 @@ export const machineTimeMutants: readonly Mutant[] = [
     id: 'expiry-unbounded',
     rule: 'WHEEL-4',
     file: 'engine/machine/clock.ts',
-    find: 'if (actOn(state, row)) state.expiriesLeft -= 1',
-    replace: 'actOn(state, row)',
+    find: 'state.expiriesLeft -= 1',
+    replace: '',
     effect: 'a million leases that end at once stall the shard (R33)',
   },
   {

@@ -30,6 +30,8 @@ export interface ForecastWatchOptions
   readonly emit: (event: LoggedEvent) => void
   /** Whether every node understands the event. */
   readonly mayEmit: () => boolean
+  /** A round makes every leader flush and read its schedules, so it waits for a peak to end. */
+  readonly isInPeak?: () => boolean
 }
 
 export class ForecastWatch {
@@ -53,6 +55,7 @@ export class ForecastWatch {
 
   maintain(): void {
     if (!this.#job.isActive && this.#late.size > 0) this.#late = new Map()
+    if (this.#options.isInPeak?.() === true) return
     if (this.#options.clock.monotonicMs() >= this.#firstMs) {
       this.#job.runIfDue(() => this.round().catch(ignoreOlderNodes))
     }

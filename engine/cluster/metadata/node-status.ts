@@ -128,7 +128,8 @@ function shardReport({ replica }: LocalShard): ShardReport {
   }
   return {
     clockMs: machine.clockMs,
-    dueMs: machine.nextDueMs(),
+    // A clock does not lag by removals, which may wait (PEAK-3).
+    dueMs: machine.nextDueMs(false),
     live,
     ready: machine.readyCount,
     leases: machine.leaseCount,

@@ -35,6 +35,7 @@ function randomCommand(prng: Prng, leader: Machine): Command {
         type: 'AdvanceClock',
         clockMs: nextClock(prng, leader),
         sparesSessions: prng.range(0, 8) === 0,
+        ...(leader.appliedIndex % 7 < 2 && { removalsMax: leader.appliedIndex % 7 }),
       }
     case 3:
     case 4:

@@ -247,7 +247,9 @@ export class ScenarioPlayer {
       const clockMs = Number(word(line, 0))
       this.#atMs = Math.max(this.#atMs, clockMs)
       const sparesSessions = line.options.has('spares-sessions')
-      return { type: 'AdvanceClock', clockMs, sparesSessions }
+      const removals = line.options.get('removals')
+      const limit = removals === undefined ? {} : { removalsMax: Number(removals) }
+      return { type: 'AdvanceClock', clockMs, sparesSessions, ...limit }
     },
     open: (line) => ({
       type: 'OpenSession',

@@ -20,6 +20,8 @@ export const paceLimits = {
   sliceMax: 2_000,
   /** Between two slices. On a busy node a rest lasts longer, since all other work goes first. */
   restMs: 2,
+  /** The same while tasks are late. */
+  restInPeakMs: 30,
 } as const
 
 export class Pacer {
@@ -29,6 +31,7 @@ export class Pacer {
   #lastExclusive: Promise<unknown> = Promise.resolve()
   /** All work since the start. */
   workCount = 0
+  isInPeak: () => boolean = () => false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -55,7 +58,8 @@ export class Pacer {
   /** Callers go on one at a time, in the order in which they came. */
   rest(): Promise<void> {
     this.#sliceWork = 0
-    this.#lastRest = this.#lastRest.then(() => pause(this.#clock, paceLimits.restMs))
+    const restMs = this.isInPeak() ? paceLimits.restInPeakMs : paceLimits.restMs
+    this.#lastRest = this.#lastRest.then(() => pause(this.#clock, restMs))
     return this.#lastRest
   }
 

@@ -52,8 +52,8 @@ export class ScheduleDriver {
   }
 
   /** The planned schedules stay out of the due lane until their entry is settled. */
-  plan(asOfMs: number): PlannedSchedules {
-    const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
+  plan(asOfMs: number, schedulesMax: number = scheduleDriverLimits.schedulesMax): PlannedSchedules {
+    const { runsMax, looksMax } = scheduleDriverLimits
     const machine = this.options.machine()
     const commands: CommandFields[] = []
     const schedules: ScheduleRecord[] = []

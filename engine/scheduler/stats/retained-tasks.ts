@@ -1,6 +1,7 @@
 // Retention by count, a shard's part: counts the finished tasks of a queue or schedule and finds
 // the oldest, which api/queues/trimmer.ts removes. Queue counts are exact and need no scan.
 
+import { type Clock, nextTurn } from '#base/clock'
 import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
 import { memoized } from '#engine/kernel/caches'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
@@ -32,6 +33,8 @@ export const retainedLimits = {
   rememberedMax: 1_000,
   /** A schedule is recounted, at one row per run, after this percentage of its limit has ended. */
   schedulePercent: 1,
+  /** Schedules whose limit is read in one turn of the event loop. */
+  schedulesPerTurn: 50,
 } as const
 
 /** Requests and answers are sent between nodes, so their field names are fixed. */
@@ -59,6 +62,8 @@ export interface RetainedTasks {
 interface Moment extends TaskSource {
   /** Wall clock: the shard clock stands still while nothing is due. */
   readonly nowMs: number
+  readonly clock: Clock
+  readonly isInPeak: boolean
   /** Resolves when everything applied is on disk. */
   readonly written: () => Promise<void>
 }
@@ -81,13 +86,16 @@ export class RetainedScan {
     if (request.type === 'oldest') {
       return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
     }
-    return { crowds: this.crowds(source.machine, request.shardCount), count: 0, max: 0, oldest: [] }
+    return { crowds: await this.crowds(source, request.shardCount), count: 0, max: 0, oldest: [] }
   }
 
-  private crowds(machine: Machine, shardCount: number): RetentionScope[] {
+  private async crowds(source: Moment, shardCount: number): Promise<RetentionScope[]> {
+    const { machine, clock, isInPeak } = source
+    // Dead letters do not wait for a peak to end, since too many of them may have to stop a queue.
+    const types = isInPeak ? (['dead'] as const) : (['dead', 'queue'] as const)
     const found: RetentionScope[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
-      for (const type of ['dead', 'queue'] as const) {
+      for (const type of types) {
         const scope = { type, namespace, id }
         const count = countOf(counts, type)
         // A scope cannot be full unless some shard holds at least an equal share of its limit.
@@ -95,7 +103,9 @@ export class RetainedScan {
       }
       if (found.length >= retainedLimits.crowdsMax) return found
     }
-    for (const [key, count] of this.runs.entries()) {
+    if (isInPeak) return found
+    for (const [at, [key, count]] of this.runs.entries().entries()) {
+      if ((at + 1) % retainedLimits.schedulesPerTurn === 0) await nextTurn(clock)
       const scope: RetentionScope = { type: 'schedule', ...splitKey(key) }
       const max = this.maxOf(machine, scope)
       if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)

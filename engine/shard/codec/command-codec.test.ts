@@ -51,6 +51,8 @@ test('fields that a newer build added at the end are ignored', () => {
         DeleteTask: 7,
         RemoveSchedule: 7,
       }
+      // Here 0 is a value.
+      if (drawn.type === 'AdvanceClock' && whole.length === 3) whole.push(null)
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)
       const fields = [...whole, ...more] as unknown as CommandFields

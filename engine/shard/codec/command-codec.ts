@@ -67,7 +67,13 @@ const removal = {
 
 /** Each command is stored as its code, followed by its fields in this order. */
 const declared: Declarations = {
-  AdvanceClock: { code: 1, since: 0, clockMs: number, sparesSessions: flag },
+  AdvanceClock: {
+    code: 1,
+    since: 0,
+    clockMs: number,
+    sparesSessions: flag,
+    removalsMax: optional(number, { since: 10, isDroppable: true }),
+  },
   CreateTask: {
     code: 2,
     since: 0,

@@ -156,6 +156,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     type: typed('AdvanceClock'),
     clockMs: natural,
     sparesSessions: fc.boolean(),
+    removalsMax: maybe(natural),
   }),
   CreateTask: complete({
     type: typed('CreateTask'),

@@ -1,0 +1,38 @@
+// Puts the steps of a node's leader schedulers under the burst pace and the slow start.
+
+import type { Slots } from '#engine/scheduler/leader-options'
+import type { LocalShard } from '#engine/scheduler/local-shard'
+import { BurstPace } from './burst-pace.ts'
+import type { NodeContext } from './node-context.ts'
+import type { SlowStart } from './slow-start.ts'
+
+interface Paced {
+  readonly slots: Slots
+  readonly slowStart: SlowStart
+  readonly locals: ReadonlyMap<unknown, LocalShard>
+  /** Makes the shards that got no slots ask again in the next step. */
+  readonly wakeWaiting: () => void
+}
+
+export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
+  const { clock, wakeups } = node
+  const { slots, slowStart, locals, wakeWaiting } = paced
+  const pace = new BurstPace({
+    clock,
+    slots,
+    slotCount: () => node.config.webhook.concurrency,
+    batchSize: () => node.config.webhook.batchSize,
+    callCount: () => [...locals.values()].reduce((sum, one) => sum + one.callCount, 0),
+    busyMs: node.environment.busyMs ?? (() => 0),
+    resumeAt: (atMs) => wakeups.resumeAt(atMs),
+  })
+  wakeups.paceBy({
+    beginStep: () => pace.beginStep(),
+    endStep: () => {
+      const waitMs = Math.max(pace.endStep(), slowStart.endStep())
+      if (waitMs > 0) wakeWaiting()
+      return waitMs
+    },
+  })
+  return pace
+}

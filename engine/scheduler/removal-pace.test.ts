@@ -1,0 +1,34 @@
+// If this breaks: old tasks are removed a thousand at a time while callers wait, or pile up.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { append, DrivenReplica } from '#engine/testing/driven-replica'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Entry } from '#raft/core'
+import { removalLimits, removalsMaxAt } from './removal-pace.ts'
+
+test('PEAK-3: removals wait in a peak and come in slices, until they are long overdue', async (t) => {
+  const clock = new StandingClock()
+  const driven = await DrivenReplica.open(await temporaryStore(t), clock)
+  const log: Entry[] = []
+  const task = { key: 'default/a', requestHash: 0 }
+  append(log, [
+    { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false },
+    { type: 'CreateTask', ...task, definition: { ...anyDefinition, retentionMs: 1_000 } },
+    { type: 'CancelTask', ...task, expectedVersion: 0 },
+  ])
+  await driven.follow(log)
+  const { machine } = driven.replica
+  const limitsAt = (lagMs: number) =>
+    [true, false].map((isInPeak) =>
+      removalsMaxAt({ machine, isInPeak }, clock.wallMs() + 1_000 + lagMs),
+    )
+  const none = [undefined, undefined]
+  assert.deepEqual(limitsAt(0), none, 'older nodes would not know the limit')
+  append(log, [{ type: 'RaiseLevel', level: 10 }])
+  await driven.follow(log)
+  assert.deepEqual(limitsAt(-1), none)
+  assert.deepEqual(limitsAt(0), [0, removalLimits.perEntryMax])
+  assert.deepEqual(limitsAt(removalLimits.lagMsMax), none)
+})

@@ -1,0 +1,140 @@
+// If this breaks: housekeeping takes the time that late tasks need, or is never caught up.
+// Run: slow
+// Covers: engine/shard/peak engine/shard/flush- engine/scheduler/removal- engine/scheduler/stats/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Clock } from '#base/clock'
+import type { Executor } from '#engine/delivery/attempt'
+import { SchedulerError } from '#engine/kernel/errors'
+import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
+import type { ShardReplica } from '#engine/shard/replica'
+import { VirtualCluster } from '../pairs/cluster.ts'
+import { reportOf } from './receivers.ts'
+import { duration, timestamp } from './workload/wire.ts'
+
+const target = { webhook: { url: 'http://receiver/hook' } }
+const taskCount = 5_000
+/** The peak lasts over ten seconds, and a round of the forecast falls into it. */
+const due = (3 * forecastWatchLimits.intervalMs) / 1_000 - 4
+
+function batchesOf(prefix: string, count: number, more: object): object[] {
+  return Array.from({ length: count / 200 }, (_, batch) => ({
+    requestId: `${prefix}-${batch}`,
+    tasks: Array.from({ length: 200 }, (_, i) => {
+      return { taskId: `${prefix}-${batch * 200 + i}`, target, ...more }
+    }),
+  }))
+}
+
+/** Each node delivers 400 tasks a second at most. */
+function slowExecutors(seen: Set<string>): (clock: Clock) => Executor {
+  return (clock) => {
+    const executor = {
+      inFlight: 0,
+      room: 40,
+      stop: async () => {},
+      start: (({ taskId }, done) => {
+        const startedAtMs = clock.wallMs()
+        seen.add(taskId)
+        executor.room -= 1
+        clock.after(100, () => {
+          executor.room += 1
+          done(reportOf('answers', { startedAtMs, endedAtMs: clock.wallMs() }))
+        })
+        return { cut: () => {} }
+      }) satisfies Executor['start'],
+    }
+    return executor
+  }
+}
+
+function sceneOf(nodeCount: number) {
+  const seen = new Set<string>()
+  const cluster = new VirtualCluster(nodeCount, slowExecutors(seen))
+  const replicas = (): ShardReplica[] =>
+    cluster.machines.flatMap(({ process }) =>
+      [...(process?.node?.shards.locals.values() ?? [])].map(({ replica }) => replica),
+    )
+  const create = async (prefix: string, count: number, atSecond: number, more = {}) => {
+    const scheduleTime = timestamp(atSecond * 1_000)
+    for (const batch of batchesOf(prefix, count, { scheduleTime, ...more })) {
+      await cluster.call('TaskService/BatchCreateTasks', batch)
+    }
+  }
+  const live = async (story: () => Promise<void>): Promise<void> => {
+    await cluster.live(() => create('now', taskCount, due).then(story))
+    assert.deepEqual(cluster.violations, [])
+  }
+  const storedCounts = (): number[] => replicas().map(({ machine }) => machine.meta().taskCount)
+  return { seen, cluster, replicas, create, live, storedCounts }
+}
+
+const briefly = { retention: duration(60_000) }
+
+test('flushes, retention and the forecast wait for the end of a peak, and then catch up', async () => {
+  const { seen, cluster, replicas, create, live, storedCounts } = sceneOf(1)
+  await live(async () => {
+    const queue = { queueId: 'few', retention: { maxCount: '1' } }
+    await cluster.call('QueueService/CreateQueue', { queue })
+    await create('aged', 200, due - 57, briefly)
+    await create('counted', 200, due - 57, { queue: 'few' })
+    await cluster.until(due + 2)
+    const [replica] = replicas()
+    assert.ok(replica?.isInPeak)
+    const { flushCount, appliedIndex } = replica
+    await cluster.until(due + 11)
+    assert.equal(replica.flushCount, flushCount)
+    assert.deepEqual(storedCounts(), [taskCount + 400])
+    const entryCount = replica.appliedIndex - appliedIndex
+    assert.ok(entryCount < 600, `removals that wait cause no entries: ${entryCount}`)
+    await cluster.until(due + 30)
+    assert.equal(seen.size, taskCount + 400)
+    assert.deepEqual(storedCounts(), [taskCount + 1])
+    assert.equal(replica.machine.dirtyCount, 0)
+  })
+})
+
+test('a list is complete in a peak, and a quota on payloads holds', async () => {
+  const { cluster, live } = sceneOf(1)
+  await live(async () => {
+    const namespace = { namespace: 'small', quotas: { maxPayloadBytes: '1000' } }
+    await cluster.call('NamespaceService/CreateNamespace', { namespace })
+    const add = (taskId: string, more: object) =>
+      cluster.insist('TaskService/CreateTask', { task: { taskId, target, ...more } })
+    const large = { namespace: 'small', payload: Buffer.alloc(600) }
+    await cluster.until(due + 3)
+    await add('first', large)
+    await cluster.until(due + 7)
+    const refusal = await add('second', large)
+    assert.ok(refusal instanceof SchedulerError)
+    assert.equal(refusal.metadata['limit'], 'max_payload_bytes')
+    await add('marked', { labels: { mark: 'x' } })
+    const filter = { labelSelector: 'mark=x' }
+    assert.equal((await cluster.call('TaskService/ListTasks', { filter })).tasks.length, 1)
+  })
+})
+
+test('a power loss of all nodes in a peak loses nothing that had waited', async () => {
+  const { seen, cluster, replicas, create, live, storedCounts } = sceneOf(3)
+  await live(async () => {
+    await create('aged', 200, due - 58, briefly)
+    await cluster.until(due + 3)
+    const finished = [...seen]
+    await cluster.until(due + 4)
+    await cluster.call('TaskService/CancelTask', { taskId: `now-${taskCount - 1}` })
+    for (const { machine } of replicas()) assert.ok(machine.dirtyCount > 1_000)
+    for (const machine of cluster.machines) machine.end('lost power')
+    for (const taskId of finished) seen.delete(taskId)
+    for (const machine of cluster.machines) machine.startLater(1_000)
+    await cluster.until(due + 50)
+    assert.deepEqual(
+      finished.filter((taskId) => seen.has(taskId)),
+      [],
+      'none runs again',
+    )
+    assert.equal(finished.length + seen.size, taskCount + 200 - 1)
+    assert.deepEqual(storedCounts(), [taskCount, taskCount, taskCount])
+    assert.equal(new Set(replicas().map(({ machine }) => machine.meta().digestLow)).size, 1)
+  })
+})
