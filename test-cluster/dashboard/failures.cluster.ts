@@ -122,10 +122,7 @@ async function receivers({ page, client, receiver, billingUrl, dialog }: Scene):
   for (const wrong of ['many', '5000']) {
     await dialog.getByLabel('Connections per node').fill(wrong)
     await press(dialog, 'Save')
-    await dialog
-      .getByRole('alert')
-      .getByText(new RegExp(`^Connections per node:.*${wrong}`))
-      .waitFor()
+    await dialog.getByRole('alert').getByText(wrong).waitFor()
   }
   await dialog.getByLabel('Connections per node').fill('auto:500')
   await press(dialog, 'Save')

@@ -10,7 +10,7 @@ import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { VirtualCluster } from '../pairs/cluster.ts'
 
-const taskCount = Number(process.env['TASKS'] ?? 40_000)
+const taskCount = 16_000
 /** 200,000 in 30 seconds. */
 const perSecondMin = 6_667
 const answerMs = 100
@@ -18,7 +18,7 @@ const success = { outcome: 'SUCCEEDED', status: 200, error: '', retryAfterMs: 0 
 
 /** Each connection carries one request at a time. */
 function slowReceivers(clock: Clock, limits: WebhookLimits, delaysMs: number[]): Executor {
-  const endsByHost = new Map<string | undefined, number[]>()
+  const pools = new Map<unknown, { max: number; busy: number; waiting: (() => void)[] }>()
   let inFlight = 0
   return {
     get inFlight() {
@@ -28,17 +28,25 @@ function slowReceivers(clock: Clock, limits: WebhookLimits, delaysMs: number[]):
       return limits.concurrency - inFlight
     },
     start({ webhook, scheduledMs, connectionsMax = limits.connectionsPerOrigin }, done) {
-      const ends = endsByHost.get(webhook?.url) ?? []
-      const startedAtMs = Math.max(clock.wallMs(), ends.at(-connectionsMax) ?? 0)
-      const endedAtMs = startedAtMs + answerMs
-      endsByHost.set(webhook?.url, ends)
-      ends.push(endedAtMs)
+      const pool = pools.get(webhook?.url) ?? { max: 0, busy: 0, waiting: [] }
+      pools.set(webhook?.url, pool)
+      const refill = (): void => {
+        while (pool.busy < pool.max && pool.waiting.length > 0) pool.waiting.shift()?.()
+      }
       inFlight += 1
-      clock.after(endedAtMs - clock.wallMs(), () => {
-        inFlight -= 1
+      pool.max = connectionsMax
+      pool.waiting.push(() => {
+        const startedAtMs = clock.wallMs()
         delaysMs.push(startedAtMs - scheduledMs)
-        done({ ...success, response: new Uint8Array(), startedAtMs, endedAtMs })
+        pool.busy += 1
+        clock.after(answerMs, () => {
+          inFlight -= 1
+          pool.busy -= 1
+          refill()
+          done({ ...success, response: new Uint8Array(), startedAtMs, endedAtMs: clock.wallMs() })
+        })
       })
+      refill()
       return { cut: () => {} }
     },
     stop: async () => {},

@@ -213,7 +213,6 @@ function limitForm(
       {
         name: 'connections',
         label: 'Connections per node',
-        api: 'maxPerNode',
         hint: "the node's default; or 200, auto, auto:500",
       },
     ],

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import { ThroughputMeter } from '#engine/scheduler/forecast/throughput-meter'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { Capacities, type CapacityContext } from './capacity.ts'
 
 const hourMs = 3_600_000
@@ -49,4 +50,36 @@ test('a few tasks, a trickle, or quick starts of slow attempts do not replace it
   run(2 * hourMs, { count: 500, rate: 1.9, delayMs: 0, durationMs: 5 })
   run(3 * hourMs, { count: 100, rate: 1_000, delayMs: 0, durationMs: 55_000 })
   assert.equal(rate(), 2)
+})
+
+test("a host's connections bound its share of a queue, and a new limit discards what was measured", () => {
+  const meter = new ThroughputMeter({ isLimited: () => false, isSlowStart: () => false })
+  const content = { payload: new Uint8Array(), contentType: '', labels: {}, metadata: {} }
+  const webhook = { url: 'https://slow.example/hook', method: 1, headers: {} }
+  const slow = { spec: encodeSpec({ target: { webhook }, ...content }) }
+  // Each of four shards drains 1,000 a second, and every fourth task is for the slow host.
+  for (let atMs = 1; atMs < 4_000; atMs += 1) {
+    const definition = atMs % 4 === 0 ? slow : task.definition
+    const end = { outcome: 'SUCCEEDED', durationMs: 100, isRetried: false } as const
+    meter.note(atMs, [
+      { ...task, type: 'started', delayMs: 60_000 },
+      { ...task, ...end, definition, type: 'attempted' },
+    ])
+  }
+  const forecast = (perNode: number, updatedMs: number) => {
+    const hostRates = [['shop/https://slow.example', perNode]]
+    const measured = { ...meter.ofShard(0), queues: meter.ofQueues(0), hostRates }
+    const parts = [1, 1, 2, 3].map(
+      (nodeId) => ({ ...measured, nodeId }) as unknown as ShardForecast,
+    )
+    const get = (_: string, key: string) =>
+      key === 'shop//https://slow.example' ? { updatedMs } : undefined
+    const context = { ...noLimits, store: { table: { get } } } as unknown as CapacityContext
+    const capacities = new Capacities(context, parts, 0)
+    const { rate, basis, host } = capacities.ofQueue('shop/crm')
+    return [Number(rate.toPrecision(1)), host ?? basis, capacities.ofCluster().rate]
+  }
+  assert.deepEqual(forecast(500, 0), [4_000, 'https://slow.example', 4_000])
+  assert.deepEqual(forecast(1_250, 0), [4_000, 'MEASURED', 4_000])
+  assert.deepEqual(forecast(1_300, hourMs), [10_000, 'https://slow.example', Infinity])
 })
