@@ -3,7 +3,12 @@
 import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { AnswerOf, LocalShard, ShardCallName } from '#engine/scheduler/local-shard'
+import type {
+  AnswerOf,
+  LocalShard,
+  ShardCallName,
+  WriteRequest,
+} from '#engine/scheduler/local-shard'
 import {
   decodeSchedule,
   decodeTask,
@@ -90,12 +95,18 @@ export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {
   return async (to, shard, { name, request }, timeoutMs) => {
     const kind = wireNames[name]
     const body = pack({ type: kind, [kind]: request })
+    const isBrief = name === 'write' && isOfOneRecord(request as WriteRequest)
+    const call = { kind, from, to, shard, body, timeoutMs, isBrief }
     try {
-      return decodeAnswer(await callPeer(transport, { kind, from, to, shard, body, timeoutMs }))
+      return decodeAnswer(await callPeer(transport, call))
     } catch (error) {
       throw isUnknownToFirstRelease(error) ? unknownCall() : error
     }
   }
+}
+
+function isOfOneRecord({ returnTasks, returnSchedules }: WriteRequest): boolean {
+  return returnTasks.length + returnSchedules.length <= 1
 }
 
 /** 0.1.0 has no answer to a call that it does not know, and fails when it encodes that. */

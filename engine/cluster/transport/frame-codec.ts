@@ -13,6 +13,7 @@ export interface WireFrame {
   sequence: number
   messages: WireMessage[]
   beat?: WireBeat | null
+  call?: Buffer
 }
 
 /** Up to this many payload bytes per frame, the compiled codec is just as fast. */

@@ -1,7 +1,9 @@
-// A one-way stream of Raft frames on a dedicated connection; peer-link.ts reopens a lost one.
+// A stream of Raft frames on a dedicated connection; peer-link.ts reopens a lost one.
 //   A stream begins with `preamble` and a hello; each piece after that, the hello too, is
 //     length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
-//   The receiver answers the hello with one byte, `welcome`, or closes the connection.
+//   The receiver answers the hello with one byte, `welcome`, or closes the connection. After that
+//   it sends an empty piece if it takes calls (stream-calls.ts), and then their answers. Releases
+//   up to 0.5.0 take none, and ignore all but the first byte.
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
 // instead of one (docs/internals/decisions/0024-raft-frames-have-connections.md).
 
@@ -27,6 +29,8 @@ export interface Hello {
 }
 
 export interface FrameWriter {
+  /** The receiver has said so. */
+  readonly takesCalls: boolean
   /** `taken` is called when the frame has been handed to the network. */
   write(frame: Buffer, taken: () => void): void
   close(): void
@@ -40,12 +44,26 @@ export function openFrames(
   socket: Socket,
   hello: Hello,
   onEnd: (isRefused: boolean) => void,
+  onAnswer: (piece: Buffer) => void = () => {},
 ): FrameWriter {
   let isRefused = false
+  let isWelcome = false
+  let takesCalls = false
+  const answers = new PieceReader((piece) => {
+    if (takesCalls) onAnswer(piece)
+    takesCalls = true
+  })
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
   socket.on('connect', () => socket.setTimeout(0))
-  // The welcome byte must be consumed, or the end of the stream would never be seen.
-  socket.resume()
+  socket.on('data', (chunk: Buffer) => {
+    const bytes = isWelcome ? chunk : chunk.subarray(1)
+    isWelcome = true
+    try {
+      answers.push(bytes)
+    } catch {
+      socket.destroy()
+    }
+  })
   socket.on('error', ({ code }: NodeJS.ErrnoException) => {
     isRefused = code === 'ECONNREFUSED'
   })
@@ -54,12 +72,15 @@ export function openFrames(
   socket.write(preamble)
   writePiece(socket, Buffer.from(JSON.stringify(hello)))
   return {
+    get takesCalls() {
+      return takesCalls
+    },
     write: (frame, taken) => writePiece(socket, frame, taken),
     close: () => socket.destroy(),
   }
 }
 
-function writePiece(socket: Socket, bytes: Buffer, taken?: () => void): void {
+export function writePiece(socket: Socket, bytes: Buffer, taken?: () => void): void {
   const isCopied = bytes.length <= copiedBytesMax
   const first = Buffer.allocUnsafe(headBytes + (isCopied ? bytes.length : 0))
   first.writeUInt32BE(bytes.length, 0)
@@ -112,8 +133,9 @@ export function readFrames(
     const taken = on.hello(JSON.parse(piece.toString()) as Hello)
     // Frames that arrived together with a refused hello are ignored.
     take = taken ?? (() => {})
-    if (taken === undefined) socket.destroy()
-    else socket.write(Buffer.of(welcome))
+    if (taken === undefined) return void socket.destroy()
+    socket.write(Buffer.of(welcome))
+    writePiece(socket, Buffer.alloc(0))
   })
   socket.on('data', (chunk: Buffer) => {
     try {

@@ -9,6 +9,7 @@ interface PeerCall extends Pick<WireCall, 'kind' | 'body' | 'from'> {
   readonly to: number
   readonly shard?: number
   readonly timeoutMs: number
+  readonly isBrief?: boolean
 }
 
 /** Rethrows the peer's refusal. An unanswered call may have taken effect: OUTCOME_UNKNOWN. */
@@ -17,7 +18,7 @@ export async function callPeer(transport: PeerNetwork, call: PeerCall): Promise<
   const wire = { kind, shard, body, deadlineMs: Math.ceil(timeoutMs), from, hops: 1 }
   let answer: WireCallAnswer
   try {
-    const sent = transport.call(to as NodeId, wire, timeoutMs)
+    const sent = transport.call(to as NodeId, wire, timeoutMs, call.isBrief)
     if (sent === undefined) throw new Error(`node ${to} is not in the configuration`)
     answer = await sent
   } catch (error) {

@@ -14,10 +14,11 @@ import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import type { SnapshotAnswer, SnapshotHead, SnapshotRoute, SnapshotStream } from '#raft/host/ports'
 import type { PeerSecurity } from '../tls/peer-security.ts'
-import { encodeFrame } from './frame-codec.ts'
+import { encodeFrame, type WireFrame } from './frame-codec.ts'
 import { type FrameWriter, openFrames } from './frame-stream.ts'
 import type { WireBeat } from './heartbeat-codec.ts'
 import type { WireMessage } from './raft-codec.ts'
+import { streamCallBytesMax, StreamCalls } from './stream-calls.ts'
 import {
   originKey,
   peerChannelOptions,
@@ -62,6 +63,8 @@ export interface LinkTraffic {
   dropped: number
 }
 
+type FrameContent = Pick<WireFrame, 'messages' | 'beat' | 'call'>
+
 interface PeerLinkOptions {
   readonly self: NodeId
   readonly incarnation: number
@@ -80,6 +83,7 @@ export class PeerLink {
   private readonly origin = new Metadata()
   private client: Client
   private stream: FrameWriter | undefined
+  private calls: StreamCalls | undefined
   private heardMs: number
   private reopenTimer: NodeJS.Timeout | undefined
   private queued: WireMessage[] = []
@@ -106,12 +110,17 @@ export class PeerLink {
     this.bytesInFlight = 0
     const { clusterId, self, incarnation, node, address, security } = this.options
     const socket = security.connect({ ...hostAndPort(address), node })
-    const stream = openFrames(socket, { clusterId, node: self, incarnation }, (isRefused) => {
+    const calls = new StreamCalls(this.options.clock)
+    const onEnd = (isRefused: boolean): void => {
+      calls.end()
       if (this.stream !== stream) return
       this.stream = undefined
       this.options.onLost(isRefused)
       this.reopenTimer = setTimeout(() => this.open(), reopenDelayMs)
-    })
+    }
+    const hello = { clusterId, node: self, incarnation }
+    const stream = openFrames(socket, hello, onEnd, (answer) => calls.take(answer))
+    this.calls = calls
     this.stream = stream
   }
 
@@ -172,13 +181,17 @@ export class PeerLink {
       this.sent.dropped += 1
       return
     }
+    this.writeFrame(stream, { messages, beat }, bytes)
+  }
+
+  private writeFrame(stream: FrameWriter, content: FrameContent, bytes: number): void {
     this.sequence += 1
     this.sent.frames += 1
-    this.sent.messages += messages.length
+    this.sent.messages += content.messages.length
     this.framesInFlight += 1
     this.bytesInFlight += bytes
     const { self: from, node: to } = this.options
-    const frame = encodeFrame({ from, to, sequence: this.sequence, messages, beat })
+    const frame = encodeFrame({ from, to, sequence: this.sequence, ...content })
     this.sent.bytes += frame.length
     stream.write(frame, () => {
       if (this.stream !== stream) return
@@ -192,8 +205,16 @@ export class PeerLink {
     return this.bytesInFlight === 0 || this.bytesInFlight + bytes <= bytesQueuedMax
   }
 
-  call(request: WireCall, timeoutMs: number): Promise<WireCallAnswer> {
-    return this.unary(peerService.Call, request, timeoutMs)
+  call(request: WireCall, timeoutMs: number, isBrief = false): Promise<WireCallAnswer> {
+    const { stream, calls } = this
+    const bytes = request.body.length
+    const fits = isBrief && bytes <= streamCallBytesMax && this.hasRoom(bytes)
+    if (!fits || stream?.takesCalls !== true || calls === undefined) {
+      return this.unary(peerService.Call, request, timeoutMs)
+    }
+    const call = peerService.Call.requestSerialize(request)
+    this.writeFrame(stream, { messages: [], call }, bytes)
+    return calls.answerTo(this.sequence, timeoutMs)
   }
 
   ping(request: WirePing, timeoutMs: number): Promise<WirePong> {

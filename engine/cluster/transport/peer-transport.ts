@@ -28,12 +28,13 @@ import type {
 import { commandLevel } from '../metadata/feature-levels.ts'
 import { openPeers, type PeerSecurity } from '../tls/peer-security.ts'
 import { decodeFrame } from './frame-codec.ts'
-import { acceptByKind, readFrames } from './frame-stream.ts'
+import { acceptByKind, readFrames, writePiece } from './frame-stream.ts'
 import { beatToWire } from './heartbeat-codec.ts'
 import { PeerIdentities } from './peer-identities.ts'
 import { type LinkTraffic, PeerLink } from './peer-link.ts'
 import { messageToWire, snapshotFromWire } from './raft-codec.ts'
 import { shutDown } from './shut-down.ts'
+import { encodeStreamAnswer } from './stream-calls.ts'
 import {
   frameFromWire,
   originKey,
@@ -116,8 +117,13 @@ export interface PeerNetwork extends Transport {
   setPeers(peers: readonly PeerAddress[]): void
   /** Binds the peer port; rejects with the reason when it is taken. */
   listen(): Promise<void>
-  /** Undefined: there is no such peer. */
-  call(to: NodeId, request: WireCall, timeoutMs: number): Promise<WireCallAnswer> | undefined
+  /** Undefined: there is no such peer. `isBrief`: the answer is small, and a client may wait. */
+  call(
+    to: NodeId,
+    request: WireCall,
+    timeoutMs: number,
+    isBrief?: boolean,
+  ): Promise<WireCallAnswer> | undefined
   introduce(peer: NodeId): Promise<Introduction>
   /** Summed over all links, since the start. */
   traffic(): Readonly<LinkTraffic>
@@ -219,8 +225,13 @@ export class PeerTransport implements PeerNetwork {
     return await this.linkTo(nodeOf(route.to))?.askSnapshot(route, head)
   }
 
-  call(to: NodeId, request: WireCall, timeoutMs: number): Promise<WireCallAnswer> | undefined {
-    return this.linkTo(to)?.call(request, timeoutMs)
+  call(
+    to: NodeId,
+    request: WireCall,
+    timeoutMs: number,
+    isBrief = false,
+  ): Promise<WireCallAnswer> | undefined {
+    return this.linkTo(to)?.call(request, timeoutMs, isBrief)
   }
 
   traffic(): Readonly<LinkTraffic> {
@@ -314,7 +325,7 @@ export class PeerTransport implements PeerNetwork {
   // ---------------------------------------------------------------------------------------- server
 
   private serveFrames(socket: Socket, named: NodeId | undefined): void {
-    this.streams.add(socket)
+    this.streams.add(socket.setNoDelay())
     socket.on('close', () => this.streams.delete(socket))
     const { warn } = this.options
     readFrames(socket, {
@@ -322,7 +333,11 @@ export class PeerTransport implements PeerNetwork {
         const isOurs = clusterId === this.options.clusterId && (named ?? node) === node
         const tombstone = this.options.tombstoneFor(node as NodeId, incarnation)
         if (!isOurs || tombstone !== undefined) return undefined
-        return (frame) => this.takeFrame(decodeFrame(frame), node, () => socket.destroy())
+        return (bytes) => {
+          const frame = decodeFrame(bytes)
+          this.takeFrame(frame, node, () => socket.destroy())
+          if (!socket.destroyed) this.takeCall(frame, incarnation, socket)
+        }
       },
       broken: (error) => warn('a stream of Raft frames was ended', { error: String(error) }),
     })
@@ -343,6 +358,17 @@ export class PeerTransport implements PeerNetwork {
     } catch (error) {
       this.options.warn('a Raft frame was dropped', { from, error: String(error) })
     }
+  }
+
+  /** A refusal ends the stream, and gRPC tells the sender's next try why. */
+  private takeCall({ call, from, sequence }: WireFrame, incarnation: number, socket: Socket): void {
+    if (call === undefined || call.length === 0) return
+    this.checkNotGone(from, incarnation)
+    refuseIf(this.outdated.get(from))
+    this.options.onCall({ ...peerService.Call.requestDeserialize(call), from }).then(
+      (answer) => writePiece(socket, encodeStreamAnswer(sequence, answer)),
+      () => socket.destroy(),
+    )
   }
 
   /** Refuses nodes of other clusters, outdated ones, and those that are gone for good (NODE-5). */

@@ -1,0 +1,45 @@
+// Calls on a stream of Raft frames. A call is named by its frame's sequence number, and is answered
+// on the same connection, so no answer can reach another process or a later stream.
+//   answer = sequence u48 | CallResponse
+
+import type { Clock } from '#base/clock'
+import { peerService, type WireCallAnswer } from './wire.ts'
+
+/** A larger request goes by gRPC, where it holds up no Raft frame. */
+export const streamCallBytesMax: number = 64 << 10
+const sequenceBytes = 6
+
+export function encodeStreamAnswer(sequence: number, answer: WireCallAnswer): Buffer {
+  const head = Buffer.alloc(sequenceBytes)
+  head.writeUIntBE(sequence, 0, sequenceBytes)
+  return Buffer.concat([head, peerService.Call.responseSerialize(answer)])
+}
+
+/** The unanswered calls of one stream. */
+export class StreamCalls {
+  readonly #clock: Clock
+  readonly #open = new Map<number, PromiseWithResolvers<WireCallAnswer>>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  answerTo(sequence: number, timeoutMs: number): Promise<WireCallAnswer> {
+    const call = Promise.withResolvers<WireCallAnswer>()
+    this.#open.set(sequence, call)
+    const timer = this.#clock.after(timeoutMs, () => call.reject(new Error('the deadline passed')))
+    return call.promise.finally(() => {
+      timer.cancel()
+      this.#open.delete(sequence)
+    })
+  }
+
+  take(piece: Buffer): void {
+    const answer = peerService.Call.responseDeserialize(piece.subarray(sequenceBytes))
+    this.#open.get(piece.readUIntBE(0, sequenceBytes))?.resolve(answer)
+  }
+
+  end(): void {
+    for (const call of this.#open.values()) call.reject(new Error('the connection ended'))
+  }
+}
