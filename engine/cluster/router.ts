@@ -12,6 +12,7 @@ import type {
   ShardHandlers,
   WriteRequest,
 } from '#engine/scheduler/local-shard'
+import { isReport } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
@@ -54,6 +55,8 @@ export class Router {
   private stopped = false
   /** Lease requests in flight: their attempts start when the answer arrives. */
   readonly orders = new Set<object>()
+  /** Writes of clients that this node has taken since the start. */
+  callCount = 0
 
   constructor(options: RouterOptions) {
     this.options = options
@@ -83,6 +86,7 @@ export class Router {
     const write = request as WriteRequest
     const commands = downgrade(write.commands, this.level)
     if (commands instanceof SchedulerError) return Promise.reject(commands)
+    if (!isReport(commands)) this.callCount += 1
     const sent = commands === write.commands ? request : { ...request, commands }
     return this.callWithRetries(group, { name, request: sent }, deadlineMs)
   }

@@ -22,7 +22,12 @@ export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
     slots,
     slotCount: () => node.config.webhook.concurrency,
     batchSize: () => node.config.webhook.batchSize,
-    callCount: () => [...locals.values()].reduce((sum, one) => sum + one.callCount, 0),
+    // A write needs the node that takes it, its leader and a follower.
+    callCount: () =>
+      [...locals.values()].reduce(
+        (sum, one) => sum + one.callCount + one.replica.callCount,
+        node.router.callCount,
+      ),
     busyMs: node.environment.busyMs ?? (() => 0),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })

@@ -144,6 +144,7 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   const { clock, driven, log } = await inPeak(t)
   driven.replica.maintain(true)
   assert.equal(driven.replica.machine.dirtyCount, taskCount)
+  assert.equal(driven.replica.callCount, 1, 'it tells the entries of clients from the leader’s')
   const seen = async () => {
     const events = await driven.replica.events.after({ index: 0, place: 0 }, Infinity)
     return driven.digest + events.map((one) => [one.index, one.place, one.type, one.key]).join()

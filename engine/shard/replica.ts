@@ -10,6 +10,7 @@ import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import {
+  type Command,
   createMachine,
   emptyShardMeta,
   type Machine,
@@ -47,6 +48,16 @@ import type { TaskTracer } from './task-tracer.ts'
 
 /** Due timers moved from the wheel to the ready lanes per applied entry. */
 const collectPerEntryMax = 500
+/** What clients ask for most, and no leader or executor proposes by itself. */
+const callerCommands = new Set<Command['type']>([
+  'CreateTask',
+  'UpdateTask',
+  'CancelTask',
+  'RescheduleTask',
+  'CreateGroup',
+  'CollectEvent',
+  'DefineSchedule',
+])
 
 export interface ReplicaOptions {
   readonly group: GroupId
@@ -109,6 +120,8 @@ export class ShardReplica implements StateMachine {
   private stopped = false
   private term = 0 as Term
   flushCount = 0
+  /** Entries with a client's write, by which a follower learns that clients are calling. */
+  callCount = 0
   /** The digests after the latest entries, by which replicas are compared. */
   readonly digests: DigestRing = new DigestRing()
   /** How fast attempts of each queue start and fail; outlives a snapshot. */
@@ -229,6 +242,7 @@ export class ShardReplica implements StateMachine {
         this.watch(this.window.ensure(needed).then(() => this.resume()))
         break
       }
+      if (batch.commands.some(({ type }) => callerCommands.has(type))) this.callCount += 1
       const { index, term } = entry
       const transitions: TaskTransition[] | undefined =
         this.tracer && term === this.ledTerm ? [] : undefined
