@@ -20,6 +20,7 @@ export const stepNames = [
   'executor: webhook',
   'executor: report',
   'reads',
+  'statistics',
   'garbage collection',
   'native (program)',
 ] as const
@@ -34,6 +35,10 @@ interface StepRule {
 
 /** The first that fits. */
 const rules: readonly StepRule[] = [
+  { step: 'apply: decode entry', path: /^engine\/shard\/entry-coder/, functions: /^decode/ },
+  { step: 'statistics', path: /^engine\/scheduler\/(forecast|history|stats)\// },
+  { step: 'statistics', path: /^engine\/(node\/metrics|shard\/(queue-rates|ended-runs))/ },
+  { step: 'apply: machine', path: /^engine\/shard\/replica/, functions: /^apply/ },
   {
     step: 'apply: decode entry',
     path: /^engine\/shard\/codec\/command-codec/,
