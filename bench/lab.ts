@@ -3,6 +3,7 @@
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { SchedulerClient, type SchedulerClientOptions, type TaskInput } from '#sdk'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { ProcessCluster } from '#cli/local-cluster'
@@ -13,7 +14,7 @@ import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
 import { readMetrics, sumOf } from './node-metrics.ts'
 import { ownBytes, peakBytes, pssBytes } from './process-usage.ts'
-import { payload } from './registration.ts'
+import { payload, register } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
 import { dailyAt, type DueTask, type Refusal, type Subject } from './subject.ts'
@@ -126,6 +127,28 @@ export class Lab implements Subject {
     return results.flatMap(({ error }, i) =>
       error === undefined ? [] : [{ taskId: tasks[i]?.taskId ?? '', why: error.message }],
     )
+  }
+
+  async addGroup(parent: DueTask, members: readonly DueTask[]): Promise<void> {
+    const { taskId } = parent
+    const target = { webhook: { url: this.hookUrl } }
+    const taskAt = (at: number): object => ({ target, payload, scheduleTime: toTimestamp(at) })
+    await this.client.call('CreateGroup', {
+      task: { taskId, ...taskAt(parent.at) },
+      leaveOpen: true,
+    })
+    const addMany = async (tasks: readonly DueTask[]): Promise<Refusal[]> => {
+      const children = tasks.map((one) => ({ name: one.taskId, task: taskAt(one.at) }))
+      await this.client.call('AddChildren', { taskId, children })
+      return []
+    }
+    await register({
+      addMany,
+      prefix: '',
+      count: members.length,
+      dueMs: (i) => members[i]?.at ?? 0,
+    })
+    await this.client.call('AddChildren', { taskId, seal: true })
   }
 
   /** As most applications do: the client makes the id. */

@@ -35,6 +35,8 @@ export interface Subject {
   readonly sink: Sink
   /** In one call. Resolves when they are kept, with those that were refused. */
   addMany(tasks: readonly DueTask[]): Promise<readonly Refusal[]>
+  /** The parent runs when its children are over. */
+  addGroup(parent: DueTask, children: readonly DueTask[]): Promise<void>
   add(task: DueTask): Promise<void>
   cancel(taskId: string): Promise<void>
   /** Schedules that run every day, first at `at`, which is a whole second. */

@@ -29,6 +29,7 @@ interface Queue {
 }
 
 interface BullMq {
+  readonly FlowProducer: new (options: object) => { add(flow: object): Promise<unknown> }
   readonly Queue: new (name: string, options: object) => Queue
   readonly Worker: new (
     name: string,
@@ -74,10 +75,11 @@ export const replicatedBullMq: Peer = {
 }
 
 async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
-  const { Queue } = await peerPackage<BullMq>('bullmq')
+  const { FlowProducer, Queue } = await peerPackage<BullMq>('bullmq')
   const { Redis } = await peerPackage<IoRedis>('ioredis')
   const connection = new Redis({ host: '127.0.0.1', port })
   const queue = new Queue(queueName, { connection })
+  const flows = new FlowProducer({ connection })
   if (hasReplicas) await connection.wait(2, 0)
   // WAIT blocks the connection, so the writes that were answered before it returns all precede it.
   let waiting: Promise<unknown> | undefined
@@ -95,6 +97,16 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
       const { data, opts } = jobOf(task)
       await kept(queue.add('call', data, opts))
       return task.taskId
+    },
+    addGroup: (parent, children) => {
+      // A delay counts from the timestamp, and that of a parent from its last child's end.
+      const timestamp = Date.now()
+      const nodeOf = (task: DueTask, delay: number): object => {
+        const { data, opts } = jobOf(task)
+        return { name: 'call', queueName, data, opts: { ...opts, delay, timestamp } }
+      }
+      const members = children.map((task) => nodeOf(task, Math.max(0, task.at - timestamp)))
+      return kept(flows.add({ ...nodeOf(parent, 0), children: members }))
     },
     addDaily: (schedule) => {
       const { taskId, at } = schedule

@@ -26,6 +26,8 @@ export interface Peer {
 
 export interface PeerClient {
   addMany(tasks: readonly DueTask[]): Promise<void>
+  /** Absent: it has no groups here. */
+  addGroup?(parent: DueTask, children: readonly DueTask[]): Promise<void>
   /** Resolves with its own id of the task. */
   add(task: DueTask): Promise<string>
   /** Absent: it has no schedules to the second. */
