@@ -213,6 +213,7 @@ test('the client exports exactly these values', () => {
     'SecretClient',
     'Snooze',
     'Worker',
+    'all',
     'application',
     'applyResources',
     'batched',

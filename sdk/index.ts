@@ -45,6 +45,13 @@ export {
   type ResourceKind,
 } from './config-client.ts'
 export type * from './failure-client.ts'
+export type {
+  ChildInput,
+  GroupClient,
+  GroupInput,
+  GroupPolicy,
+  HeldAttempt,
+} from './group-client.ts'
 export { joinKeySlices } from './key-slices.ts'
 export { type ApplyRequest, applyResources, type Change } from './resource-apply.ts'
 export type { Resource } from './resource-parts.ts'
@@ -85,20 +92,25 @@ export {
   type WorkSettings,
 } from './jobs/application.ts'
 export type { ApplicationLog, DeclareResult } from './jobs/declarer.ts'
+export type { AwaitedJobs, MemberFailure, MemberResult } from './jobs/awaited.ts'
+export type { Duration } from './jobs/durations.ts'
+export { all, type AllOptions, type GroupEnqueueOptions } from './jobs/group.ts'
+export type { Group, GroupMember, Member, Members } from './jobs/group.ts'
 export { type Implementation, type Job, job } from './jobs/job.ts'
 export { JobFailed } from './jobs/job-failed.ts'
 export type { JobHandle, JobUpdate, ResultOptions } from './jobs/job-handle.ts'
 export type {
-  Duration,
   EnqueueOptions,
   FailureHandler,
   JobBatch,
   JobContext,
+  JobDigest,
   JobItem,
   JobPolicy,
   JobRetry,
   JobScheduleOptions,
   JobSettings,
+  MemberOptions,
   Monthly,
   When,
 } from './jobs/job-types.ts'

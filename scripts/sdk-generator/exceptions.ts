@@ -135,6 +135,7 @@ const tasks: Readonly<Record<string, View>> = {
     output: 'DeadLetter',
     fields: { task: always, reason: { ...text, always: true }, deadLetterTime: 'since' },
   },
+  AwaitedTask: { output: 'AwaitedTask', fields: { state: always, endReason: text } },
   Explanation: { output: 'Explanation' },
 }
 

@@ -20,6 +20,7 @@ import type {
   AlertSubject,
   Attempt,
   AttemptError,
+  AwaitedTask,
   BegunOperation,
   BrokerConnection,
   Calendar,
@@ -410,6 +411,20 @@ export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
     since: dateOf(wire.deadLetterTime),
     attempts: wire.attempts.map(attemptOf),
     expireTime: dateOf(wire.expireTime),
+  }
+}
+
+export function awaitedTaskOf(wire: MessageOutputs['AwaitedTask']): AwaitedTask {
+  return {
+    name: wire.name,
+    taskId: wire.taskId,
+    state: shortName('TASK_STATE_', wire.state),
+    endReason: optionalName('END_REASON_', wire.endReason),
+    result: wire.result ? taskResultOf(wire.result) : undefined,
+    lastError: wire.lastError ? attemptErrorOf(wire.lastError) : undefined,
+    handler: wire.handler,
+    payload: new Uint8Array(wire.payload),
+    contentType: wire.contentType,
   }
 }
 

@@ -1745,6 +1745,31 @@ export interface DeadLetter {
   readonly expireTime: Date | undefined
 }
 
+/** A child or a predecessor, as the task that waited for it sees it. */
+export interface AwaitedTask {
+  /** Its name among its siblings. */
+  readonly name: string
+  /** Its id. */
+  readonly taskId: string
+  /** Terminal, unless the wait was ended by RunTask, or it was redriven since. */
+  readonly state: TaskState
+  /** Why it is terminal. */
+  readonly endReason: string | undefined
+  /** COMPLETED: what it returned. */
+  readonly result: TaskResult | undefined
+  /**
+   * The error of the last failed attempt, or the wait for its host if the task ended during that
+   * wait.
+   */
+  readonly lastError: AttemptError | undefined
+  /** Its worker's handler; empty for other targets. */
+  readonly handler: string
+  /** Its payload. Not for callers with a `reportToken`. */
+  readonly payload: Uint8Array
+  /** Media type of the payload. */
+  readonly contentType: string
+}
+
 /** One sentence of an explanation. */
 export interface Explanation {
   /** UPPER_SNAKE, for programs, such as `QUEUE_RATE` or `RETRY_BACKOFF`. */

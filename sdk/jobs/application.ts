@@ -10,9 +10,10 @@ import { pick } from '../wire-values.ts'
 import type { StopOptions, WorkerHandler, WorkerSettings } from '../worker-types.ts'
 import { Worker } from '../worker.ts'
 import { type ApplicationLog, type Declarable, Declarer, type DeclareResult } from './declarer.ts'
+import { type Duration, optionalMs } from './durations.ts'
 import { handlersOf } from './job-handlers.ts'
-import { callable, duration, handlerFields, optionalMs } from './job-options.ts'
-import type { Duration, Handlers } from './job-types.ts'
+import { callable, duration, handlerFields } from './job-options.ts'
+import type { Handlers } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 
 export interface ApplicationOptions<Jobs extends readonly Job[]> {
@@ -197,7 +198,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       if (given === 'elsewhere' || chosen?.includes(queue) === false) continue
       checkHandlers(given ?? {}, `handlers.${name}`)
       const declaration = { ...job['declaration'], ...given }
-      Object.assign(handlers, handlersOf({ name, declaration, batchWaitMsMax, warn }))
+      const serving = { name, declaration, client: this.client, batchWaitMsMax, warn }
+      Object.assign(handlers, handlersOf(serving))
       queues.add(queue)
     }
     // A queue that a job has left still holds its delayed tasks, retries and schedules.

@@ -3,13 +3,12 @@
 import { monotonicMs } from '../base/clock.ts'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../errors.ts'
-import type { LogLine, Task, TaskState } from '../generated/types.ts'
+import type { GroupProgress, LogLine, Task, TaskState } from '../generated/types.ts'
 import { persistently } from '../retries.ts'
 import { elsewhere, shape } from '../shape.ts'
+import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
-import { optionalMs } from './job-options.ts'
-import type { Duration } from './job-types.ts'
-import { read, violationsText } from './json-values.ts'
+import { readResult } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export interface ResultOptions {
@@ -66,12 +65,18 @@ export class JobHandle<Result = unknown> {
     const task = await persistently(wait, bounds)
     if (task.state !== 'COMPLETED') throw new JobFailed(name, task)
     const result = await persistently(() => client.getTaskResult(this.id, call), bounds)
-    if (result.truncated) {
-      throw this.#unusable('is truncated: a result holds 64 KiB, so store a larger one elsewhere')
-    }
-    const checked = await read(Buffer.from(result.data).toString(), output)
-    if (checked.ok) return checked.value as Result
-    throw this.#unusable(`does not fit its job: ${violationsText(checked.violations)}`)
+    return (await readResult(result, output, (why) => this.#unusable(why))) as Result
+  }
+
+  /** The counts of the jobs that it has started, or else of those that it runs after, if any. */
+  async progress(): Promise<GroupProgress | undefined> {
+    const { started, awaited } = await this.#owner.client().getTask(this.id)
+    return started ?? awaited
+  }
+
+  /** The members of its group and the jobs that it has started. `parent.name` tells which. */
+  children(options: { readonly states?: readonly TaskState[] } = {}): AsyncGenerator<Task, void> {
+    return this.#owner.client().tasks({ ...options, parentId: this.id })
   }
 
   /** Prevents further attempts, and aborts one in flight. False if it had ended or is gone. */

@@ -1,32 +1,28 @@
 // A job on its worker's side: makes plain handlers of it, which check payload and result.
 
+import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
 import type { TaskState } from '../generated/types.ts'
 import { shortName } from '../wire-values.ts'
 import type { HandlerTraits } from '../worker-attempt.ts'
 import { batched } from '../worker-batch.ts'
 import { dedupe } from '../worker-dedupe.ts'
-import { NonRetryableError } from '../worker-outcomes.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker-types.ts'
+import { AwaitedJobs } from './awaited.ts'
+import { msIn, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
-import { type Declaration, msIn, optionalMs } from './job-options.ts'
+import type { Declaration } from './job-options.ts'
 import type { FailureHandler, JobContext } from './job-types.ts'
 import { failureHandlerOf } from './job.ts'
-import { read, violationsText, write } from './json-values.ts'
-
-/** No retry would mend these two. Their names are the error types of all languages. */
-class InvalidPayload extends NonRetryableError {
-  override readonly name = 'InvalidPayload'
-}
-
-class InvalidResult extends NonRetryableError {
-  override readonly name = 'InvalidResult'
-}
+import { violationsText, write } from './json-values.ts'
+import { eventsOf, inputOf, InvalidPayload, InvalidResult } from './payloads.ts'
+import { Starter } from './starter.ts'
 
 export interface Serving {
   readonly name: string
   /** With all its handlers. */
   readonly declaration: Declaration
+  readonly client: SchedulerClient
   readonly batchWaitMsMax: number
   readonly warn: (message: string) => void
 }
@@ -60,7 +56,8 @@ function handlerOf(job: Serving): WorkerHandler {
           `its producer has to declare that the job ${name} has a failure handler`,
       )
     }
-    const value = await run({ ...task, payload: await inputOf(job, task.payloadBytes) }, context)
+    const payload = await (declaration.digest ? eventsOf : inputOf)(job, task.payloadBytes)
+    const value = await run({ ...task, payload }, context)
     // A worker would send a string as text.
     return typeof value === 'string' ? { toJSON: () => value } : value
   }
@@ -70,13 +67,22 @@ function handlerOf(job: Serving): WorkerHandler {
 /** Takes the checked input as its payload, and returns a checked JSON value. */
 function runnerOf(job: Serving): WorkerHandler {
   const { name, declaration } = job
-  const { run, batch, once, timeout } = declaration
+  const { batch, digest, runDigest, once, timeout } = declaration
+  if (runDigest && !digest) throw invalidArgument(`${name}.runDigest`, 'needs digest: { wait }')
+  if (digest && declaration.run) {
+    throw invalidArgument(`${name}.run`, 'takes one input: with digest, give runDigest')
+  }
+  const run = runDigest ?? declaration.run
   if (batch !== undefined) return batchRunnerOf(job, batch.size, msIn(batch.wait, 'batch.wait'))
   if (declaration.runBatch) throw invalidArgument(`${name}.runBatch`, 'needs batch: { size, wait }')
-  if (run === undefined) throw lacking(name, 'run')
-  // With `once`, a result that does not fit rolls the transaction back.
-  const checked = async (task: WorkerTask, context: WorkerContext, transaction?: unknown) =>
-    await resultOf(job, await run(task.payload, { ...context, task, transaction }))
+  if (run === undefined) throw lacking(name, digest ? 'runDigest' : 'run')
+  // With `once`, a failed start or a result that does not fit rolls the transaction back.
+  const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
+    const { context, starter } = attemptOf(job, task, plain)
+    const returned = await run(task.payload, { ...context, transaction })
+    await starter.finish()
+    return await resultOf(job, returned)
+  }
   if (once === undefined) return checked
   const workMsMax = optionalMs(timeout, 'timeout') ?? 0
   return dedupe(checked, once, workMsMax > hourMs ? { workMsMax } : {})
@@ -90,39 +96,30 @@ function batchRunnerOf(job: Serving, size: number, waitMs: number): WorkerHandle
   if (runBatch === undefined) throw lacking(job.name, 'runBatch')
   return batched(
     async (batch) => {
-      const items = batch.map(({ task, context }) => ({
-        input: task.payload,
-        context: contextOf(task, context),
-      }))
+      const attempts = batch.map(({ task, context }) => attemptOf(job, task, context))
+      const items = attempts.map(({ context }) => ({ input: context.task.payload, context }))
       const outcomes = (await runBatch(items)) as unknown[]
       if (!Array.isArray(outcomes)) return outcomes
-      const check = async (one: unknown): Promise<unknown> =>
-        one instanceof Error ? one : await resultOf(job, one).catch((error: unknown) => error)
-      return await Promise.all(outcomes.map(check))
+      const checks = outcomes.map(async (one, at) => {
+        if (one instanceof Error) return one
+        await attempts[at]?.starter.finish()
+        return await resultOf(job, one)
+      })
+      return await Promise.all(checks.map((check) => check.catch(asError)))
     },
     { size, waitMs: Math.min(waitMs, job.batchWaitMsMax) },
   )
 }
 
-function contextOf(task: WorkerTask, context: WorkerContext): JobContext {
-  return { ...context, task, transaction: undefined }
-}
+const asError = (thrown: unknown): Error =>
+  thrown instanceof Error ? thrown : new Error(String(thrown))
 
-/** Drops a byte order mark, and refuses what is not UTF-8. */
-const utf8 = new TextDecoder('utf-8', { fatal: true })
-
-async function inputOf({ name, declaration }: Serving, payload: Uint8Array): Promise<unknown> {
-  const unfit = (why: string): Error =>
-    new InvalidPayload(`the payload does not fit the job ${name}: ${why}`)
-  let json: string
-  try {
-    json = utf8.decode(payload)
-  } catch {
-    throw unfit('it is not UTF-8')
-  }
-  const checked = await read(json, declaration.input)
-  if (checked.ok) return checked.value
-  throw unfit(violationsText(checked.violations))
+function attemptOf({ client }: Serving, task: WorkerTask, plain: WorkerContext) {
+  const starter = new Starter(client, task, plain)
+  const { start } = starter
+  const awaited = new AwaitedJobs(client, task, plain)
+  const context: JobContext = { ...plain, task, transaction: undefined, start, awaited }
+  return { context, starter }
 }
 
 async function resultOf({ name, declaration }: Serving, returned: unknown): Promise<unknown> {
@@ -145,7 +142,7 @@ interface FailureEvent {
 }
 
 function failureHandler(job: Serving, onFailure: FailureHandler<unknown>): WorkerHandler {
-  return async (task, context) => {
+  return async (task, plain) => {
     const ended = (task.payload as FailureEvent | undefined)?.task
     if (!ended) throw new InvalidPayload(`${failureHandlerOf(job.name)} is only for callbacks`)
     const { taskId, payload = '', endReason = '', attemptCount = 0, lastError } = ended
@@ -156,7 +153,10 @@ function failureHandler(job: Serving, onFailure: FailureHandler<unknown>): Worke
       attemptCount,
       lastError: { message: lastError?.message ?? '', errorType: lastError?.errorType ?? '' },
     })
-    const input = await inputOf(job, Buffer.from(payload, 'base64'))
-    await onFailure(input, failure, contextOf(task, context))
+    const bytes = Buffer.from(payload, 'base64')
+    const inputs = job.declaration.digest ? await eventsOf(job, bytes) : [await inputOf(job, bytes)]
+    const { context, starter } = attemptOf(job, task, plain)
+    for (const input of inputs) await onFailure(input, failure, context)
+    await starter.finish()
   }
 }

@@ -1,13 +1,14 @@
 // Checks a job's options, and turns them into those of tasks and schedules. What was not given
 // stays undefined, so that the defaults of the queue and the server hold.
 
-import { readDuration, shown } from '../../proto/index.ts'
+import { shown } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
 import type { RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
 import { type Check, elsewhere, flag, listOf, number, oneOf, shape } from '../shape.ts'
 import { text, textOr, texts, whole } from '../shape.ts'
 import { withoutUnset } from '../wire-values.ts'
-import type { Duration, EnqueueOptions, Handlers, JobBatch, JobPolicy } from './job-types.ts'
+import { type Duration, msIn, optionalMs } from './durations.ts'
+import type { EnqueueOptions, Handlers, JobBatch, JobDigest, JobPolicy } from './job-types.ts'
 import type { JobRetry, JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
@@ -16,19 +17,9 @@ export interface Declaration extends JobSettings<unknown, unknown, unknown>, Han
   readonly input?: StandardSchema
   readonly output?: StandardSchema
   readonly batch?: JobBatch
+  readonly digest?: JobDigest<unknown>
   readonly hasFailureHandler?: boolean
 }
-
-export function msIn(given: Duration, field: string): number {
-  if (typeof given === 'number' && Number.isFinite(given)) return given
-  const read = typeof given === 'string' ? readDuration(given) : undefined
-  if (read?.ok) return read.value
-  const why = `${shown(given)} is not a duration: give milliseconds, or a text such as '90s'`
-  throw invalidArgument(field, read ? `${read.wrong}: ${read.mend}` : why)
-}
-
-export const optionalMs = (given: Duration | undefined, field: string): number | undefined =>
-  given === undefined ? undefined : msIn(given, field)
 
 export const duration: Check = (value, field) => void msIn(value as Duration, field)
 
@@ -79,7 +70,12 @@ const whenFields = {
   catchup: oneOf('skip', 'once', 'all'),
 }
 
-export const handlerFields = { run: callable, runBatch: callable, onFailure: callable }
+export const handlerFields = {
+  run: callable,
+  runBatch: callable,
+  runDigest: callable,
+  onFailure: callable,
+}
 
 export const checkDeclaration: Check = shape<Declaration>({
   input: schema,
@@ -92,6 +88,7 @@ export const checkDeclaration: Check = shape<Declaration>({
   concurrencyKey: textOr(callable),
   once: store,
   batch: shape<JobBatch>({ size: whole, wait: duration }),
+  digest: shape<JobDigest<unknown>>({ key: callable, wait: duration, max: whole }),
   ...whenFields,
   scheduleInput: elsewhere,
 })

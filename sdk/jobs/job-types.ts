@@ -4,10 +4,10 @@ import type { Catchup, RetryInput, TaskInput } from '../generated/types.ts'
 import type { DedupeStore } from '../receiver/store.ts'
 import type { TimeInput } from '../wire-values.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
+import type { AwaitedJobs } from './awaited.ts'
+import type { Duration } from './durations.ts'
+import type { GroupMember, MemberPlace, Members } from './group.ts'
 import type { JobFailed } from './job-failed.ts'
-
-/** A text with a unit, such as `90s`, `1h30m` or `3d`, or milliseconds. */
-export type Duration = string | number
 
 /** Either `after`, or a backoff that grows. What is not given is the queue's. */
 export interface JobRetry extends Pick<RetryInput, 'backoffMultiplier' | 'jitter'> {
@@ -74,6 +74,16 @@ export interface JobBatch {
   readonly wait: Duration
 }
 
+/** The server collects the inputs, and they arrive as one job. */
+export interface JobDigest<Input, Wait = Duration> {
+  /** Events with one key are collected together. Default: all of the job. */
+  readonly key?: (event: Input) => string
+  /** How long the first event waits for more. */
+  readonly wait: Wait
+  /** With this many events, up to 1,000, the digest runs at once. */
+  readonly max?: number
+}
+
 /** All of a declaration but its schemas and handlers. `Given` is what producers give. */
 export interface JobSettings<Given, Input, Transaction> extends JobPolicy, When {
   /** Default: `default`. */
@@ -106,11 +116,22 @@ export interface EnqueueOptions extends JobPolicy, OptionsOfTask {
   readonly retention?: Duration | undefined
 }
 
+export interface MemberOptions
+  extends MemberPlace,
+    Omit<EnqueueOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'> {
+  /** If an earlier try has added its `name` with another input. Default: an error. */
+  readonly ifExists?: 'keep' | undefined
+}
+
 export interface JobContext<Transaction = undefined> extends WorkerContext {
   /** With its id, labels and, for a run of a schedule, `nominalTime`. */
   readonly task: WorkerTask
   /** Of the store in `once`. */
   readonly transaction: Transaction
+  /** Starts other jobs now. After its handler has returned, this one lasts until they are over. */
+  readonly start: (what: Members | GroupMember) => Promise<void>
+  /** The members of its group, or those that it runs `after`. */
+  readonly awaited: AwaitedJobs
 }
 
 export interface JobItem<Input> {
@@ -129,5 +150,6 @@ export type FailureHandler<Input> = (
 export interface Handlers {
   readonly run?: (input: unknown, context: JobContext<unknown>) => unknown
   readonly runBatch?: (items: readonly JobItem<unknown>[]) => unknown
+  readonly runDigest?: (events: unknown, context: JobContext<unknown>) => unknown
   readonly onFailure?: FailureHandler<unknown>
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
 import { z } from 'zod'
-import { application, type Implementation, job, unchecked } from '../index.ts'
+import { all, application, type Implementation, job, unchecked } from '../index.ts'
 import type { DedupeStore } from '../receiver/index.ts'
 
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
@@ -14,6 +14,39 @@ type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 
 const is =
   <Expected>() =>
   <Actual>(_value: Actual & (Same<Actual, Expected> extends true ? unknown : never)): void => {}
+
+export async function groupTypes(): Promise<void> {
+  const input = z.object({ to: z.string().transform((to) => [to]) })
+  const mail = job('mail', { input, run: () => ({ at: new Date(0) }) })
+  const count = job('count', {
+    async run(_: void, { awaited, start }) {
+      for await (const one of awaited.results(mail)) is<string[]>()(one.input.to)
+      is<{ at: string }>()(await awaited.result(mail, 'ada'))
+      // @ts-expect-error: a job without its input
+      await start(mail)
+      return awaited.completed
+    },
+  })
+  const mails = all([mail.with({ to: 'ada' }), all([]).next(count.with())])
+  is<number>()(await (await mails.next(count.with()).enqueue()).result())
+  // @ts-expect-error: the output form
+  mail.with({ to: ['ada'] })
+  // @ts-expect-error: a member has a name
+  mail.with({ to: 'ada' }, { id: 'ada' })
+  // @ts-expect-error: an inner group needs a next
+  all([mails])
+
+  const digest = job('digest', {
+    input,
+    digest: { key: ({ to }) => to.join(), wait: '5m' },
+    runDigest: (events) => events.flatMap(({ to }) => to),
+  })
+  is<string[]>()(await (await digest.enqueue({ to: 'ada' })).result())
+  const app = application({ name: 'a', jobs: [job('open', { input, digest: { wait: 1 } })] })
+  await app.work({ handlers: { open: { runDigest: (events) => events[0]?.to.length } } })
+  // @ts-expect-error: the handler of one event
+  await app.work({ handlers: { open: { run: () => {} } } })
+}
 
 export async function types(store: DedupeStore<{ query(sql: string): void }>): Promise<void> {
   const input = z.object({ to: z.string().transform((to) => [to]), n: z.int().default(1) })
@@ -126,4 +159,19 @@ test("the options of one job replace the declaration's, and keep its failure han
   assert.deepEqual(handlers, ['next', 'mail:failure'])
   await assert.rejects(mail.toTask(undefined, { delay: '1h' } as never), /delay: is not a field/)
   await assert.rejects(mail.toTask(undefined, { in: '1h', at: new Date(0) }), /two times/)
+})
+
+test('what a group or a digest cannot do is refused before anything is sent', async () => {
+  const [plain, digest] = [job('plain'), job('digest', { digest: { wait: '1m' } })]
+  assert.throws(() => all([], { tolerate: 0.1 }), /tolerate/)
+  assert.throws(() => plain.with(undefined, { ifExists: 'keep' }), /needs a name/)
+  await assert.rejects(
+    all([])
+      .next(plain.with(undefined, { name: 'a' }))
+      .enqueue(),
+    /takes an id/,
+  )
+  assert.throws(() => digest.with(), /cannot be in a group/)
+  await assert.rejects(digest.toTask(undefined, { in: '1h' }), /cannot take the option in/)
+  assert.throws(() => job('both', { digest: { wait: '1m' }, every: '1h' }), /nor a schedule/)
 })

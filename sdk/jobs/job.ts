@@ -6,11 +6,19 @@ import type { SchedulerClient } from '../client.ts'
 import { invalidArgument, SchedulerError } from '../errors.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../wire-values.ts'
+import { type Duration, msIn } from './durations.ts'
+import { Member } from './group.ts'
 import { type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
-import { hasSchedule, msIn, policyOf, scheduleSettingsOf, taskOptionsOf } from './job-options.ts'
-import type { EnqueueOptions, FailureHandler, JobBatch, JobContext } from './job-types.ts'
-import type { JobItem, JobScheduleOptions, JobSettings } from './job-types.ts'
+import { hasSchedule, policyOf, scheduleSettingsOf, taskOptionsOf } from './job-options.ts'
+import type {
+  EnqueueOptions,
+  FailureHandler,
+  JobBatch,
+  JobContext,
+  JobDigest,
+} from './job-types.ts'
+import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
 import { violationsText, write } from './json-values.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 
@@ -24,13 +32,21 @@ export const failureHandlerOf = (job: string): string => `${job}:failure`
 
 /**
  * Producers give a `Given` and get a `Result`. `Missing` is the handlers that the declaration left
- * for `app.work({ handlers })` to give; `unknown` if there are none.
+ * for `app.work({ handlers })` to give; `unknown` if there are none. They get an `Input`.
  */
-export class Job<Name extends string = string, Given = never, Result = unknown, Missing = unknown> {
+export class Job<
+  Name extends string = string,
+  Given = never,
+  Result = unknown,
+  Missing = unknown,
+  Input = unknown,
+> {
   readonly name: Name
   readonly queue: string
   /** Only a type; see {@link Implementation}. */
   declare readonly '~missing'?: Missing
+  /** Only a type, for `context.awaited`. */
+  declare readonly '~types': { readonly input: Input; readonly result: Result }
   private readonly declaration: Declaration
   private readonly template: TaskInput
   private readonly handles: HandleOwner
@@ -91,6 +107,22 @@ export class Job<Name extends string = string, Given = never, Result = unknown, 
     throw new SchedulerError(cause.code, message, { tryAgain: 'no', violations, cause })
   }
 
+  /** This job as a member of a group: for `all`, `next` and `context.start`. */
+  with(input: Given, options: MemberOptions = {}): Member<Result> {
+    this.refuseDigest('be in a group')
+    const { name, after, runIfFailed, ...own } = options
+    if ('id' in own) throw invalidArgument('id', "is for the group's enqueue: give a name")
+    if (own.ifExists && name === undefined) {
+      throw invalidArgument('ifExists', 'needs a name: a position may have been that of another')
+    }
+    return new Member({
+      task: this.taskOf(input, own, 'input'),
+      place: { name, after, runIfFailed },
+      client: this.handles.client,
+      handle: (id) => this.handle(id),
+    })
+  }
+
   /** The task that `enqueue` would create, as for the outbox's `enqueueTasks`. */
   toTask(input: Given, options?: EnqueueOptions): Promise<TaskInput> {
     return this.taskOf(input, options, 'input')
@@ -118,6 +150,7 @@ export class Job<Name extends string = string, Given = never, Result = unknown, 
     input: unknown,
     field: string,
   ): Promise<ScheduleInput & { readonly scheduleId: string }> {
+    this.refuseDigest('have a schedule')
     const { labels = {} } = when
     const task = await this.taskOf(input, { labels }, field)
     return { ...scheduleSettingsOf(when), scheduleId, labels, task }
@@ -141,9 +174,33 @@ export class Job<Name extends string = string, Given = never, Result = unknown, 
     const { concurrencyKey: key = '' } = this.declaration
     const concurrencyKey = typeof key === 'string' ? key : key(checked.value)
     const contentType = checked.json === '' ? '' : 'application/json'
-    const task = { ...this.template, payload: checked.json, contentType, concurrencyKey, ...own }
+    const content = { payload: checked.json, contentType, ...this.asEvent(checked, options) }
+    const task = { ...this.template, ...content, concurrencyKey, ...own }
     if (own?.callbacks === undefined) return task
     return { ...task, callbacks: [...own.callbacks, ...(this.template.callbacks ?? [])] }
+  }
+
+  private asEvent(
+    { value, json }: { readonly value: unknown; readonly json: string },
+    options: EnqueueOptions = {},
+  ): TaskInput | undefined {
+    const { digest } = this.declaration
+    if (digest === undefined) return undefined
+    for (const option of ['id', 'in', 'at', 'dedupe'] as const) {
+      if (options[option] !== undefined) this.refuseDigest(`take the option ${option}`)
+    }
+    const key = digest.key ? digest.key(value) : this.name
+    return {
+      payload: json || 'null',
+      contentType: 'application/json',
+      delayMs: msIn(digest.wait, 'digest.wait'),
+      dedupe: { key, onConflict: 'COLLECT', maxCount: digest.max ?? 0 },
+    }
+  }
+
+  private refuseDigest(what: string): void {
+    if (this.declaration.digest === undefined) return
+    throw invalidArgument(this.name, `is a digest, whose events share a task: it cannot ${what}`)
   }
 
   private client(): SchedulerClient {
@@ -163,7 +220,11 @@ function checkJob(name: string, declaration: Declaration): void {
   }
   checkDeclaration(declaration, name)
   if (hasSchedule(declaration)) scheduleSettingsOf(declaration)
-  const { batch, once, timeout } = declaration
+  const { batch, digest, once, timeout } = declaration
+  if (digest !== undefined) checkDigest(`${name}.digest`, digest)
+  if (digest && (batch || hasSchedule(declaration))) {
+    throw invalidArgument(`${name}.digest`, 'goes with neither a batch nor a schedule')
+  }
   if (batch === undefined) return
   if (once) throw invalidArgument(`${name}.once`, 'is a transaction for one job: not with batch')
   const waitMs = msIn(batch.wait, `${name}.batch.wait`)
@@ -171,6 +232,11 @@ function checkJob(name: string, declaration: Declaration): void {
     const why = 'counts towards the timeout, and leaves no time to run: give a longer timeout'
     throw invalidArgument(`${name}.batch.wait`, why)
   }
+}
+
+function checkDigest(field: string, { wait, max = 1 }: JobDigest<unknown>): void {
+  if (msIn(wait, `${field}.wait`) <= 0) throw invalidArgument(`${field}.wait`, 'must be positive')
+  if (max < 1 || max > 1_000) throw invalidArgument(`${field}.max`, 'must be 1 to 1000')
 }
 
 // ---- from a declaration to its types
@@ -211,9 +277,11 @@ type ResultFor<Out, Returned, Batch> = Out extends StandardSchema
 
 type ItemOf<List> = List extends readonly (infer Item)[] ? Exclude<Item, Error> : never
 
-type MissingRun<Input, Out, Batch, Transaction> = Batch extends JobBatch
+type MissingRun<Input, Out, Batch, Transaction, DigestWait> = Batch extends JobBatch
   ? { readonly runBatch: RunBatch<Input, Out, Awaitable<readonly unknown[]>> }
-  : { readonly run: Run<Input, Out, unknown, Transaction> }
+  : [DigestWait] extends [never]
+    ? { readonly run: Run<Input, Out, unknown, Transaction> }
+    : { readonly runDigest: Run<readonly Input[], Out, unknown, Transaction> }
 
 /** The handlers that a job's declaration leaves open: `Implementation<typeof charge>`. */
 export type Implementation<J extends Job> = Required<J>['~missing']
@@ -231,6 +299,7 @@ export function job<
   Transaction = undefined,
   Batch extends JobBatch | undefined = undefined,
   HasFailureHandler extends boolean = false,
+  DigestWait extends Duration = never,
 >(
   name: Name,
   options?: JobSettings<
@@ -246,6 +315,9 @@ export function job<
     readonly batch?: Batch
     /** With `batch`, instead of `run`: returns one result or error for each item, in order. */
     readonly runBatch?: RunBatch<InputFor<In, Plain>, Out, Returned>
+    readonly digest?: JobDigest<NoInfer<InputFor<In, Plain>>, DigestWait>
+    /** With `digest`, instead of `run`: gets the collected inputs, oldest first. */
+    readonly runDigest?: Run<readonly InputFor<In, Plain>[], Out, Returned, Transaction>
     /** Runs when the job has failed for good, has expired, or was skipped by its schedule. */
     readonly onFailure?: FailureHandler<NoInfer<InputFor<In, Plain>>>
     /** Says that `onFailure` is given elsewhere. */
@@ -258,10 +330,11 @@ export function job<
     ResultFor<Out, Returned, Batch>,
     (IsGiven<Returned> extends true
       ? unknown
-      : MissingRun<InputFor<In, Plain>, Out, Batch, Transaction>) &
+      : MissingRun<InputFor<In, Plain>, Out, Batch, Transaction, DigestWait>) &
       (HasFailureHandler extends true
         ? { readonly onFailure: FailureHandler<InputFor<In, Plain>> }
-        : unknown)
+        : unknown),
+    InputFor<In, Plain>
   >
 > {
   return new Job(name, (options ?? {}) as Declaration)

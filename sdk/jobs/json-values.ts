@@ -98,6 +98,20 @@ export async function read(json: string, schema: StandardSchema | undefined): Pr
   return { ok: false, violations }
 }
 
+/** The stored result of a completed job. `unusable` makes the error to throw. */
+export async function readResult(
+  result: { readonly data: Uint8Array; readonly truncated: boolean } | undefined,
+  schema: StandardSchema | undefined,
+  unusable: (why: string) => Error,
+): Promise<unknown> {
+  if (result?.truncated) {
+    throw unusable('is truncated: a result holds 64 KiB, so store a larger one elsewhere')
+  }
+  const checked = await read(Buffer.from(result?.data ?? []).toString(), schema)
+  if (checked.ok) return checked.value
+  throw unusable(`does not fit its job: ${violationsText(checked.violations)}`)
+}
+
 /** As `items[2].price: must be positive`. */
 export function violationsText(violations: readonly FieldViolation[]): string {
   const shown = violations.slice(0, 5)

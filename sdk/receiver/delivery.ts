@@ -17,6 +17,8 @@ export interface Delivery {
   readonly scheduledTime: Date | undefined
   /** Set if a schedule created the task. */
   readonly scheduleId: string | undefined
+  /** The counts of the children or predecessors that the task has waited for, if any. */
+  readonly awaited?: AwaitedCounts | undefined
   /** For `client.reports`, after a 202 with `task-report-within`; undefined if unsupported. */
   readonly reportToken: string | undefined
   /** Aborts when the handler's time is up. Stop then: the task will be retried. */
@@ -24,6 +26,10 @@ export interface Delivery {
   text(): string
   json(): unknown
 }
+
+export type AwaitedCounts = Readonly<
+  Record<'completed' | 'failed' | 'cancelled' | 'unfinished', number>
+>
 
 export type Received = Pick<Delivery, 'id' | 'headers' | 'body'>
 
@@ -41,9 +47,21 @@ export function deliveryOf({ id, headers, body }: Received, signal: AbortSignal)
     fencingToken: fencingTokenOf(headers),
     scheduledTime: scheduled === undefined ? undefined : new Date(scheduled),
     scheduleId: headerOf(headers, 'schedule-id'),
+    awaited: awaitedOf(headerOf(headers, 'task-awaited')),
     reportToken: headerOf(headers, 'task-report-token'),
     text,
     json: () => JSON.parse(text()) as unknown,
+  }
+}
+
+function awaitedOf(header: string | undefined): AwaitedCounts | undefined {
+  if (header === undefined) return undefined
+  const count = (name: string): number => Number(header.match(`\\b${name}=(\\d+)`)?.[1] ?? 0)
+  return {
+    completed: count('completed'),
+    failed: count('failed'),
+    cancelled: count('cancelled'),
+    unfinished: count('unfinished'),
   }
 }
 

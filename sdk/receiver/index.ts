@@ -1,7 +1,7 @@
 // The public exports of `@schedd/client/receiver`, which does not load gRPC.
 
 export type { Answer } from './answer.ts'
-export type { Delivery } from './delivery.ts'
+export type { AwaitedCounts, Delivery } from './delivery.ts'
 export type { FetchHandler, NodeHandler } from './http-adapters.ts'
 export type { HeaderSource } from './headers.ts'
 export * from './leased-store.ts'

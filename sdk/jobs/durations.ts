@@ -1,0 +1,18 @@
+// Durations as the options of jobs take them.
+
+import { readDuration, shown } from '../../proto/index.ts'
+import { invalidArgument } from '../errors.ts'
+
+/** A text with a unit, such as `90s`, `1h30m` or `3d`, or milliseconds. */
+export type Duration = string | number
+
+export function msIn(given: Duration, field: string): number {
+  if (typeof given === 'number' && Number.isFinite(given)) return given
+  const read = typeof given === 'string' ? readDuration(given) : undefined
+  if (read?.ok) return read.value
+  const why = `${shown(given)} is not a duration: give milliseconds, or a text such as '90s'`
+  throw invalidArgument(field, read ? `${read.wrong}: ${read.mend}` : why)
+}
+
+export const optionalMs = (given: Duration | undefined, field: string): number | undefined =>
+  given === undefined ? undefined : msIn(given, field)
