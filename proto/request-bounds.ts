@@ -14,6 +14,7 @@ import { type MessageName, messageType } from './schema.ts'
 const ownLimits: Readonly<Record<string, number>> = {
   tasks: apiLimits.batchCountMax,
   children: apiLimits.batchCountMax,
+  schedules: apiLimits.batchCountMax,
   taskIds: apiLimits.batchCountMax,
   requestIds: apiLimits.batchCountMax,
   resources: apiLimits.applyResourceCountMax,

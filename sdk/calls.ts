@@ -16,7 +16,7 @@ import { type Span, wireDuration } from './wire-values.ts'
 export class Calls {
   readonly defaults: ClientSettings
   readonly namespace: string
-  private readonly cluster: Cluster
+  readonly cluster: Cluster
 
   constructor(cluster: Cluster, defaults: ClientSettings) {
     this.cluster = cluster

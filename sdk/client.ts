@@ -136,7 +136,7 @@ export class SchedulerClient {
       batchesInFlightMax: settings.limits.inFlightMax,
     })
     this.calls = new Calls(this.cluster, settings)
-    this.schedules = new ScheduleClient(this.calls)
+    this.schedules = new ScheduleClient(this.calls, this.autoBatch)
     this.queues = new QueueClient(this.calls)
     this.namespaces = new NamespaceClient(this.calls)
     this.calendars = new CalendarClient(this.calls)

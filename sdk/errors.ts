@@ -97,7 +97,7 @@ export function errorOfCall(
 
 /** The error of one batch item, with field names rebased to its `path` in the caller's request. */
 export function errorOfItem(object: Status, callInfo: CallInfo, path: string): SchedulerError {
-  const rename = (text: string): string => text.replace(/^tasks\[\d+\]\./, path)
+  const rename = (text: string): string => text.replace(/^(?:tasks|schedules)\[\d+\]\./, path)
   return errorOfStatus(richStatus(object), callInfo, rename)
 }
 

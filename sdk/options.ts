@@ -15,7 +15,7 @@ export interface SchedulerClientOptions extends SecurityOptions {
   readonly deadlineMs?: number
   /** After this long without a response, retries elsewhere with twice the time. Default 4,000. */
   readonly attemptTimeoutMs?: number
-  /** Sends the tasks that are created in one event-loop turn together. Default true. */
+  /** Sends the tasks, or schedules, created in one event-loop turn together. Default true. */
   readonly autoBatch?: boolean
   readonly batch?: Partial<BatchLimits>
   readonly retry?: Partial<RetryPolicy>

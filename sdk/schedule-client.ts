@@ -9,7 +9,7 @@ import type {
   PreviewOptions,
   ReadOptions,
 } from './client-types.ts'
-import { answered, invalidArgument } from './errors.ts'
+import { answered, invalidArgument, SchedulerError } from './errors.ts'
 import { type Forecast, forecastOf, type ForecastOptions } from './forecast.ts'
 import {
   matchingTimeOf,
@@ -30,6 +30,7 @@ import type {
 } from './generated/types.ts'
 import { bulkOf } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
+import { ScheduleBatches } from './schedule-batch.ts'
 import {
   definitionPaths,
   occurrenceOf,
@@ -48,6 +49,7 @@ import type {
   Resumed,
   ResumeOptions,
   Schedule,
+  ScheduleBatchResult,
   ScheduleCount,
   SchedulePage,
   TriggerOptions,
@@ -66,17 +68,25 @@ import {
   wireTime,
 } from './wire-values.ts'
 
+/** Schedules of a `batchCreate` that are under way at a time. */
+const underWayMax = 1_000
+
 export class ScheduleClient {
   private readonly calls: Calls
+  private readonly autoBatch: boolean
+  private readonly batches: ScheduleBatches
 
-  constructor(calls: Calls) {
+  constructor(calls: Calls, autoBatch = false) {
     this.calls = calls
+    this.autoBatch = autoBatch
+    this.batches = new ScheduleBatches(calls)
   }
 
   /**
    * Creates a schedule. Each matching time becomes exactly one task, `schedule@time`. With
    * `allowExisting` an identical schedule is returned instead of an error, which suits start-up
-   * code.
+   * code. Calls that come together share a batch, unless `autoBatch` is off or the call has a
+   * `requestId`, a deadline or a signal of its own.
    */
   async create(
     input: ScheduleInput,
@@ -87,7 +97,43 @@ export class ScheduleClient {
     const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }
     const request = { schedule, allowExisting: options.allowExisting === true }
     const named = { ...options, requestId }
-    return scheduleOf(await this.calls.fetch('CreateSchedule', 'schedule', request, named))
+    const isOwn = (options.requestId ?? options.deadlineMs ?? options.signal) !== undefined
+    const created = await (isOwn || !this.autoBatch
+      ? this.calls.call('CreateSchedule', request, named)
+      : this.batches.add({ ...request, budget: this.calls.budget(named) }))
+    return scheduleOf(answered(created.schedule, 'CreateSchedule'))
+  }
+
+  /**
+   * Creates any number of schedules, with one result each, in order. Each thousand has the whole
+   * deadline. Repeated with the same `requestId` and inputs, it creates only what is missing.
+   */
+  async batchCreate(
+    inputs: readonly ScheduleInput[],
+    options: CallOptions & { readonly allowExisting?: boolean } = {},
+  ): Promise<ScheduleBatchResult[]> {
+    const allowExisting = options.allowExisting === true
+    const group = newRequestId()
+    const results: ScheduleBatchResult[] = []
+    for (let from = 0; from < inputs.length; from += underWayMax) {
+      const shared = this.calls.budget(options)
+      const some = inputs.slice(from, from + underWayMax).map(async (input, at) => {
+        const position = from + at
+        const requestId = options.requestId ? `${options.requestId}/${position}` : newRequestId()
+        try {
+          const wire = wireScheduleOf(input, requestId)
+          const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }
+          const one = { schedule, allowExisting, position, budget: { ...shared, requestId } }
+          const { scheduleId, existing } = await this.batches.add(one, group)
+          return { scheduleId, existing, error: undefined }
+        } catch (error) {
+          if (!(error instanceof SchedulerError)) throw error
+          return { scheduleId: input.scheduleId ?? '', existing: false, error }
+        }
+      })
+      results.push(...(await Promise.all(some)))
+    }
+    return results
   }
 
   async get(scheduleId: string, options: ReadOptions = {}): Promise<Schedule> {

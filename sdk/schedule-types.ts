@@ -1,6 +1,7 @@
 // The options and results of the calls on schedules. Times are Dates, durations are milliseconds.
 
 import type { ChangeOptions, NamespaceOptions, RedriveOptions } from './client-types.ts'
+import type { SchedulerError } from './errors.ts'
 import type {
   OverlapPolicy,
   ScheduleCallbackInput,
@@ -134,4 +135,12 @@ export interface ListSchedulesOptions extends NamespaceOptions, ScheduleFilterOp
   readonly orderBy?: string
   readonly pageSize?: number
   readonly pageToken?: string
+}
+
+/** The result for one schedule of a batch. It was created unless `error` is set. */
+export interface ScheduleBatchResult {
+  readonly scheduleId: string
+  /** It was there before: by the same request id, or equal under `allowExisting`. */
+  readonly existing: boolean
+  readonly error: SchedulerError | undefined
 }

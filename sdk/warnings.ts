@@ -22,8 +22,8 @@ export function createWarningEmitter(): (warning: Warning) => void {
   const emitted = new Set<string>()
   return ({ code, field, message }) => {
     const text = `${field}: ${message}`
-    // One of the tasks of a batch stands for all that have the same warning.
-    const kind = text.replace(/^tasks\[\d+\]/, 'task')
+    // One item of a batch stands for all that have the same warning.
+    const kind = text.replace(/^(task|schedule)s\[\d+\]/, '$1')
     if (emitted.has(kind)) return
     if (emitted.size >= rememberedMax) emitted.clear()
     emitted.add(kind)

@@ -186,6 +186,7 @@ export function handlersOf(node: ApiNode): Api {
   }
   const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
   const table = () => store.table
+  const backlog = (): Promise<void> | undefined => node.metadata.journal.backlog()
   const keepsFields = (): boolean => isKnown(node.metadata.levels, 'auditedFields')
   const leveled = withFieldLevels(withCallerTrace(methods, tracer), {
     isUpgraded: () => router.allows('allFields'),
@@ -193,7 +194,7 @@ export function handlersOf(node: ApiNode): Api {
   })
   const checked = withKnownNamespaces(leveled, context)
   const authorized = guard?.withRoles(checked) ?? checked
-  const audited = withAudit(authorized, { clock, random, write, warn, table, keepsFields })
+  const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
   return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }
 }
 

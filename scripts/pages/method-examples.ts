@@ -54,6 +54,7 @@ const requests: Readonly<Record<string, object | string>> = {
   WaitTask: 'timeout=2s',
 
   CreateSchedule: { schedule: { scheduleId: 'report', spec, taskTemplate: { target } } },
+  BatchCreateSchedules: { schedules: [{ spec, taskTemplate: { target } }] },
   UpdateSchedule: { schedule: { spec: { cron: ['0 10 * * 1-5'] } }, updateMask: 'spec.cron' },
   PauseSchedule: { reason: 'maintenance' },
   BackfillSchedule: { startTime: '2026-01-01T00:00:00Z', endTime: '2026-01-08T00:00:00Z' },

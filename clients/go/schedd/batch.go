@@ -1,6 +1,7 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,22 +10,22 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 )
 
-// A request holds at most 1,000 tasks and 4 MiB.
+// A request holds at most 1,000 items and 4 MiB.
 const (
 	batchTasksMax = 1000
 	batchBytesMax = 3 << 20
 )
 
-// BatchResult is the outcome of one task of a batch. The task was created unless Err is set.
+// BatchResult is the outcome of one task or schedule of a batch. It was created unless Err is set.
 type BatchResult struct {
 	ID       string
 	Existing bool
 	Err      *Error
 }
 
-// batchItem is a task on its way, with a request id of its own.
-type batchItem struct {
-	task         Task
+// batchItem is a task or schedule on its way, with a request id of its own.
+type batchItem[T any] struct {
+	body         T
 	requestID    string
 	result       *BatchResult
 	maybeApplied *Error
@@ -36,33 +37,57 @@ type batchItem struct {
 // With [WithRequestID], repeating the whole batch creates only what is still missing. The error's
 // RequestID is for that, and a result's repeats its task alone, with Create.
 func (t Tasks) CreateBatch(ctx context.Context, tasks []Task, options ...Option) ([]BatchResult, error) {
-	results := make([]BatchResult, len(tasks))
-	batchID := requestIDOf(options)
-	var items []*batchItem
-	size := 0
-	for i, task := range tasks {
+	return batch[Task]{t.client, "task"}.create(ctx, len(tasks), options, func(i int) (string, Task) {
+		task := tasks[i]
 		task.ContentType = contentTypeOf(task.Payload, task.ContentType)
-		results[i].ID = task.ID
-		encoded, err := protojson.Marshal(task)
+		return task.ID, task
+	})
+}
+
+// CreateBatch creates any number of schedules, as [Tasks.CreateBatch] does tasks. It takes
+// [AllowExisting].
+func (s Schedules) CreateBatch(ctx context.Context, schedules []Schedule, options ...Option) ([]BatchResult, error) {
+	return batch[Schedule]{s.client, "schedule"}.create(ctx, len(schedules), options, func(i int) (string, Schedule) {
+		schedule := schedules[i]
+		schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)
+		return schedule.ID, schedule
+	})
+}
+
+// batch creates items of one kind: "task" or "schedule".
+type batch[T any] struct {
+	client *Client
+	kind   string
+}
+
+func (b batch[T]) create(ctx context.Context, count int, options []Option, itemAt func(int) (id string, body T)) ([]BatchResult, error) {
+	results := make([]BatchResult, count)
+	batchID := requestIDOf(options)
+	var items []*batchItem[T]
+	size := 0
+	for i := range count {
+		id, body := itemAt(i)
+		results[i].ID = id
+		encoded, err := protojson.Marshal(body)
 		if err != nil {
-			results[i].Err = invalid("task", err.Error())
+			results[i].Err = invalid(b.kind, err.Error())
 			continue
 		}
 		if len(items) == batchTasksMax || size+len(encoded) > batchBytesMax {
-			t.createAll(ctx, items, options)
+			b.createAll(ctx, items, options)
 			items, size = nil, 0
 		}
 		size += len(encoded)
 		requestID := fmt.Sprintf("%s/%d", batchID, i)
-		items = append(items, &batchItem{task: task, requestID: requestID, result: &results[i]})
+		items = append(items, &batchItem[T]{body: body, requestID: requestID, result: &results[i]})
 	}
-	t.createAll(ctx, items, options)
-	return results, batchError(results, batchID)
+	b.createAll(ctx, items, options)
+	return results, b.failure(results, batchID)
 }
 
-// batchError is like the failure that most needs a repetition, but has the batch's request id.
-// Repeating the batch under that of one task would create all tasks again.
-func batchError(results []BatchResult, batchID string) error {
+// failure is like the error that most needs a repetition, but has the batch's request id.
+// Repeating the batch under that of one item would create all items again.
+func (b batch[T]) failure(results []BatchResult, batchID string) error {
 	urgency := map[TryAgain]int{TryAgainYes: 1, TryAgainSameRequestID: 2}
 	var failures []error
 	var leading *Error
@@ -70,7 +95,7 @@ func batchError(results []BatchResult, batchID string) error {
 		if result.Err == nil {
 			continue
 		}
-		failures = append(failures, fmt.Errorf("task %d: %w", i, result.Err))
+		failures = append(failures, fmt.Errorf("%s %d: %w", b.kind, i, result.Err))
 		if leading == nil || urgency[result.Err.TryAgain] > urgency[leading.TryAgain] {
 			leading = result.Err
 		}
@@ -80,22 +105,26 @@ func batchError(results []BatchResult, batchID string) error {
 	}
 	whole := *leading
 	whole.RequestID, whole.cause = batchID, errors.Join(failures...)
-	whole.Message = fmt.Sprintf("%d of %d tasks failed:\n%v", len(failures), len(results), whole.cause)
+	whole.Message = fmt.Sprintf("%d of %d %ss failed:\n%v", len(failures), len(results), b.kind, whole.cause)
 	return &whole
 }
 
 // createAll sends the items, and again those that failed for a transient reason.
-func (t Tasks) createAll(ctx context.Context, items []*batchItem, options []Option) {
-	ctx, cancel := t.client.withDeadline(ctx, 0)
+func (b batch[T]) createAll(ctx context.Context, items []*batchItem[T], options []Option) {
+	ctx, cancel := b.client.withDeadline(ctx, 0)
 	defer cancel()
-	tries := t.client.newTries()
+	tries := b.client.newTries()
 	for len(items) > 0 {
-		failures := t.tryBatch(ctx, tries, items, options)
-		var left []*batchItem
+		failures := b.tryBatch(ctx, tries, items, options)
+		var left []*batchItem[T]
 		var slowest *Error
 		for i, item := range items {
 			item.settle(failures[i])
 			if failures[i] == nil || failures[i].TryAgain == TryAgainNo {
+				continue
+			}
+			// Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+			if failures[i].Metadata["limit"] == "max_schedules" {
 				continue
 			}
 			left = append(left, item)
@@ -110,19 +139,20 @@ func (t Tasks) createAll(ctx context.Context, items []*batchItem, options []Opti
 }
 
 // tryBatch makes one try, and returns the error of each item.
-func (t Tasks) tryBatch(ctx context.Context, tries *tries, items []*batchItem, options []Option) []*Error {
-	tasks, requestIDs := make([]Task, len(items)), make([]string, len(items))
+func (b batch[T]) tryBatch(ctx context.Context, tries *tries, items []*batchItem[T], options []Option) []*Error {
+	bodies, requestIDs := make([]T, len(items)), make([]string, len(items))
 	for i, item := range items {
-		tasks[i], requestIDs[i] = item.task, item.requestID
+		bodies[i], requestIDs[i] = item.body, item.requestID
 	}
-	fields := object{"tasks": tasks, "requestIds": requestIDs}
-	r := t.client.newRequest(http.MethodPost, "tasks:batchCreate", fields, options...)
+	fields := object{b.kind + "s": bodies, "requestIds": requestIDs}
+	r := b.client.newRequest(http.MethodPost, b.kind+"s:batchCreate", fields, options...)
 	delete(r.fields, "requestId")
 	var answer struct {
 		Results []struct {
-			ID       string `api:"taskId"`
-			Existing bool
-			Error    *status
+			TaskID     string `api:"taskId"`
+			ScheduleID string `api:"scheduleId"`
+			Existing   bool
+			Error      *status
 		}
 	}
 	err := tries.next(ctx, r, &answer)
@@ -136,14 +166,14 @@ func (t Tasks) tryBatch(ctx context.Context, tries *tries, items []*batchItem, o
 		} else if result := answer.Results[i]; result.Error != nil {
 			failures[i] = result.Error.toError()
 		} else {
-			item.result.ID, item.result.Existing = result.ID, result.Existing
+			item.result.ID, item.result.Existing = cmp.Or(result.TaskID, result.ScheduleID), result.Existing
 		}
 	}
 	return failures
 }
 
 // settle records the outcome of the latest try.
-func (item *batchItem) settle(err *Error) {
+func (item *batchItem[T]) settle(err *Error) {
 	item.result.Err = nil
 	if err == nil {
 		return

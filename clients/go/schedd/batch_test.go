@@ -80,3 +80,24 @@ func TestBatchOutlastsALostAnswerAndARefusedItem(t *testing.T) {
 		equal(t, countTasks(t, client), 2)
 	}
 }
+
+func TestBatchOfSchedules(t *testing.T) {
+	t.Parallel()
+	client := newTestClient(t, nodeConfig(t))
+	var schedules []Schedule
+	for id, cron := range []string{"0 0 1 1 *", "never", "0 0 2 1 *"} {
+		schedule := Schedule{ID: string(rune('a' + id)), Spec: ScheduleSpec{Cron: []string{cron}}}
+		schedule.Task.Target = ToWorker("job")
+		schedules = append(schedules, schedule)
+	}
+	for try, option := range []Option{WithRequestID("import"), WithRequestID("import"), AllowExisting()} {
+		results, err := client.Schedules.CreateBatch(t.Context(), schedules, option)
+		check(t, err, ErrInvalidArgument)
+		contains(t, results[1].Err.Violations[0].Field, "spec.cron[0]")
+		equal(t, results[2], BatchResult{ID: "c", Existing: try > 0})
+	}
+	_, err := client.Schedules.Create(t.Context(), schedules[2], WithRequestID("import/2"))
+	check(t, err, nil)
+	_, err = client.Schedules.CreateBatch(t.Context(), schedules[:1])
+	check(t, err, ErrScheduleExists)
+}

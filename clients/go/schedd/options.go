@@ -32,6 +32,9 @@ func Force() Option { return Option{"force", true} }
 // AllowMissing makes the deletion of what does not exist a success.
 func AllowMissing() Option { return Option{"allowMissing", true} }
 
+// AllowExisting makes the creation of a schedule that exists with the same definition a success.
+func AllowExisting() Option { return Option{"allowExisting", true} }
+
 // CancelTasks makes the deletion of a schedule cancel its unfinished tasks.
 func CancelTasks() Option { return Option{"cancelTasks", true} }
 

@@ -10,7 +10,7 @@ import (
 // Schedules creates, reads and changes schedules. [Tasks.List] finds their runs.
 type Schedules struct{ client *Client }
 
-// Create fails with ErrScheduleExists if the id is taken.
+// Create fails with ErrScheduleExists if the id is taken. It takes [AllowExisting].
 func (s Schedules) Create(ctx context.Context, schedule Schedule, options ...Option) (*Schedule, error) {
 	schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)
 	r := s.client.newRequest(http.MethodPost, "schedules", object{"schedule": &schedule}, options...)

@@ -47,16 +47,16 @@ func (c *Client) passOnWarnings(r *request, body []byte) {
 	}
 }
 
-var taskOfBatch = regexp.MustCompile(`^tasks\[\d+\]`)
+var itemOfBatch = regexp.MustCompile(`^(task|schedule)s\[\d+\]`)
 
 // newWarningLog logs each warning once: a program may make the same call a million times.
 func newWarningLog() func(Warning) {
 	var mutex sync.Mutex
 	logged := map[Warning]bool{}
 	return func(warning Warning) {
-		// One of the tasks of a batch stands for all that have the same warning.
+		// One item of a batch stands for all that have the same warning.
 		kind := warning
-		kind.Field = taskOfBatch.ReplaceAllString(kind.Field, "task")
+		kind.Field = itemOfBatch.ReplaceAllString(kind.Field, "$1")
 		mutex.Lock()
 		defer mutex.Unlock()
 		if logged[kind] {

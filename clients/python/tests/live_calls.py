@@ -156,6 +156,22 @@ class LiveTest(unittest.TestCase):
         self.client.tasks.create_many(tasks, request_id=error.request_id)
         self.assertEqual(self.client.tasks.count().count, len(tasks))
 
+    def test_many_schedules(self) -> None:
+        schedules = self.client.schedules
+        yearly: Any = {"cron": "0 9 1 1 *", "task": {"worker": "w"}}
+        wanted: Any = {"a": {**yearly, "cron": "never"}, "b": {"corn": ""}, "c": yearly}
+        tries = [
+            schedules.create_many(wanted, request_id="r"),
+            schedules.create_many(wanted, request_id="r"),
+            schedules.create_many(wanted, allow_existing=True),
+        ]
+        for at, results in enumerate(tries):
+            self.assertEqual(
+                {one.schedule_id: one.error.code if one.error else one.existing for one in results},
+                {"a": "INVALID_ARGUMENT", "b": "INVALID_ARGUMENT", "c": at > 0},
+            )
+        self.assertTrue(schedules.create("c", **yearly, request_id="r.2").existing)
+
     def test_schedules(self) -> None:
         schedules = self.client.schedules
         made = schedules.create(

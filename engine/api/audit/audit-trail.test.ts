@@ -9,6 +9,7 @@ import { encodeOperation } from '#engine/catalog/operation-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { journalLimits, JournalWriter } from '#engine/cluster/metadata/journal-writer'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageName } from '#proto'
@@ -189,4 +190,30 @@ test("the values in a URL's query are not recorded", async () => {
   }
   const [record] = await recordsOf('ScheduleService/CreateSchedule', request, done)
   assert.match(record?.change ?? '', /"https:..a.test.b\?token=\(hidden\)"/)
+})
+
+test('concurrent batches leave a record for each schedule, beyond what the journal queues', async () => {
+  const [clock, warn] = [new StandingClock(), (): void => {}]
+  const resources = new Set<string>()
+  const propose = (note: object): Promise<never> => {
+    for (const { resource } of (note as { audits: AuditRecord[] }).audits) resources.add(resource)
+    return Promise.resolve(undefined as never)
+  }
+  const journal = new JournalWriter({ client: { propose }, clock, warn })
+  const codec = apiCodec('BatchCreateSchedulesRequest')
+  const request = codec.decode(
+    codec.encode({ schedules: Array.from({ length: 1_000 }, () => ({})) }),
+  )
+  let count = 0
+  const create: Handler = () =>
+    Promise.resolve({ results: request.schedules.map(() => ({ scheduleId: `s${count++}` })) })
+  const queue = { write: journal.audit.bind(journal), backlog: () => journal.backlog() }
+  const handlers = { 'ScheduleService/BatchCreateSchedules': create }
+  const [audited] = Object.values(
+    withAudit(handlers, { ...queue, clock, random: randomInt, warn }),
+  ) as [Handler]
+  const length = journalLimits.waitingMax / 1_000 + 1
+  await Promise.all(Array.from({ length }, () => audited(request as never, call)))
+  await journal.stop()
+  assert.equal(resources.size, length * 1_000)
 })

@@ -23,6 +23,8 @@ const changeCharsMax = 8_192
 
 /** Changes to tasks are frequent, and are reported as events instead. */
 const unaudited: ReadonlySet<string> = new Set(['TaskService', 'WorkerService', 'EventService'])
+/** It leaves a record for each of its items. */
+const batchMethod = 'BatchCreateSchedules'
 const readOnlyMethods = /^(?:Get|List|Count|Export|Explain|Wait|Compare|Verify|Test)/
 
 /** Fields that may hold payloads or secrets are never recorded. */
@@ -64,6 +66,8 @@ export interface AuditContext {
   /** Whether records may hold previous values (TOPOLOGY-18). */
   readonly keepsFields?: () => boolean
   readonly write: (record: AuditRecord) => void
+  /** Defined while the records of a batch would crowd out others. */
+  readonly backlog?: () => Promise<void> | undefined
   readonly warn: Warn
 }
 
@@ -86,7 +90,7 @@ type CommonFields = Partial<{ validateOnly: boolean; dryRun: boolean; requestId:
 function audited(of: AuditedMethod, context: AuditContext): Handler {
   const { service, method } = of
   return async (request, call) => {
-    const { validateOnly, dryRun, requestId = '' } = request as CommonFields
+    const { validateOnly, dryRun } = request as CommonFields
     if (validateOnly === true || dryRun === true) return await of.handler(request, call)
     const scopeNow = () => scopeOf(`${service}/${method}`, request, context.table?.())
     // Resolved before the call: a deleted resource has no namespace any more.
@@ -102,19 +106,22 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
         const namespace = scope ?? scopeNow() ?? ''
         const differences = error === undefined ? ifKnown(() => differ?.(answer, namespace)) : []
         const fields = fieldsOf(differences ?? [])
-        context.write({
-          id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
-          atMs,
-          actor: call.actor ?? 'anonymous',
-          source: call.peer ?? '',
-          method: `sched.v1.${service}/${method}`,
-          namespace,
-          resource: resourceOf(service, request) || resourceOf(service, answer),
-          status: error === undefined ? 0 : richStatusOf(error).code,
-          requestId,
-          change: changeOf(`${method}Request` as MessageName, withoutSecrets(request)),
-          ...(fields.length > 0 && { fields }),
-        })
+        const status = error === undefined ? 0 : richStatusOf(error).code
+        for (const one of recordedCalls({ method, request, answer, status })) {
+          context.write({
+            id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
+            atMs,
+            actor: call.actor ?? 'anonymous',
+            source: call.peer ?? '',
+            method: `sched.v1.${service}/${one.method}`,
+            namespace,
+            resource: resourceOf(service, one.request) || resourceOf(service, one.answer),
+            status: one.status,
+            requestId: one.request.requestId ?? '',
+            change: changeOf(`${one.method}Request` as MessageName, withoutSecrets(one.request)),
+            ...(fields.length > 0 && { fields }),
+          })
+        }
       } catch (mistake) {
         // The change is made, so a failure to record it must not fail the call.
         context.warn('a change is not on record', { path: of.method, error: String(mistake) })
@@ -122,6 +129,8 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
     }
     try {
       const answer = await of.handler(request, call)
+      const backlog = method === batchMethod ? context.backlog : undefined
+      for (let wait = backlog?.(); wait !== undefined; wait = backlog?.()) await wait
       if (!isIdle(method, answer)) note(answer)
       return answer
     } catch (error) {
@@ -129,6 +138,25 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
       throw error
     }
   }
+}
+
+interface RecordedCall {
+  readonly method: string
+  readonly request: CommonFields
+  readonly answer: object
+  readonly status: number
+}
+
+/** The SDK merges calls into batches, and a schedule's history must not depend on that. */
+function recordedCalls(call: RecordedCall): readonly RecordedCall[] {
+  if (call.method !== batchMethod || call.status !== 0) return [call]
+  const batch = call.request as MessageOutputs['BatchCreateSchedulesRequest']
+  const { results } = call.answer as MessageOutputs['BatchCreateSchedulesResponse']
+  return results.map((answer, at) => {
+    const requestId = batch.requestIds[at] || batch.requestId
+    const request = { schedule: batch.schedules[at], requestId, allowExisting: batch.allowExisting }
+    return { method: 'CreateSchedule', request, answer, status: answer.error?.code ?? 0 }
+  })
 }
 
 /** Each instance of an application repeats its declaration every minute. */

@@ -119,7 +119,7 @@ export async function writeSchedule(
 }
 
 /** The approximate size of a command in the log. */
-function bytesOf(command: Command): number {
+export function bytesOf(command: Command): number {
   const runBytes = 24
   if (command.type === 'StepSchedule') return commandBytes + command.step.items.length * runBytes
   if (command.type === 'TriggerSchedule') {

@@ -10,6 +10,7 @@ import { matchingTimeMethods } from './matching-times.ts'
 import { occurrenceMethods } from './occurrences.ts'
 import { scheduleActionMethods } from './schedule-actions.ts'
 import { backfillMethods } from './schedule-backfill.ts'
+import { scheduleBatchMethods } from './schedule-batch.ts'
 import { explainMethods } from './schedule-explain.ts'
 import { scheduleReadMethods } from './schedule-reads.ts'
 import { scheduleWriteMethods } from './schedule-service.ts'
@@ -17,7 +18,12 @@ import { scheduleWriteMethods } from './schedule-service.ts'
 export function scheduleService(node: ServiceContext, { keepsCompleted = false } = {}): Handlers {
   const sources = sourcesOf(() => node.view, node.random)
   const context = { ...node, sources, cache: new ScheduleCache(sources), keepsCompleted }
-  const writes = [scheduleWriteMethods, scheduleActionMethods, backfillMethods]
+  const writes = [
+    scheduleWriteMethods,
+    scheduleBatchMethods,
+    scheduleActionMethods,
+    backfillMethods,
+  ]
   const reads = [scheduleReadMethods, matchingTimeMethods, occurrenceMethods, explainMethods]
   const limits = new LimitView({ table: () => node.store.table })
   return {

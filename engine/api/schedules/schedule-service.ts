@@ -40,7 +40,6 @@ import {
   changed,
   locateSchedule,
   notFound,
-  readSchedule,
   type ReadSchedule,
   type ScheduleContext,
   type ScheduleMethods,
@@ -152,11 +151,36 @@ async function create(
   call: CallContext,
   updateHash?: number,
 ): Promise<Created> {
+  const creation = await planCreation(context, request, call, updateHash)
+  const { name, checked, command, warnings } = creation
+  if (request.validateOnly) {
+    return { schedule: draft(context, name, checked), existing: false, warnings }
+  }
+  await admission(context, name.namespace, call)(name)
+  const written = await writeSchedule(context, name, command, call)
+  const existing = wasThere(creation, written, request.allowExisting)
+  return { schedule: await createdReply(context, creation, written, call), existing, warnings }
+}
+
+/** A validated schedule, ready to be written. */
+export interface Creation {
+  readonly name: Located
+  readonly checked: CheckedSchedule
+  readonly command: Define
+  readonly warnings: readonly Warning[]
+}
+
+export async function planCreation(
+  context: ScheduleContext,
+  request: RequestOf<'CreateSchedule'>,
+  call: CallContext,
+  updateHash?: number,
+): Promise<Creation> {
   const v = new Violations()
   const requestHash = updateHash ?? guardsOf(context, v, 'createSchedule', request).requestHash
   const given = required(v, 'schedule', request.schedule)
   const scheduleId = given.scheduleId || newId(context, given.namespace, request.requestId)
-  const name = locateSchedule(context, v, { ...given, scheduleId }, 'schedule.')
+  const name = locateSchedule(context, v, { namespace: given.namespace, scheduleId }, 'schedule.')
   v.check()
   const { key } = name
   const nowMs = context.clock.wallMs()
@@ -164,12 +188,6 @@ async function create(
   const first = staysCompleted(context, given) ? never : firstTime(checked, nowMs)
   // The only time may have passed before the call was retried: then the schedule exists.
   if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRuns()
-  const warnings = warningsAbout(key, checked, nowMs)
-  const drafted = (existing: boolean): Created => {
-    return { schedule: draft(context, name, checked), existing, warnings }
-  }
-  if (request.validateOnly) return drafted(false)
-  await checkCount(context, name, call)
   const reason = given.initialPauseReason
   const command: Define = {
     ...definition(key, checked, first ?? never),
@@ -180,21 +198,33 @@ async function create(
     updatesRuns: false,
     requestHash,
   }
-  const written = await writeSchedule(context, name, command, call)
-  if (request.allowExisting && isRefused(written.outcome, 'SCHEDULE_EXISTS')) {
-    const read = await readSchedule(context, { ...name, scheduleId }, call)
-    if (isSame(read.schedule, checked)) {
-      return { schedule: await scheduleReply(context, read, true, call), existing: true, warnings }
-    }
-    const remedy = 'update it, or choose another schedule_id'
-    const message = `schedule ${key} exists already with another definition; ${remedy}`
-    throw new SchedulerError('SCHEDULE_EXISTS', message, { metadata: { schedule: key } })
-  }
-  const existing = accepted(written).repeated
+  return { name, checked, command, warnings: warningsAbout(key, checked, nowMs) }
+}
+
+/** Whether the schedule existed before the write. Throws if it was refused. */
+export function wasThere(
+  { checked }: Creation,
+  written: WrittenSchedule,
+  allowExisting: boolean,
+): boolean {
+  const { key, outcome, schedule } = written
+  if (!allowExisting || !isRefused(outcome, 'SCHEDULE_EXISTS')) return accepted(written).repeated
+  if (schedule === undefined) throw notFound(key)
+  if (isSame(schedule, checked)) return true
+  const remedy = 'update it, or choose another schedule_id'
+  const message = `schedule ${key} exists already with another definition; ${remedy}`
+  throw new SchedulerError('SCHEDULE_EXISTS', message, { metadata: { schedule: key } })
+}
+
+export async function createdReply(
+  context: ScheduleContext,
+  { name, checked }: Creation,
+  { schedule, clockMs }: WrittenSchedule,
+  call: CallContext,
+): Promise<Output<'Schedule'>> {
   // An earlier try created it, and it was deleted since: reply as that try would have.
-  if (written.schedule === undefined) return drafted(existing)
-  const schedule = await afterWrite(scheduleReply(context, changed(written), true, call))
-  return { schedule, existing, warnings }
+  if (schedule === undefined) return draft(context, name, checked)
+  return await afterWrite(scheduleReply(context, { ...name, schedule, clockMs }, true, call))
 }
 
 function warningsAbout(key: string, checked: CheckedSchedule, nowMs: number): Warning[] {
@@ -205,17 +235,22 @@ function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: Schedule
   return keepsCompleted && state === 'SCHEDULE_STATE_COMPLETED'
 }
 
-/** Enforces `max_schedules`. A schedule that already exists does not add to the count. */
-async function checkCount(
+/** Enforces `max_schedules` for the schedules of one call. One that exists adds nothing. */
+export function admission(
   context: ServiceContext,
-  name: Located,
+  namespace: string,
   call: CallContext,
-): Promise<void> {
-  const { namespace } = name
-  const max = Number(context.view.namespace(namespace)?.message.quotas?.maxSchedules ?? 0)
-  if (max === 0 || (await tryReadSchedule(context, name, call)) !== undefined) return
-  const usage = await usageReader(context)({ namespace, queue: '', countsSchedules: true }, call)
-  checkQuota({ limit: 'max_schedules', namespace, used: usage.scheduleCount, max })
+): (name: Located) => Promise<void> {
+  let usage: Promise<{ readonly scheduleCount: number }> | undefined
+  const admitted = new Set<string>()
+  return async (name) => {
+    const max = Number(context.view.namespace(namespace)?.message.quotas?.maxSchedules ?? 0)
+    if (max === 0 || (await tryReadSchedule(context, name, call)) !== undefined) return
+    usage ??= usageReader(context)({ namespace, queue: '', countsSchedules: true }, call)
+    const used = (await usage).scheduleCount + admitted.size
+    if (!admitted.has(name.key)) checkQuota({ limit: 'max_schedules', namespace, used, max })
+    admitted.add(name.key)
+  }
 }
 
 interface Update extends RequestOf<'UpdateSchedule'> {

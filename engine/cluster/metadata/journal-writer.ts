@@ -34,6 +34,7 @@ export class JournalWriter {
   private writing: Promise<void> | undefined
   private timer: Timer | undefined
   private stopped = false
+  private isFailing = false
 
   constructor(options: JournalWriterOptions) {
     this.options = options
@@ -45,6 +46,15 @@ export class JournalWriter {
 
   audit(audit: AuditRecord): void {
     this.add({ audit })
+  }
+
+  /**
+   * What a caller with many records has to wait for, and then ask again. Undefined: half of the
+   * queue is free, or waiting would not help.
+   */
+  backlog(): Promise<void> | undefined {
+    const isCrowded = this.waiting.length > journalLimits.waitingMax / 2
+    return isCrowded && !this.isFailing ? this.writing : undefined
   }
 
   private add(note: Waiting): void {
@@ -79,7 +89,9 @@ export class JournalWriter {
       if (this.dropped > 0)
         this.options.warn('audit records or events were lost', { count: this.dropped })
       this.dropped = 0
+      this.isFailing = false
     } catch {
+      this.isFailing = true
       this.timer = this.options.clock.after(journalLimits.retryMs, () => {
         this.timer = undefined
         this.writeSoon()

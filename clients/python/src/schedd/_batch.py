@@ -1,14 +1,13 @@
-"""The tasks of `create_many`, without I/O: their batches, and which of them to send again."""
+"""The items of `create_many`, without I/O: their batches, and which of them to send again."""
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Optional
 
 from schedd._errors import SchedulerError, final_error
-from schedd._fields import TaskFields
-from schedd._inputs import task_json
-from schedd._results import BatchResult
+from schedd._fields import ScheduleFields, TaskFields
+from schedd._inputs import schedule_json, task_json
 from schedd._tracing import active_trace_context
 from schedd._wire import Json
 
@@ -18,26 +17,30 @@ BATCH_BYTES_MAX = 2 * 1024 * 1024
 
 @dataclass
 class Item:
-    """One task. It has a request id of its own, so it can be repeated in any batch."""
+    """One task or schedule. It has a request id of its own, so it can be repeated in any batch."""
 
-    task: Json
+    body: Json
     request_id: str
-    result: Optional[BatchResult] = None
+    id: str = ""
+    existing: bool = False
+    error: Optional[SchedulerError] = None
     maybe_done: Optional[SchedulerError] = None
 
-    def record(self, result: BatchResult) -> None:
-        if result.error is not None:
-            error = replace(result.error, request_id=self.request_id)
+    def record(self, error: Optional[SchedulerError]) -> None:
+        self.error = None
+        if error is not None:
+            error = replace(error, request_id=self.request_id)
             if error.try_again == "sameRequestId":
                 self.maybe_done = self.maybe_done or error
-            task_id = result.task_id or self.task.get("taskId") or ""
-            result = BatchResult(task_id, error=final_error(error, self.maybe_done))
-        self.result = result
+            self.error = final_error(error, self.maybe_done)
 
     @property
     def transient_error(self) -> Optional[SchedulerError]:
-        error = self.result.error if self.result else None
-        return error if error is not None and error.try_again != "no" else None
+        error = self.error
+        if error is None or error.try_again == "no":
+            return None
+        # Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+        return None if error.metadata.get("limit") == "max_schedules" else error
 
 
 def new_task_json(fields: TaskFields, prefix: str = "") -> Json:
@@ -48,18 +51,29 @@ def items_of(tasks: Iterable[TaskFields], request_id: str) -> list[Item]:
     items = [(Item({}, f"{request_id}.{at}"), fields) for at, fields in enumerate(tasks)]
     for at, (item, fields) in enumerate(items):
         try:
-            item.task = new_task_json(fields, f"tasks[{at}].")
+            item.body = new_task_json(fields, f"tasks[{at}].")
+            item.id = item.body.get("taskId") or ""
         except SchedulerError as error:
-            item.record(BatchResult(error=error))
+            item.record(error)
     return [item for item, _ in items]
 
 
+def schedule_items_of(schedules: Mapping[str, ScheduleFields], request_id: str) -> list[Item]:
+    items = [Item({}, f"{request_id}.{at}", name) for at, name in enumerate(schedules)]
+    for item in items:
+        try:
+            item.body = {**schedule_json(schedules[item.id]), "scheduleId": item.id}
+        except SchedulerError as error:
+            item.record(error)
+    return items
+
+
 def batches_of(items: Sequence[Item]) -> Iterator[list[Item]]:
-    """Leaves out the items that have a result already."""
+    """Leaves out the items that have failed already."""
     batch: list[Item] = []
     batch_bytes = 0
-    for item in (item for item in items if item.result is None):
-        item_bytes = len(json.dumps(item.task))
+    for item in (item for item in items if item.error is None):
+        item_bytes = len(json.dumps(item.body))
         if batch and (len(batch) == BATCH_TASKS_MAX or batch_bytes + item_bytes > BATCH_BYTES_MAX):
             yield batch
             batch, batch_bytes = [], 0

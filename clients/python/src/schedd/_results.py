@@ -36,6 +36,16 @@ class BatchResult:
 
 
 @dataclass(frozen=True)
+class ScheduleBatchResult:
+    """The outcome of one schedule of `create_many`."""
+
+    schedule_id: str = ""
+    existing: bool = False
+    error: Optional[SchedulerError] = None
+    """Why it was not created. Its `request_id` repeats this schedule alone, with `create`."""
+
+
+@dataclass(frozen=True)
 class TaskChange:
     """A task after a change."""
 

@@ -43,8 +43,8 @@ def new_warning_log() -> OnWarning:
 
     def log(warning: SchedulerWarning) -> None:
         text = f"{warning.field}: {warning.message} ({warning.code})"
-        # One of the tasks of a batch stands for all that have the same warning.
-        kind = re.sub(r"^tasks\[\d+\]", "task", text)
+        # One item of a batch stands for all that have the same warning.
+        kind = re.sub(r"^(task|schedule)s\[\d+\]", r"\1", text)
         if kind not in logged:
             if len(logged) >= REMEMBERED_MAX:
                 logged.clear()

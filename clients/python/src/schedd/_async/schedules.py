@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import builtins
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
-from schedd._async.calls import AsyncCalls, view
+from schedd._async.batches import AsyncBatches
+from schedd._async.calls import AsyncCalls, new_request_id, view
+from schedd._batch import schedule_items_of
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
 from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
-from schedd._results import CreatedSchedule
+from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
@@ -39,6 +41,20 @@ class AsyncSchedules:
         answer = await self._calls.write(self._calls.path("schedules"), body, request_id)
         created = answer.get("schedule")
         return decode(CreatedSchedule, created and {**created, "existing": answer.get("existing")})
+
+    async def create_many(
+        self,
+        schedules: Mapping[str, ScheduleFields],
+        *,
+        allow_existing: bool = False,
+        request_id: Optional[str] = None,
+    ) -> builtins.list[ScheduleBatchResult]:
+        """Creates any number of schedules, given by id, as `tasks.create_many` does tasks."""
+        request_id = request_id or new_request_id()
+        items = schedule_items_of(schedules, request_id)
+        batches = AsyncBatches(self._calls, "schedule", {"allowExisting": allow_existing})
+        await batches.create(items, request_id)
+        return [ScheduleBatchResult(item.id, item.existing, item.error) for item in items]
 
     async def get(self, schedule_id: str) -> Schedule:
         """The schedule with its next times."""

@@ -4,14 +4,16 @@
 from __future__ import annotations
 
 import builtins
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Optional
 
-from schedd._sync.calls import Calls, view
+from schedd._sync.batches import Batches
+from schedd._sync.calls import Calls, new_request_id, view
+from schedd._batch import schedule_items_of
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
 from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
-from schedd._results import CreatedSchedule
+from schedd._results import CreatedSchedule, ScheduleBatchResult
 from schedd._retries import Call, segment
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
@@ -40,6 +42,20 @@ class Schedules:
         answer = self._calls.write(self._calls.path("schedules"), body, request_id)
         created = answer.get("schedule")
         return decode(CreatedSchedule, created and {**created, "existing": answer.get("existing")})
+
+    def create_many(
+        self,
+        schedules: Mapping[str, ScheduleFields],
+        *,
+        allow_existing: bool = False,
+        request_id: Optional[str] = None,
+    ) -> builtins.list[ScheduleBatchResult]:
+        """Creates any number of schedules, given by id, as `tasks.create_many` does tasks."""
+        request_id = request_id or new_request_id()
+        items = schedule_items_of(schedules, request_id)
+        batches = Batches(self._calls, "schedule", {"allowExisting": allow_existing})
+        batches.create(items, request_id)
+        return [ScheduleBatchResult(item.id, item.existing, item.error) for item in items]
 
     def get(self, schedule_id: str) -> Schedule:
         """The schedule with its next times."""

@@ -8,14 +8,14 @@ from collections.abc import Iterator, Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Optional
 
+from schedd._sync.batches import Batches
 from schedd._sync.calls import POLL_SECONDS_MAX, Calls, new_request_id, polls_within, view
-from schedd._blocking import Interruption, sleep
-from schedd._batch import Item, batches_of, items_of, new_task_json
-from schedd._errors import SchedulerError, cancellation, invalid_argument
+from schedd._batch import items_of, new_task_json
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskChanges, TaskFields
 from schedd._inputs import filter_json, task_json, update_mask
 from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount, TaskUpdate
-from schedd._retries import Call, Retries, segment
+from schedd._retries import segment
 from schedd._wire import Json, decode, encode
 from schedd.models import Attempt, Explanation, LogLine, Task, TaskFilter, TaskResult, TaskState
 
@@ -54,13 +54,8 @@ class Tasks:
         """
         request_id = request_id or new_request_id()
         items = items_of(tasks, request_id)
-        try:
-            for batch in batches_of(items):
-                self._create_batch(batch)
-        except Interruption as interruption:
-            # Repeating the call under the request id of one task would create them all again.
-            raise interruption from cancellation(request_id, "sameRequestId")
-        return [item.result for item in items if item.result is not None]
+        Batches(self._calls, "task", {}).create(items, request_id)
+        return [BatchResult(item.id, item.existing, item.error) for item in items]
 
     def get(self, task_id: str) -> Task:
         """The task with its payload and result."""
@@ -219,33 +214,3 @@ class Tasks:
 
     def _act(self, task_id: str, verb: str, body: Json, request_id: Optional[str]) -> Json:
         return self._calls.write(f"{self._path(task_id)}:{verb}", body, request_id)
-
-    def _create_batch(self, batch: Sequence[Item]) -> None:
-        """Sends again the tasks that failed for a passing reason, until the deadline."""
-        retries = Retries(self._calls.settings)
-        while True:
-            try:
-                results = self._send_batch(batch, retries)
-            except SchedulerError as error:
-                for item in batch:
-                    item.record(BatchResult(error=error))
-                return
-            for item, result in zip(batch, results):
-                item.maybe_done = item.maybe_done or retries.maybe_done
-                item.record(result)
-            batch = [item for item in batch if item.transient_error]
-            waits = [item.transient_error.retry_after for item in batch if item.transient_error]
-            seconds = retries.next_wait(max(waits)) if waits else None
-            if seconds is None:
-                return
-            sleep(seconds)
-
-    def _send_batch(self, batch: Sequence[Item], retries: Retries) -> Sequence[BatchResult]:
-        request_ids = [item.request_id for item in batch]
-        body = {"tasks": [item.task for item in batch], "requestIds": request_ids}
-        call = Call("POST", self._calls.path("tasks:batchCreate"), body, True, request_ids[0])
-        results = (self._calls.call(call, retries)).get("results", ())
-        if len(results) != len(batch):
-            message = f"the node answered for {len(results)} of {len(batch)} tasks"
-            raise SchedulerError("INTERNAL", message, answered=True)
-        return [decode(BatchResult, one) for one in results]

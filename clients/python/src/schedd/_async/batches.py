@@ -1,0 +1,64 @@
+"""Sends the tasks or schedules of `create_many`, and again those that may yet succeed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from schedd._async.calls import AsyncCalls
+from schedd._async.runtime import Interruption, sleep
+from schedd._batch import Item, batches_of
+from schedd._errors import SchedulerError, cancellation
+from schedd._results import BatchResult
+from schedd._retries import Call, Retries
+from schedd._wire import Json, decode
+
+
+class AsyncBatches:
+    """`kind` is `task` or `schedule`, and `options` are further fields of each request."""
+
+    def __init__(self, calls: AsyncCalls, kind: str, options: Json) -> None:
+        self._calls = calls
+        self._kind = kind
+        self._options = options
+
+    async def create(self, items: Sequence[Item], request_id: str) -> None:
+        """Leaves the outcome of each item in it."""
+        try:
+            for batch in batches_of(items):
+                await self._create_batch(batch)
+        except Interruption as interruption:
+            # Repeating the call under the request id of one item would create them all again.
+            raise interruption from cancellation(request_id, "sameRequestId")
+
+    async def _create_batch(self, batch: Sequence[Item]) -> None:
+        retries = Retries(self._calls.settings)
+        while True:
+            try:
+                results = await self._send(batch, retries)
+            except SchedulerError as error:
+                for item in batch:
+                    item.record(error)
+                return
+            for item, result in zip(batch, results):
+                outcome = decode(BatchResult, result)
+                item.id = result.get(f"{self._kind}Id") or item.id
+                item.existing = outcome.existing
+                item.maybe_done = item.maybe_done or retries.maybe_done
+                item.record(outcome.error)
+            batch = [item for item in batch if item.transient_error]
+            waits = [item.transient_error.retry_after for item in batch if item.transient_error]
+            seconds = retries.next_wait(max(waits)) if waits else None
+            if seconds is None:
+                return
+            await sleep(seconds)
+
+    async def _send(self, batch: Sequence[Item], retries: Retries) -> Sequence[Json]:
+        plural = f"{self._kind}s"
+        request_ids = [item.request_id for item in batch]
+        body = {plural: [item.body for item in batch], "requestIds": request_ids, **self._options}
+        call = Call("POST", self._calls.path(f"{plural}:batchCreate"), body, True, request_ids[0])
+        results: Sequence[Json] = (await self._calls.call(call, retries)).get("results", ())
+        if len(results) != len(batch):
+            message = f"the node answered for {len(results)} of {len(batch)} {plural}"
+            raise SchedulerError("INTERNAL", message, answered=True)
+        return results

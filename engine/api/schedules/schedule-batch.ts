@@ -1,0 +1,163 @@
+// BatchCreateSchedules. Each schedule is checked and answered as by a CreateSchedule of its own,
+// under the same idempotency hash; those of a shard share a write.
+
+import { nextTurn } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
+import { invalid, Violations } from '#engine/kernel/violations'
+import type { Output } from '#engine/kernel/wire-types'
+import { batchBytesMax } from '#engine/scheduler/proposer'
+import { apiLimits } from '#proto'
+import type { CallContext } from '../request/context.ts'
+import type { RequestOf } from '../request/methods.ts'
+import { deadlineOf, writeOf } from '../request/shard-calls.ts'
+import { checkNamespace, checkRequestId, tooMany } from '../request/validate.ts'
+import { distinct, type Warning } from '../request/warnings.ts'
+import { failedItem } from '../tasks/task-calls.ts'
+import { digestOf } from '../tasks/task-extras.ts'
+import { bytesOf, type ScheduleContext, type ScheduleMethods } from './schedule-calls.ts'
+import {
+  admission,
+  type Creation,
+  createdReply,
+  planCreation,
+  wasThere,
+} from './schedule-service.ts'
+
+/** Schedules that are checked in one turn of the event loop. */
+const checksPerTurn = 50
+
+type Request = RequestOf<'BatchCreateSchedules'>
+type Result = Output<'BatchCreateSchedulesResult'>
+
+interface Item {
+  readonly position: number
+  readonly creation: Creation
+}
+
+export const scheduleBatchMethods: ScheduleMethods = {
+  async BatchCreateSchedules(context, request, call) {
+    const namespace = checkBatch(request)
+    const results = Array.from<Result>({ length: request.schedules.length })
+    const admit = admission(context, namespace, call)
+    const items: Item[] = []
+    for (let from = 0; from < results.length; from += checksPerTurn) {
+      if (from > 0) await nextTurn(context.clock)
+      const checks = request.schedules.slice(from, from + checksPerTurn).map(async (given, at) => {
+        const position = from + at
+        try {
+          const creation = await planCreation(context, singleOf(request, namespace, position), call)
+          await admit(creation.name)
+          return [{ position, creation }]
+        } catch (error) {
+          results[position] = failed(given.scheduleId, error, position)
+          return []
+        }
+      })
+      items.push(...(await Promise.all(checks)).flat())
+    }
+    const batch = { context, request, call, results }
+    const byShard = Map.groupBy(items, ({ creation }) => creation.name.shard)
+    await Promise.all(
+      [...byShard.values()].map(async (ofShard) => {
+        for (const some of inEntries(ofShard)) await write(batch, some)
+      }),
+    )
+    const created = items.filter(({ position }) => results[position]?.error === null)
+    const warnings = created.flatMap(warningsOf)
+    return {
+      results,
+      succeededCount: created.length,
+      warnings: request.returnSchedules ? warnings : distinct(warnings),
+    }
+  },
+}
+
+/** Returns the namespace. */
+function checkBatch({ namespace, schedules, requestId, requestIds: ids }: Request): string {
+  const v = new Violations()
+  const { batchCountMax } = apiLimits
+  const checked = checkNamespace(v, 'namespace', namespace)
+  checkRequestId(v, requestId)
+  if (schedules.length === 0) v.add('schedules', 'is required: give 1 to 1,000 schedules')
+  if (schedules.length > batchCountMax) v.add('schedules', tooMany(schedules, batchCountMax))
+  if (ids.length > 0 && ids.length !== schedules.length) {
+    const counts = `has ${ids.length} for ${schedules.length} schedules`
+    v.add('request_ids', `${counts}: give one for each, or none`)
+  }
+  v.check()
+  return checked
+}
+
+function singleOf(
+  batch: Request,
+  namespace: string,
+  position: number,
+): RequestOf<'CreateSchedule'> {
+  const { schedules, requestIds, requestId: batchId, allowExisting } = batch
+  const given = schedules[position] as Request['schedules'][number]
+  if (given.namespace !== '' && given.namespace !== namespace) {
+    const remedy = 'send a batch for each namespace'
+    throw invalid('schedule.namespace', `is not the batch's, ${namespace}; ${remedy}`)
+  }
+  const requestId = requestIds[position] || (batchId && digestOf(`${batchId}\n${position}`))
+  const schedule = { ...given, namespace: given.namespace || batch.namespace }
+  return { schedule, requestId, validateOnly: false, allowExisting }
+}
+
+/** A command may be several times as large as its schedule in the request. */
+function inEntries(items: readonly Item[]): Iterable<Item[]> {
+  let bytes = 0
+  const entryOf = ({ creation }: Item): number =>
+    Math.floor((bytes += bytesOf(creation.command)) / batchBytesMax)
+  return Map.groupBy(items, entryOf).values()
+}
+
+interface Batch {
+  readonly context: ScheduleContext
+  readonly request: Request
+  readonly call: CallContext
+  readonly results: Result[]
+}
+
+/** Writes schedules of one shard, and fills in their results. */
+async function write({ context, request, call, results }: Batch, items: Item[]): Promise<void> {
+  const { returnSchedules, allowExisting } = request
+  const commands = items.map(({ creation }) => creation.command)
+  const bytes = commands.reduce((sum, command) => sum + bytesOf(command), 0)
+  const keys = returnSchedules || allowExisting ? commands.map(({ key }) => key) : []
+  const { shard } = (items[0] as Item).creation.name
+  const proposal = { ...writeOf(commands, bytes), returnSchedules: keys }
+  const answer = context.router.call(shard, 'write', proposal, deadlineOf(context, call))
+  const replies = items.map(async ({ position, creation }, at) => {
+    const { name } = creation
+    try {
+      const { outcomes, schedules, clockMs } = await answer
+      const written = { ...name, outcome: outcomes[at], schedule: schedules[at], clockMs }
+      const existing = wasThere(creation, written, allowExisting)
+      const schedule = returnSchedules ? await createdReply(context, creation, written, call) : null
+      results[position] = { scheduleId: name.id, error: null, existing, schedule }
+    } catch (error) {
+      results[position] = failed(name.id, error, position)
+    }
+  })
+  await Promise.all(replies)
+}
+
+function warningsOf({ creation, position }: Item): Warning[] {
+  return creation.warnings.map((one) => ({ ...one, field: inBatch(one.field, position) }))
+}
+
+function failed(scheduleId: string, cause: unknown, position: number): Result {
+  // Anything else is a fault of ours, which the server logs.
+  if (!(cause instanceof SchedulerError)) throw cause
+  const v = new Violations()
+  for (const { field, description } of cause.violations)
+    v.add(inBatch(field, position), description)
+  const { error } = failedItem(scheduleId, v.any ? v.toError() : cause)
+  return { scheduleId, error, existing: false, schedule: null }
+}
+
+/** A field of a CreateSchedule, as the batch names it. */
+function inBatch(field: string, position: number): string {
+  return field.replace(/^(?:schedule|request_id)\b/, `$&s[${position}]`)
+}

@@ -1,0 +1,62 @@
+// If this breaks: schedules that travel together are created twice or not at all after a failure,
+// or not by nodes that have no batch call. testkit/schedule-batch.test.ts has a real node.
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { SchedulerClient } from './index.ts'
+import {
+  itemRefused,
+  notLeader,
+  outcomeUnknown,
+  ScriptedCluster,
+} from './testing/scripted-cluster.ts'
+
+const inputs = ['a', 'b'].map((scheduleId) => ({
+  scheduleId,
+  cron: '@daily',
+  task: { worker: { handler: 'h' } },
+}))
+
+async function start(t: TestContext) {
+  const cluster = await ScriptedCluster.start(1)
+  const client = new SchedulerClient({ endpoints: cluster.endpoints })
+  t.after(() => {
+    client.close()
+    cluster.stop()
+  })
+  await client.connect()
+  cluster.on('CreateSchedule', ({ schedule }) => ({ schedule }))
+  const singles = () => cluster.of('CreateSchedule').map(({ request }) => request.requestId)
+  return { cluster, schedules: client.schedules, singles }
+}
+
+test('a node without the batch call gets single calls, under the same request ids', async (t) => {
+  const { cluster, schedules, singles } = await start(t)
+  const created = await Promise.all(inputs.map((input) => schedules.create(input)))
+  assert.deepEqual(
+    created.map(({ scheduleId }) => scheduleId),
+    ['a', 'b'],
+  )
+  const [batch] = cluster.of('BatchCreateSchedules')
+  assert.deepEqual(new Set(singles()), new Set(batch?.request.requestIds))
+})
+
+test('only the schedule whose shard failed is repeated', async (t) => {
+  const { cluster, schedules, singles } = await start(t)
+  const results = [{ scheduleId: 'a' }, itemRefused('', outcomeUnknown())]
+  cluster.on('BatchCreateSchedules', () => ({ results }))
+  const created = await schedules.batchCreate(inputs, { requestId: 'r' })
+  assert.deepEqual(
+    created.map(({ scheduleId, error }) => error ?? scheduleId),
+    ['a', 'b'],
+  )
+  assert.deepEqual(singles(), ['r/1'])
+})
+
+test('a batch that may have been written stays in doubt if its repetition is refused', async (t) => {
+  const { cluster, schedules } = await start(t)
+  cluster.on('BatchCreateSchedules', () => Promise.reject(outcomeUnknown()))
+  cluster.on('CreateSchedule', () => Promise.reject(notLeader(0)))
+  const [, second] = await schedules.batchCreate(inputs, { requestId: 'r', deadlineMs: 200 })
+  assert.deepEqual([second?.error?.code, second?.error?.requestId], ['OUTCOME_UNKNOWN', 'r/1'])
+})

@@ -1,0 +1,184 @@
+// Creates schedules in batches: those of `batchCreate`, and `create` calls that come together.
+// A batch is tried once. What it leaves open is repeated by single calls under the same request
+// ids, which also serves nodes that have no batch call.
+
+import {
+  apiCodec,
+  type BatchCreateSchedulesResponse__Output,
+  type Schedule as WireSchedule,
+  type Schedule__Output,
+} from '../proto/index.ts'
+import type { Calls } from './calls.ts'
+import type { Cluster } from './cluster.ts'
+import type { Connection } from './connection.ts'
+import { errorOfItem, finalError, isQuotaError, SchedulerError, withRequestId } from './errors.ts'
+import { methodOf } from './methods.ts'
+import { type Budget, leftMs } from './retries.ts'
+
+export interface NewSchedule {
+  readonly schedule: WireSchedule & { readonly namespace: string; readonly scheduleId: string }
+  readonly allowExisting: boolean
+  readonly budget: Budget
+  /** Its place in a `batchCreate`. Absent: it is a call of its own, which returns the schedule. */
+  readonly position?: number
+}
+
+interface Created {
+  readonly scheduleId: string
+  readonly existing: boolean
+  readonly schedule: Schedule__Output | null
+}
+
+interface Waiting extends NewSchedule {
+  readonly settle: (created: Created | Promise<Created>) => void
+}
+
+/** Schedules that may share a request. */
+interface Lane {
+  readonly name: string
+  readonly connection: Connection
+  waiting: Waiting[]
+  bytes: number
+  inFlight: number
+  timer?: NodeJS.Timeout
+}
+
+export class ScheduleBatches {
+  private readonly cluster: Cluster
+  private readonly calls: Calls
+  private readonly lanes = new Map<string, Lane>()
+  /** The node for schedules without a known leader, while any lane is in use. */
+  private fallback: Connection | undefined
+
+  constructor(calls: Calls) {
+    this.cluster = calls.cluster
+    this.calls = calls
+  }
+
+  /** Schedules of one `group` must have the same signal and about the same deadline. */
+  add(one: NewSchedule, group = ''): Promise<Created> {
+    return new Promise((settle) => {
+      const { tasksMax, bytesMax, growMsMax } = this.calls.defaults.limits
+      const { length } = apiCodec('Schedule').encode(one.schedule)
+      const lane = this.laneOf(one, group)
+      if (lane.waiting.length >= tasksMax || lane.bytes + length > bytesMax) this.launch(lane)
+      lane.bytes += length
+      if (lane.waiting.push({ ...one, settle }) > 1) return
+      // Behind a batch in flight the next one grows.
+      if (lane.inFlight > 0) lane.timer = setTimeout(() => this.launch(lane), growMsMax)
+      else setImmediate(() => this.launch(lane))
+    })
+  }
+
+  private laneOf({ schedule, allowExisting }: NewSchedule, group: string): Lane {
+    const { namespace, scheduleId } = schedule
+    if (this.lanes.size === 0) this.fallback = undefined
+    this.cluster.refreshIfOld()
+    const leader = this.cluster.leaderFor(namespace, scheduleId)
+    const connection = leader ?? (this.fallback ??= this.cluster.anyNode())
+    const name = `${connection.address} ${namespace} ${allowExisting} ${group}`
+    const lane = this.lanes.get(name) ?? { name, connection, waiting: [], bytes: 0, inFlight: 0 }
+    this.lanes.set(name, lane)
+    return lane
+  }
+
+  private launch(lane: Lane): void {
+    const { waiting } = lane
+    if (waiting.length === 0) return
+    clearTimeout(lane.timer)
+    lane.waiting = []
+    lane.bytes = 0
+    lane.inFlight += 1
+    // Never rejects: failures settle the schedules.
+    void this.send(lane.connection, waiting).finally(() => {
+      lane.inFlight -= 1
+      if (lane.waiting.length > 0) setImmediate(() => this.launch(lane))
+      else if (lane.inFlight === 0) this.lanes.delete(lane.name)
+    })
+  }
+
+  private async send(connection: Connection, batch: readonly Waiting[]): Promise<void> {
+    const [first] = batch as [Waiting]
+    if (batch.length === 1 && first.position === undefined) {
+      const created = this.alone(first)
+      first.settle(created)
+      await created.catch(() => {})
+      return
+    }
+    const answer = await this.tryBatch(connection, batch).catch((error: Error) => error)
+    if (answer instanceof Error) {
+      this.fallback = undefined
+      if (answer instanceof SchedulerError) this.cluster.learn(answer, connection, 0)
+      for (const one of batch) one.settle(this.alone(one, answer))
+      return
+    }
+    this.passOnWarnings(answer, batch)
+    for (const [at, one] of batch.entries()) {
+      const result = answer.results[at]
+      if (!result?.error) {
+        one.settle(result ?? this.alone(one))
+        continue
+      }
+      const callInfo = { requestId: one.budget.requestId, endpoint: connection.address }
+      const error = errorOfItem(result.error, callInfo, pathOf(one))
+      // Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+      const isFinal = error.tryAgain === 'no' || (isQuotaError(error) && one.position !== undefined)
+      one.settle(isFinal ? Promise.reject(error) : this.alone(one, error))
+    }
+  }
+
+  private async tryBatch(connection: Connection, batch: readonly Waiting[]) {
+    const [{ schedule, allowExisting, budget, position }] = batch as [Waiting]
+    const request = {
+      namespace: schedule.namespace,
+      schedules: batch.map((one) => one.schedule),
+      requestIds: batch.map((one) => one.budget.requestId),
+      returnSchedules: position === undefined,
+      allowExisting,
+    }
+    const timeoutMs = Math.min(leftMs(budget), this.calls.defaults.attemptTimeoutMs)
+    const options = { timeoutMs, signal: budget.signal, requestId: budget.requestId }
+    const answer = await connection.unary(methodOf('BatchCreateSchedules'), request, options)
+    connection.trust()
+    return answer as BatchCreateSchedulesResponse__Output
+  }
+
+  /** `before`: why its batch has not settled it. */
+  private async alone(one: NewSchedule, before?: Error): Promise<Created> {
+    const { schedule, allowExisting, budget } = one
+    const { requestId, signal } = budget
+    const deadlineMs = Math.max(1, Math.ceil(leftMs(budget)))
+    try {
+      const options = { requestId, deadlineMs, ...(signal && { signal }) }
+      const answer = await this.calls.call('CreateSchedule', { schedule, allowExisting }, options)
+      return { ...answer, scheduleId: answer.schedule?.scheduleId ?? '' }
+    } catch (error) {
+      const isInDoubt = before instanceof SchedulerError && before.tryAgain === 'sameRequestId'
+      if (!isInDoubt || !(error instanceof SchedulerError)) throw error
+      // A call that is cancelled before it is sent would say that nothing was written.
+      const last = before.code === 'CANCELLED' ? before : error
+      throw withRequestId(finalError(last, before), requestId)
+    }
+  }
+
+  /** With each field named as in its caller's request, which the batch is not. */
+  private passOnWarnings(
+    { warnings }: BatchCreateSchedulesResponse__Output,
+    batch: readonly Waiting[],
+  ): void {
+    const pathAt = (_: string, at: string): string => pathOf(batch[Number(at)] ?? {})
+    for (const warning of warnings) {
+      const field = warning.field.replace(/^schedules\[(\d+)\]\./, pathAt)
+      try {
+        this.calls.defaults.onWarning({ ...warning, field })
+      } catch (error) {
+        // The schedules are created, and some may be another caller's.
+        console.error('schedd: onWarning has failed:', error)
+      }
+    }
+  }
+}
+
+function pathOf({ position }: Pick<NewSchedule, 'position'>): string {
+  return position === undefined ? 'schedule.' : `schedules[${position}].`
+}
