@@ -17,6 +17,7 @@ import { midnight } from './scenarios/midnight.ts'
 import { precision } from './scenarios/precision.ts'
 import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
+import { schedules } from './scenarios/schedules.ts'
 import { single } from './scenarios/single.ts'
 import { soak } from './scenarios/soak.ts'
 import { steady } from './scenarios/steady.ts'
@@ -36,6 +37,7 @@ export const scenarios: readonly Scenario[] = [
   cron,
   failover,
   backlog,
+  schedules,
   soak,
   reads,
   queries,

@@ -1,9 +1,10 @@
-// If the test in here breaks, the life of a task leaves more garbage than it did: longer pauses,
+// If a test in here breaks, a task or a run leaves more garbage than it did: longer pauses,
 // less throughput. Code that V8 does not optimise allocates the same in every run.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
+import { storedSchedules } from './run-cycle.ts'
 import { cycle } from './task-cycle.ts'
 import { allocatedBytes } from './allocation.ts'
 
@@ -18,4 +19,14 @@ test('what a replica allocates for the life of a task', () => {
   cycle(tasks)
   const bytes = allocatedBytes(() => cycle(tasks)) / tasks
   assert.ok(bytes <= bytesMax, `${bytes.toFixed(0)} bytes, ${bytesMax} are allowed`)
+})
+
+const runs = 2_000
+/** The same for a run, with reading its schedule and planning its step. */
+const runBytesMax = 31_000
+
+test('what a leader allocates for a run of a stored schedule', () => {
+  storedSchedules(runs / 2)()
+  const bytes = allocatedBytes(storedSchedules(runs)) / runs
+  assert.ok(bytes <= runBytesMax, `${bytes.toFixed(0)} bytes, ${runBytesMax} are allowed`)
 })

@@ -130,6 +130,24 @@ export async function cron(schedules: number, minutes: number): Promise<Share> {
   return await costOf(cluster, schedules * minutes, () => ended(cluster, schedules * minutes))
 }
 
+/** Tasks or schedules that were stored long before their time; the cost of each from then on. */
+export async function midnight(count: number, kind: 'tasks' | 'schedules'): Promise<Share> {
+  // Few shards, so that each has more of them than it caches or flushes at a time.
+  const cluster = await started({ nodes: 3, shards: 1 })
+  const dueMs = (Math.floor(cluster.queue.nowMs / 60_000) + 4) * 60_000
+  const due = new Date(dueMs)
+  const spec = { cron: [`${due.getUTCMinutes()} ${due.getUTCHours()} * * *`] }
+  const requests = Array.from({ length: count }, (_, i) =>
+    kind === 'tasks'
+      ? { task: { taskId: `task-${i}`, scheduleTime: timestamp(dueMs), target, payload } }
+      : { schedule: { scheduleId: `schedule-${i}`, spec, taskTemplate: { target, payload } } },
+  )
+  const method = kind === 'tasks' ? 'TaskService/CreateTask' : 'ScheduleService/CreateSchedule'
+  await askAll(cluster, method, requests)
+  await cluster.pass(dueMs - 1_000 - cluster.queue.nowMs)
+  return await costOf(cluster, count, () => ended(cluster, count))
+}
+
 /** The cost of a second in which nothing is asked. */
 export async function idle(seconds: number, shape?: Shape): Promise<Share> {
   const cluster = await started(shape)

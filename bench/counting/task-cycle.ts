@@ -2,20 +2,26 @@
 // that every replica does, without a disk or a network.
 
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
-import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
+import {
+  type Command,
+  createMachine,
+  emptyShardMeta,
+  type Machine,
+  type RecordReader,
+} from '#machine'
 import { creation, keyOf } from '../sample-tasks.ts'
 
 const perEntry = 250
-const startMs = 1_800_000_000_000
+export const startMs = 1_800_000_000_000
 const sessionId = 1
+const nothing = (): undefined => undefined
 
-class Shard {
+export class Shard {
   readonly machine: Machine
   private index = 0
 
-  constructor() {
-    const nothing = (): undefined => undefined
-    const records = { readTask: nothing, readSchedule: nothing, readReservation: nothing }
+  constructor(readSchedule: RecordReader['readSchedule'] = nothing) {
+    const records = { readTask: nothing, readSchedule, readReservation: nothing }
     this.machine = createMachine({ records, meta: emptyShardMeta })
     this.machine.beginLoad(startMs + 3_600_000)
     this.machine.endLoad()
@@ -28,15 +34,26 @@ class Shard {
     this.machine.apply({ index: this.index, term: 1 }, batch)
     return this.index
   }
+
+  openAt(clockMs: number): void {
+    this.entry([
+      { type: 'AdvanceClock', clockMs, sparesSessions: false },
+      { type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 600_000 },
+    ])
+  }
+
+  /** Grants the tasks, and reports their success. */
+  complete(keys: readonly string[]): void {
+    const token = this.entry([{ type: 'GrantLeases', sessionId, start: true, keys }])
+    const results = this.machine.leasesOf(sessionId).map((lease) => resultOf(lease.number, token))
+    this.entry([{ type: 'CompleteAttempts', sessionId, results }])
+  }
 }
 
 /** Creates, grants and completes `count` tasks. */
 export function cycle(count: number): void {
   const shard = new Shard()
-  shard.entry([
-    { type: 'AdvanceClock', clockMs: startMs, sparesSessions: false },
-    { type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 600_000 },
-  ])
+  shard.openAt(startMs)
   for (const positions of groups(count)) {
     shard.entry(positions.map((i) => creation(i, startMs + 1_000)))
   }
@@ -45,11 +62,7 @@ export function cycle(count: number): void {
   shard.machine.collectDue(count)
   for (const positions of groups(count)) {
     shard.machine.takeReady(positions.length)
-    const keys = positions.map(keyOf)
-    const token = shard.entry([{ type: 'GrantLeases', sessionId, start: true, keys }])
-    const leases = shard.machine.leasesOf(sessionId)
-    const results = leases.map((lease) => resultOf(lease.number, token))
-    shard.entry([{ type: 'CompleteAttempts', sessionId, results }])
+    shard.complete(positions.map(keyOf))
   }
   if (shard.machine.leaseCount !== 0) throw new Error('a lease is left')
   if (shard.machine.readyCount !== 0) throw new Error('a task was not granted')

@@ -80,7 +80,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 }
 
 /** Files of a state store come and go while one looks. */
-async function bytesIn(directory: string): Promise<number> {
+export async function bytesIn(directory: string): Promise<number> {
   const files = await readdir(directory, { recursive: true, withFileTypes: true })
   return files
     .filter((file) => file.isFile())

@@ -7,7 +7,7 @@ import { payload } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 
 const schedulesDefault = 10_000
-/** So many at least tell how long the others take: the first ones are slow. */
+/** So many at least tell how long the others take, after as many that warm the nodes up. */
 const sampleSchedulesMin = 500
 const samplePart = 0.05
 /** The others may take so much longer than the sample says. */
@@ -30,6 +30,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const prefix = `cron-${options.run}-`
   // The sample never fires.
   const sampleCount = Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
+  await create(lab, { prefix: 'warm-', count: sampleCount, fromMs: 0 })
   const sample = await create(lab, { prefix: 'sample-', count: sampleCount, fromMs: 0 })
   const neededMs = (slack * sample.elapsedMs * count) / sampleCount + quietBeforeMs
   const fromMs = Math.ceil((Date.now() + neededMs) / minuteMs) * minuteMs
@@ -48,7 +49,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await lab.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
-  const ids = { prefix, count, suffixes: runSuffixes(fromMs) }
+  const ids = { prefix, count, suffixes: [fromMs, fromMs + minuteMs].map(runSuffix) }
   const { stats, exactness, faults } = await delivered(lab.sink, ids)
   const { p50, p99, max } = stats.dispatchDelayMs
   return {
@@ -70,10 +71,8 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
 }
 
 /** A run is called after its schedule and its time: `cron-0-7@20271224T180000.000Z`. */
-function runSuffixes(fromMs: number): string[] {
-  return [fromMs, fromMs + minuteMs].map(
-    (atMs) => `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`,
-  )
+export function runSuffix(atMs: number): string {
+  return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
 }
 
 interface Schedules {

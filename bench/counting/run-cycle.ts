@@ -1,0 +1,65 @@
+// The runs of stored schedules on one leader: reading and planning them, and their life in the
+// machine. Nothing is read ahead, so all of a run's work is in here.
+
+import { systemClock } from '#base/clock'
+import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
+import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
+import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { commandFromFields } from '#engine/shard/codec/command-codec'
+import * as records from '#engine/shard/codec/record-codec'
+import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
+import type { CreateTask } from '#machine'
+import { apiCodec } from '#proto'
+import { creation, keyOf } from '../sample-tasks.ts'
+import { Shard, startMs } from './task-cycle.ts'
+
+const dueMs = startMs + 7_200_000
+
+/** Stores `count` schedules with one expression. The result runs each of them once. */
+export function storedSchedules(count: number): () => void {
+  const rows = new Map<string, Uint8Array>()
+  const shard = new Shard((key) => {
+    const row = rows.get(key)
+    return row && records.decodeSchedule(row)
+  })
+  const { machine } = shard
+  shard.entry(Array.from({ length: count }, (_, i) => definitionOf(i)))
+  const { changes } = machine.takeChanges()
+  for (const { type, key, record } of changes) {
+    if (type === 'schedule' && record) rows.set(key, new Uint8Array(records.encodeSchedule(record)))
+  }
+  machine.changesWritten()
+  machine.beginLoad(dueMs + 60_000)
+  machine.addLoaded(changes.flatMap(({ putDue }) => putDue ?? []))
+  machine.endLoad()
+  const driver = new ScheduleDriver({
+    machine: () => machine,
+    clock: systemClock,
+    cache: new ScheduleCache(plainSources),
+    allowsOwedRuns: () => true,
+    warn: (message) => {
+      throw new Error(message)
+    },
+  })
+  return () => {
+    shard.openAt(dueMs)
+    machine.collectDue(count)
+    for (let plan = driver.plan(dueMs); plan.commands.length > 0; plan = driver.plan(dueMs)) {
+      shard.entry(plan.commands.map(commandFromFields))
+      machine.collectDue(count)
+      shard.complete(machine.takeReady(count).map(({ key }) => key))
+    }
+    if (machine.taskCount !== count) throw new Error(`${machine.taskCount} runs of ${count}`)
+  }
+}
+
+function definitionOf(i: number) {
+  const codec = apiCodec('Schedule')
+  const given = { spec: { cron: ['0 * * * *'] }, labels: { customer: String(i) } }
+  const jitter = { maxMs: 0, isRandom: false }
+  const message = codec.decode(codec.encode(given))
+  const spec = encodeSchedule({ message, anchorMs: startMs + i, jitter })
+  const template = (creation(i, 0) as CreateTask).definition
+  const fields = { key: keyOf(i), spec, template, nextNominalMs: dueMs, requestHash: i + 1 }
+  return { ...createPlainSchedule(fields), settledMs: dueMs - 3_600_000 }
+}
