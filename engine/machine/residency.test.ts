@@ -5,7 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Slab } from '#base/slab'
 import type { TaskRecord } from './records.ts'
-import { cacheIfNear } from './residency.ts'
+import { cacheIfActive, cacheIfNear } from './residency.ts'
+import { freshLife, type ScheduleRecord } from './schedule-records.ts'
 import { initialTask, plainDefinition } from './tasks.ts'
 
 const entry = Buffer.alloc(1 << 20, 7)
@@ -49,4 +50,37 @@ test('a task that is far away is not kept', () => {
   const task = taskDueAt(100)
   assert.equal(cacheIfNear(task, { untilMs: 100, slab }), false)
   assert.equal(task.definition.spec, spec)
+})
+
+function holdsEntry(value: unknown): boolean {
+  if (value instanceof Uint8Array) return value.buffer === entry.buffer
+  return typeof value === 'object' && value !== null && Object.values(value).some(holdsEntry)
+}
+
+test('callbacks, responses and schedules let go of their log entry too', () => {
+  const task = taskDueAt(99)
+  const callbacks = [
+    { events: [], includesPayload: false, failures: 2, definition: task.definition },
+  ]
+  const template = { ...task.definition, extra: { ...plainDefinition, callbacks } }
+  Object.assign(task, { definition: template, attempts: [{ response: spec }] })
+  const schedule: ScheduleRecord = {
+    key: 'n/s',
+    number: 1,
+    version: 1,
+    spec,
+    template,
+    paused: false,
+    nextNominalMs: 99,
+    lastNominalMs: 0,
+    firedCount: 0,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    requests: [],
+    life: { ...freshLife, skippedSpec: spec, policy: { ...freshLife.policy, callbacks } },
+  }
+  const before = structuredClone([task, schedule])
+  assert.ok(cacheIfNear(task, { untilMs: 100, slab }) && cacheIfActive(schedule, 100))
+  assert.deepEqual(structuredClone([task, schedule]), before)
+  assert.equal(holdsEntry([task, schedule]), false)
 })

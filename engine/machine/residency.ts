@@ -18,8 +18,8 @@ export function cacheIfNear(
 ): boolean {
   const { definition, attempts, lease, origin, extra } = task
   if (isWaiting(task) ? task.nextAttemptAtMs >= untilMs : lease === undefined) return false
-  // These few hold the bytes of another record.
-  if (extra?.cause !== undefined || origin?.run?.times !== undefined) return false
+  // These few hold the bytes of another record, or of many log entries.
+  if ((extra?.cause ?? extra?.collected ?? origin?.run?.times) !== undefined) return false
   const copy: Copy = (bytes) => slab.copy(bytes)
   // Otherwise a run goes on sharing the bytes of its schedule's template.
   if (retainsMore(definition.spec, definition.spec.length)) {
