@@ -68,6 +68,9 @@ export function notesOf(
         'receiver that is down.',
     )
   }
+  if (parts.some((part) => part.hasBlockedTasks)) {
+    notes.push('Tasks that wait for their children or predecessors count only once those are over.')
+  }
   if (approximateCount > 0) {
     const schedules = approximateCount === 1 ? '1 schedule' : `${approximateCount} schedules`
     notes.push(`The later runs of ${schedules} are estimated from the first ones.`)

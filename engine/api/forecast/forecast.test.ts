@@ -283,3 +283,27 @@ test('FORECAST-3: the event is raised once until it fits, and only if all nodes 
   await limitTo(1)
   assert.equal(told.length, 2)
 })
+
+test('children count at their times, and a task that waits only when its wait is over', async (t) => {
+  const { fixture, forecast, at } = await start(t)
+  const taskAt = (hours: number) => ({ target, scheduleTime: at(hours * hourMs) })
+  const seen = async () => {
+    const { taskCounts, notes } = await forecast()
+    const hours = taskCounts.flatMap((count, minute) => Array<number>(count).fill(minute / 60))
+    return { hours, isNoted: notes.some((note) => note.includes('wait for their children')) }
+  }
+  const { childIds } = await fixture.ask<{ childIds: string[] }>('TaskService/CreateGroup', {
+    task: { ...taskAt(4), taskId: 'parent' },
+    // The deadline is a timer within the forecast, but no task.
+    policy: { toleratedFailures: -1, timeout: toDuration(hourMs) },
+    children: [
+      { name: 'a', task: taskAt(1) },
+      { name: 'b', task: taskAt(2), after: ['a'], runIfFailed: true },
+    ],
+  })
+  assert.deepEqual(await seen(), { hours: [1], isNoted: true })
+  await fixture.ask('TaskService/CancelTask', { taskId: childIds[0] })
+  assert.deepEqual(await seen(), { hours: [2], isNoted: true })
+  await fixture.ask('TaskService/CancelTask', { taskId: childIds[1] })
+  assert.deepEqual(await seen(), { hours: [4], isNoted: false })
+})

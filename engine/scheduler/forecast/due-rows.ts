@@ -79,6 +79,21 @@ export async function membersOf(
   return members
 }
 
+/** Whether a task of these namespaces waits for others. It reads one entry of each at most. */
+export async function hasBlockedTasks(
+  { view, group, pacer }: Reading,
+  namespaces: Iterable<string>,
+): Promise<boolean> {
+  for (const namespace of namespaces) {
+    const range = keys.indexTermRange(group, indexTermOf.blocked(namespace))
+    for await (const rows of scanIndex(view, { ...range, limitRows: 1 })) {
+      if (rows.length > 0) return true
+    }
+    if (pacer.spend(workCosts.taskRecord)) await pacer.rest()
+  }
+  return false
+}
+
 export function queueInRecord({ view, group, pacer }: Reading, key: string): string {
   pacer.spend(workCosts.taskRecord)
   const bytes = view.get(keys.taskKey(group, key))

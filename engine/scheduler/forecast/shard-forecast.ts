@@ -9,7 +9,9 @@ import { idOf, namespaceOf, type RecordChange, siblingKey } from '#machine'
 import type { StateStore } from '#storage'
 import type { LimitView } from '../limits/limit-view.ts'
 import { plainSources, type TimeSources } from '../schedules/schedule-times.ts'
+import { hasBlockedTasks } from './due-rows.ts'
 import { pacerOf } from './pacer.ts'
+import { busyQueues } from './queue-plan.ts'
 import { RunPlan, type RunSource } from './run-plan.ts'
 import { type GroupQuery, groupSchedules } from './schedule-groups.ts'
 import type { QueueSlots, SlotCounts, Span } from './slot-counts.ts'
@@ -51,6 +53,8 @@ export interface ShardForecast extends Throughput {
   readonly taskSlots: readonly QueueSlots[]
   /** The queues in `taskSlots` that were told apart by a sample. Version 0.3.0 sends none. */
   readonly sampledQueues?: readonly string[]
+  /** Some wait for other tasks, and have no time to be counted at. */
+  readonly hasBlockedTasks?: boolean
   readonly runSlots: readonly QueueSlots[]
   readonly sources: readonly RunSource[]
   /** Everything that is due before this is counted. */
@@ -139,6 +143,7 @@ export class ShardForecaster {
     return {
       taskSlots: taskSlots.found,
       sampledQueues: taskSlots.sampledQueues,
+      hasBlockedTasks: query.focus === undefined && (await this.#hasBlockedTasks(query)),
       runSlots: runSlots.found,
       sources: sources.sort((a, b) => b.count - a.count).slice(0, shardForecastLimits.sourcesMax),
       countedUntilMs: isWhole ? Math.min(tasks.countedUntilMs, plannedUntilMs) : 0,
@@ -152,6 +157,13 @@ export class ShardForecaster {
       nodeId: this.#options.nodeId ?? 0,
       hostRates: this.#hostRatesOf(queues),
     }
+  }
+
+  #hasBlockedTasks(query: ForecastQuery): Promise<boolean> {
+    const { replica, store, clock } = this.#options
+    const queues = busyQueues(replica.durable.shard.counts ?? []).map(({ name }) => name)
+    const namespaces = new Set(queues.filter((name) => matches(query, name)).map(namespaceOf))
+    return hasBlockedTasks({ view: store, group: replica.group, pacer: pacerOf(clock) }, namespaces)
   }
 
   #hostRatesOf(queues: readonly QueueThroughput[]): [string, number][] {
