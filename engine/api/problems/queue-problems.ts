@@ -19,11 +19,13 @@ export const ofQueue = ({ namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>
 export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] {
   const { id, dead, deadSample: sample } = queue
   if (dead < criteria.deadLettersMin) return []
+  const how = sample?.isOfWait ? 'by the tasks that it waited for' : `at ${sample?.target}`
   const words = () => ({
     title: `${counted(dead, 'dead letter')} in queue ${id}`,
-    detail:
-      sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed at ${sample.target}.`,
-    remedy: 'Mend the cause, then retry or delete them.',
+    detail: sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed ${how}.`,
+    remedy: sample?.isOfWait
+      ? 'Mend and retry those; "schedctl task explain" names them.'
+      : 'Mend the cause, then retry or delete them.',
     command: `dlq list --queue ${id}`,
     brief: `${dead} dead letter${dead === 1 ? '' : 's'}`,
   })
@@ -36,7 +38,8 @@ export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] 
 
 export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Problem[] {
   const { namespace, id, started, failed, retrying, blockedHost } = queue
-  const sample = retrying > 0 ? queue.retryingSample : queue.deadSample
+  const latest = retrying > 0 ? queue.retryingSample : queue.deadSample
+  const sample = latest?.isOfWait ? undefined : latest
   // An attempt that fails now may have started before this minute.
   const attempts = Math.max(started, failed)
   const isMostlyFailing = failed * 100 >= attempts * criteria.failurePercentMin

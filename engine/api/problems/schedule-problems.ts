@@ -112,13 +112,16 @@ function missedWords(
   }
 }
 
+const culpritOf = ({ isOfWait, target }: FailureSample): string =>
+  isOfWait ? 'The children that it started failed, or took too long.' : `It calls ${target}.`
+
 export function failingSchedules(queue: QueueTotals): Problem[] {
   const named = queue.failing
     .flatMap((group) => group.named)
     .map(({ id, failuresInRow: count, sinceMs, sample }): Problem => {
       const words = () => ({
         title: `the last ${count === 1 ? 'run' : counted(count, 'run')} of schedule ${id} failed`,
-        detail: sample === undefined ? '' : `It calls ${sample.target}.`,
+        detail: sample === undefined ? '' : culpritOf(sample),
         remedy: 'Mend the cause, then retry the run or trigger a new one.',
         command: `schedule occurrences ${id}`,
       })

@@ -8,7 +8,7 @@ import { errorOf, responseOf, targetOf } from '#engine/shard/query/failure-cause
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { entriesBefore, numberCeiling } from '#engine/shard/query/term-entries'
 import { lastFailure } from '#engine/shard/task-view'
-import { namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
+import { hasFailedWaiting, namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 
 export const sampleLimits = {
@@ -24,6 +24,8 @@ export const sampleLimits = {
 export interface FailureSample {
   /** A host, a connection or a handler. */
   readonly target: string
+  /** It failed by the tasks that it waited for, so its target is not at fault. */
+  readonly isOfWait?: true
   readonly error: string
   /** The start of the response, which viewers must not see. */
   readonly response: string
@@ -104,6 +106,7 @@ export function sampleOf(task: TaskRecord): FailureSample | undefined {
   const { wordsMax } = sampleLimits
   return {
     target: targetOf(decodeSpec(task.definition.spec)),
+    ...(hasFailedWaiting(task) && { isOfWait: true }),
     error: error.slice(0, wordsMax),
     response: responseOf(last).slice(0, wordsMax),
     atMs: task.endedAtMs || (last?.endedAtMs ?? 0),

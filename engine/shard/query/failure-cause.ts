@@ -32,8 +32,13 @@ export interface Symptom {
 export function symptomOf(task: TaskRecord, spec: Spec): Symptom | undefined {
   const kind = task.state === 'EXPIRED' ? 'EXPIRED' : failureKindOf(task)
   if (kind === undefined) return undefined
-  const status = kind === 'EXPIRED' ? 0 : (task.attempts.at(-1)?.status ?? 0)
+  const status = kind === 'EXPIRED' ? 0 : lastStatusOf(task)
   return { targetKind: targetKindOf(spec), target: targetOf(spec), kind, status }
+}
+
+/** A task that failed by the children it started has a status, but that of a success. */
+export function lastStatusOf(task: TaskRecord): number {
+  return hasFailedWaiting(task) ? 0 : (task.attempts.at(-1)?.status ?? 0)
 }
 
 export function symptomName({ targetKind, target, kind, status }: Symptom): string {

@@ -17,6 +17,7 @@ import {
   type FailureKind,
   failureKindOf,
   hasCause,
+  lastStatusOf,
   responseOf,
   targetKindOf,
   targetOf,
@@ -112,7 +113,7 @@ function matchesParent({ parentId, parentNumber, stage }: TaskFilter, task: Task
 
 function matchesAttempts(filter: TaskFilter, task: TaskRecord): boolean {
   const { attemptCountMin = 0, failureKinds, statuses } = filter
-  const status = task.attempts.at(-1)?.status ?? 0
+  const status = lastStatusOf(task)
   return (
     task.attemptCount >= attemptCountMin &&
     isAmong(failureKinds, failureKindOf(task)) &&
