@@ -23,6 +23,8 @@ const local: ReadonlySet<string> = new Set([
 /** Without these a command has nothing to do, and says so. */
 const needed: Readonly<Record<string, readonly string[]>> = {
   'task update': ['--priority', '3'],
+  'group create': ['--worker', 'report'],
+  'group add': ['--name', 'a', '--worker', 'charge'],
   'task reschedule': ['--in', '1m'],
   'schedule update': ['--every', '10m'],
   'schedule backfill': ['--from', '2027-01-01T00:00:00Z', '--until', '2027-02-01T00:00:00Z'],

@@ -88,6 +88,8 @@ const remedies: Readonly<Record<string, string>> = {
   TASK_NOT_FAILED: 'create a new task, or start a waiting one with "task run"',
   TASK_NOT_COMPLETED: waitForTask,
   TASK_IN_FLIGHT: waitForTask,
+  GROUP_REFUSED: 'inspect it with "group get" and "task explain"',
+  STALE_LEASE: 'stop working on it: the attempt is over, as "task attempts" shows',
   TASK_DELIVERED: chooseAnotherId,
   SCHEDULE_EXISTS: chooseAnotherId,
   RESOURCE_EXISTS: chooseAnotherId,
@@ -109,6 +111,14 @@ const remedies: Readonly<Record<string, string>> = {
   NODE_TOO_OLD: 'check the version of each node with "schedctl version"',
   UPGRADE_NOT_FINALIZED: 'finish the upgrade with "schedctl cluster finalize"',
   UNIMPLEMENTED: 'the server is older than schedctl or lacks this feature; see "schedctl version"',
+}
+
+/** By the rule that a GROUP_REFUSED names. */
+const groupRemedies: Readonly<Record<string, string>> = {
+  NO_GROUP: 'make one with "group create", or add --lease-token while the task runs',
+  SEALED: 'put them into a new group; give --seal only with the last children',
+  STILL_FAILING: '"dlq redrive --parent ID" retries a group; "task run ID" goes on without it',
+  STILL_NEEDED: 'see what is left with "group get"; "task cancel --parent ID" stops the children',
 }
 
 /** Quotas on what is stored: unlike a rate, they do not clear by themselves in a moment. */
@@ -133,5 +143,6 @@ function remedyOf(error: SchedulerError, endpoints: readonly string[]): string {
       'a node with TLS needs --authority'
     )
   }
-  return remedies[code] ?? "check the node's logs; run it again with -v for details"
+  const ofRule = code === 'GROUP_REFUSED' ? groupRemedies[metadata['rule'] ?? ''] : undefined
+  return ofRule ?? remedies[code] ?? "check the node's logs; run it again with -v for details"
 }

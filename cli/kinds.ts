@@ -113,7 +113,7 @@ export const taskKind: MessageKind = kindOf('Task', {
   columns: [
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
     { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
-    { header: 'DUE', cell: (task, show) => show.time(task.scheduleTime) },
+    { header: 'DUE', cell: (task, show) => waitText(task) || show.time(task.scheduleTime) },
     { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
     { header: 'TARGET', cell: targetOf },
@@ -125,9 +125,66 @@ export const taskKind: MessageKind = kindOf('Task', {
     { header: 'SHARD', wide: true, cell: (task) => text(task.shard) },
     { header: 'LABELS', wide: true, cell: (task) => map(task.labels) },
     { header: 'ERROR', wide: true, cell: (task) => text(task.lastError?.message) },
+    { header: 'PARENT', wide: true, cell: (task) => text(task.parent?.taskId) },
+    { header: 'EVENTS', wide: true, cell: (task) => text(task.eventCount) },
   ],
   details: taskDetails,
 })
+
+/** Among siblings the name says more than the id, which is a hash. */
+export const childKind: MessageKind = {
+  ...taskKind,
+  columns: [
+    { header: 'NAME', cell: (task) => text(object(task['parent'])['name']) },
+    ...taskKind.columns,
+  ],
+}
+
+export const groupKind: MessageKind = {
+  ...taskKind,
+  details: (task: Task, show) => [
+    ['task', text(task.taskId)],
+    ['state', state('TASK_STATE_', task.state, show)],
+    ['reason', enumName('END_REASON_', task.endReason)],
+    ...familyDetails(task, show),
+  ],
+}
+
+const waitOf = ({ awaited, started }: Task) => [awaited, started].find((one) => one?.deadlineTime)
+
+/** Empty unless the task waits for others. It is not due then, whatever its time. */
+export function waitText(task: Task): string {
+  const wait = waitOf(task)
+  if (wait === undefined) return ''
+  const { unfinishedCount, totalCount } = wait
+  return `waits for ${unfinishedCount ? `${unfinishedCount} of ${totalCount}` : 'its seal'}`
+}
+
+function familyDetails(task: Task, show: Show): Details {
+  const { taskId, name, after = [] } = task.parent ?? {}
+  return [
+    ['parent', text(taskId)],
+    ['name', text(name)],
+    ['after', after.map(text).join(', ')],
+    [after.length > 0 ? 'predecessors' : 'children', countsText(task.awaited)],
+    ['has started', countsText(task.started)],
+    ['wait deadline', show.time(waitOf(task)?.deadlineTime)],
+  ]
+}
+
+/** `48 of 50 completed, 2 failed; 5 may fail`. */
+function countsText(group: Message<'GroupProgress'> | undefined): string {
+  if (group === undefined) return ''
+  const { completedCount = 0, totalCount = 0, toleratedFailures = 0, sealed } = group
+  const counts = [
+    `${completedCount} of ${totalCount} completed`,
+    group.failedCount && `${group.failedCount} failed`,
+    group.cancelledCount && `${group.cancelledCount} cancelled or expired`,
+    group.unfinishedCount && `${group.unfinishedCount} unfinished`,
+  ].filter(Boolean)
+  const tolerated = toleratedFailures < 0 ? 'all' : toleratedFailures || 'none'
+  return `${counts.join(', ')}; ${tolerated} may fail${sealed ? '' : '; not sealed'}`
+}
 
 function taskDetails(task: Task, show: Show): Details {
   const retry = task.retryPolicy ?? {}
@@ -138,7 +195,8 @@ function taskDetails(task: Task, show: Show): Details {
     ['namespace', text(task.namespace)],
     ['state', state('TASK_STATE_', task.state, show)],
     ['reason', enumName('END_REASON_', task.endReason)],
-    ['due', show.time(task.scheduleTime)],
+    ...familyDetails(task, show),
+    [waitOf(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
     ['next attempt', show.time(task.nextAttemptTime)],
     ['ended', show.time(task.endTime)],
     ['schedule', text(task.scheduleId)],
@@ -151,6 +209,7 @@ function taskDetails(task: Task, show: Show): Details {
     ['dedupe key', text(task.dedupe?.key)],
     ['jitter', duration(task.jitter?.max)],
     ['callbacks', (task.callbacks ?? []).map(targetOf).join(', ')],
+    ['events', text(task.eventCount)],
     ['payload', payloadOf(task)],
     ['labels', map(task.labels)],
     ['metadata', map(task.metadata)],

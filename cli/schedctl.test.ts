@@ -229,6 +229,7 @@ describe('writes', () => {
       window: { seconds: '3600', nanos: 0 },
       onConflict: 'DEDUPE_CONFLICT_RETURN_EXISTING',
       maxWait: null,
+      maxCount: 0,
     })
     assert.deepEqual(sent.jitter, {
       max: { seconds: '30', nanos: 0 },

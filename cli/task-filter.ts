@@ -13,6 +13,7 @@ export const taskFilterOptions = {
   '--queue <queues>': 'filter by queues, comma-separated',
   ...flags.selector,
   '--schedule <id>': 'only occurrences of this schedule',
+  '--parent <id>': 'only children of this task',
   '--prefix <text>': 'filter by id prefix',
   '--source <sources>': 'filter by origin: api,schedule,backfill,…',
   '--target <host>': 'filter by webhook host with its port, connection or handler',
@@ -45,6 +46,7 @@ export async function taskFilterOf(
       queues: options.queue === undefined ? undefined : listOf(options.queue, '--queue'),
       labelSelector: options.selector,
       scheduleId: options.schedule,
+      parentId: options.parent,
       taskIdPrefix: options.prefix,
       triggerSources: namesOf(options.source, '--source', triggerSources),
       target: options.target,
@@ -78,6 +80,7 @@ export const failureKinds: readonly FailureKind[] = [
   'LEASE_LOST',
   'CONFIGURATION',
   'TARGET_DISABLED',
+  'DEPENDENCY',
 ]
 
 export const triggerSources: readonly TriggerSource[] = [

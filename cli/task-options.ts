@@ -15,11 +15,21 @@ import { payloadOf, snakeCase } from './values.ts'
 const fields = offeredFields('Task')
 const fieldOptions = tableOptions(fields)
 
-export const taskOptions = {
-  ...tableOptions(fields.filter(({ isImmutable }) => !isImmutable)),
+const otherOptions = {
   '--on-success <url>': 'webhook, or worker:HANDLER, to notify when the task is COMPLETED',
   '--on-failure <url>': 'the same when it is FAILED, EXPIRED or SKIPPED',
   ...flags.due,
+}
+
+export const taskOptions = {
+  ...tableOptions(fields.filter(({ isImmutable }) => !isImmutable)),
+  ...otherOptions,
+}
+
+/** For a new group or child. */
+export const memberOptions = {
+  ...tableOptions(fields.filter(({ path }) => !/^(dedupe|orderingKey)/.test(path))),
+  ...otherOptions,
 }
 
 export const newTaskOptions = tableOptions(fields.filter(({ isImmutable }) => isImmutable))

@@ -1,5 +1,5 @@
-// The demo of `schedctl dev --demo`: a receiver, a worker, a broker if available, some tasks and a
-// schedule. Every line that it prints is a real delivery by the cluster.
+// The demo of `schedctl dev --demo`: a receiver, a worker, a broker if available, some tasks, a
+// group and a schedule. Every line that it prints is a real delivery by the cluster.
 
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { extname } from 'node:path'
@@ -52,6 +52,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
   started.defer(() => broker?.stop())
   const existed = await createSchedule(client, url)
   await createTasks(client, { url, broker })
+  const groupId = await createGroup(client, url)
   say('')
   say(`a receiver listens on ${url}, and a worker waits for tasks`)
   say(
@@ -60,13 +61,14 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
       : `a Redis listens on 127.0.0.1:${broker.port}, for tasks that end as messages`,
   )
   say(`registered ${taskCount} tasks, the first due in ${taskGapMs / 1_000} s`)
+  say(`the task ${groupId} runs when its three children are over`)
   say(
     existed
       ? `the schedule "${scheduleId}" from an earlier run continues`
       : `created the schedule "${scheduleId}"`,
   )
   say('')
-  for (const step of nextSteps(url, options)) say(step)
+  for (const step of nextSteps(url, groupId, options)) say(step)
 }
 
 async function createTasks(
@@ -91,6 +93,23 @@ async function createTasks(
   if (failed?.error !== undefined) throw failed.error
 }
 
+/** Returns its id, which is short enough for those of its children to fit their column. */
+async function createGroup(client: SchedulerClient, url: string): Promise<string> {
+  const taskId = `all-${Math.floor(Date.now() / 1_000)
+    .toString(36)
+    .slice(-5)}`
+  const target = { worker: { handler: 'demo' } }
+  await client.call('CreateGroup', {
+    task: { taskId, target: { webhook: { url } } },
+    children: [
+      { name: 'orders', task: { target, delay: { seconds: 7 } } },
+      { name: 'refunds', task: { target, delay: { seconds: 21 } } },
+      { name: 'balance', task: { target }, after: ['orders', 'refunds'] },
+    ],
+  })
+  return taskId
+}
+
 /** Returns whether the schedule already existed. */
 async function createSchedule(client: SchedulerClient, url: string): Promise<boolean> {
   try {
@@ -106,7 +125,11 @@ async function createSchedule(client: SchedulerClient, url: string): Promise<boo
   }
 }
 
-function nextSteps(url: string, { pid, endpoints, dashboard }: DemoOptions): string[] {
+function nextSteps(
+  url: string,
+  groupId: string,
+  { pid, endpoints, dashboard }: DemoOptions,
+): string[] {
   const [endpoint = ''] = endpoints
   const schedctl = schedctlCommand()
   return [
@@ -116,6 +139,7 @@ function nextSteps(url: string, { pid, endpoints, dashboard }: DemoOptions): str
     `  ${schedctl} task create --url ${url} --in 10s --id mine`,
     `  ${schedctl} task get mine`,
     `  ${schedctl} task list`,
+    `  ${schedctl} group get ${groupId}`,
     `  ${schedctl} schedule get ${scheduleId}`,
     `  kill -9 ${pid ?? '<pid of node 1>'}        # a node dies: tasks go on firing`,
   ]

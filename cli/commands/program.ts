@@ -24,6 +24,7 @@ import { deadLetterCommands } from './dead-letter.ts'
 import { registerDev } from './dev.ts'
 import { eventCommands } from './events.ts'
 import { forecastCommand } from './forecast.ts'
+import { groupCommands } from './group.ts'
 import { historyCommand } from './history.ts'
 import { importCommands } from './import.ts'
 import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
@@ -59,6 +60,7 @@ const commands: readonly Registration[] = [
     ...taskReadCommands,
     taskLogsCommand,
   ]),
+  group({ usage: 'group', summary: 'run a task when its children are over' }, groupCommands),
   group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
     ...scheduleCommands,
     ...scheduleControlCommands,

@@ -47,6 +47,13 @@ export const taskBulkCommands = [
         const outcome = hadEnded ? `had already ended: ${state}` : 'cancelled'
         await done(taskKind, response.task, `task/${taskId} ${outcome}`)
         noteInFlight(out, response, 'continues until it is aborted')
+        const { parent, awaited, started } = response.task ?? {}
+        const hasChildren = started || (awaited && !parent?.after.length)
+        if (!hasChildren) continue
+        if (!hadEnded) out.note('its unfinished children are cancelled too')
+        else if (started?.unfinishedCount || awaited?.unfinishedCount) {
+          out.note(`its children go on; "task cancel --parent ${taskId}" stops them`)
+        }
       }
     },
   }),
@@ -55,6 +62,8 @@ export const taskBulkCommands = [
     summary: 'make waiting tasks due now',
     options: idOrFilterOptions,
     examples: ['task run order-1', 'task run -l team=a --rate 50 --wait'],
+    notes:
+      'With its id, a task that waits for others goes on without them. A filter leaves it out.',
     async run(session, options, ids) {
       const { call, write, done, namespace } = session
       if (isByFilter(ids, options, selection)) {
@@ -64,7 +73,9 @@ export const taskBulkCommands = [
       if (options.dryRun) return await preview(session, ids, 'made due now', waitingStates)
       for (const taskId of ids) {
         const { task } = await write('RunTask', { namespace, taskId, etag: options.etag ?? '' })
-        await done(taskKind, task, `task/${taskId} is due now`)
+        const isOver = task?.started && task.state === 'TASK_STATE_COMPLETED'
+        const outcome = isOver ? 'completed without its children' : 'is due now'
+        await done(taskKind, task, `task/${taskId} ${outcome}`)
       }
     },
   }),
@@ -134,7 +145,8 @@ async function preview(
   for (const taskId of ids) {
     const { task } = await call('GetTask', { namespace, taskId })
     const state = enumName('TASK_STATE_', task?.state)
-    const would = states.includes(state) ? 'would' : 'would not'
+    const isForced = states === waitingStates && task?.lastError?.kind === 'FAILURE_KIND_DEPENDENCY'
+    const would = states.includes(state) || isForced ? 'would' : 'would not'
     await done(taskKind, task, `task/${taskId}, ${state}, ${would} be ${verb} (dry run)`)
   }
 }

@@ -7,6 +7,7 @@ import { failureGroupKind } from '../failure-kinds.ts'
 import { flags } from '../flags.ts'
 import {
   attemptKind,
+  childKind,
   countKind,
   enumName,
   explanationKind,
@@ -43,7 +44,8 @@ export const taskReadCommands = [
     options: {
       ...taskFilterOptions,
       ...flags.limit('500'),
-      '--order <order>': 'newest: the last created first; next: waiting tasks, the next due first',
+      '--order <order>':
+        'newest: the last created first; next: those with a next attempt, by its time',
       '--full': 'include payloads, headers, metadata and results',
     },
     examples: [
@@ -55,7 +57,8 @@ export const taskReadCommands = [
       const view = options.full ? 'VIEW_FULL' : 'VIEW_BASIC'
       const order = nameOf(options.order, '--order', ['NEWEST', 'NEXT'] as const)
       const orderBy = order === undefined ? '' : orders[order]
-      await list(taskKind, 'ListTasks', 'tasks', { namespace, filter, view, orderBy })
+      const kind = options.parent === undefined ? taskKind : childKind
+      await list(kind, 'ListTasks', 'tasks', { namespace, filter, view, orderBy })
     },
   }),
   command({

@@ -5,7 +5,7 @@ import { command, mayBeEmpty, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { needsOption } from '../field-options.ts'
 import { assertChanges, dueOf, dueTimestampOf, flags } from '../flags.ts'
-import { taskKind } from '../kinds.ts'
+import { taskKind, waitText } from '../kinds.ts'
 import { newIdsOf } from '../new-id.ts'
 import { jsonOf, Output } from '../output.ts'
 import type { Session } from '../session.ts'
@@ -15,7 +15,7 @@ import { inputBytes, payloadOf } from '../values.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 
-const fileOptions = {
+export const fileOptions = {
   '-f, --file <file>':
     'a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
   '--payload-columns <names>': 'columns for the JSON payload: id,total:number,paid:boolean',
@@ -46,8 +46,7 @@ export const taskCommands = [
         const { createTasks } = await import('../task-file/create-tasks.ts')
         return await createTasks(session, options.file, options)
       }
-      if (options.payloadColumns) throw needsOption('--payload-columns', '--file', 'tasks.csv')
-      if (options.otherColumns) throw needsOption('--other-columns', '--file', 'tasks.csv')
+      assertNoColumns(options)
       assertTarget('a task', options)
       const { task } = await taskOf(options, { isNew: true })
       const { requestId, id } = await newIdsOf(options.requestId)
@@ -67,7 +66,10 @@ export const taskCommands = [
         const cause = dedupe === undefined ? 'from an earlier request' : 'with this dedupe key'
         const replaces = /_(?:REPLACE|DEBOUNCE)$/.test(String(dedupe?.onConflict))
         const found = `already exists ${cause}${replaces ? ' and has the new definition' : ''}`
-        const outcome = response.existing ? found : 'created'
+        const eventCount = response.task?.eventCount ?? 0
+        const joined = `has ${eventCount} event${eventCount === 1 ? '' : 's'}`
+        const isEvent = dedupe?.onConflict === 'DEDUPE_CONFLICT_COLLECT' && eventCount > 0
+        const outcome = response.existing ? (isEvent ? joined : found) : 'created'
         await reportDue(out, response.task, `${name} ${outcome}`)
       }
     },
@@ -128,9 +130,15 @@ export const taskCommands = [
   }),
 ]
 
+export function assertNoColumns(options: Options<typeof fileOptions>): void {
+  if (options.payloadColumns) throw needsOption('--payload-columns', '--file', 'tasks.csv')
+  if (options.otherColumns) throw needsOption('--other-columns', '--file', 'tasks.csv')
+}
+
 async function reportDue(out: Output, task: object | null, summary: string): Promise<void> {
   const json = await jsonOf('Task', task)
-  await out.done(taskKind, json, `${summary}, due ${out.show.time(json['scheduleTime'])}`)
+  const due = waitText(json) || `due ${out.show.time(json['scheduleTime'])}`
+  await out.done(taskKind, json, `${summary}, ${due}`)
 }
 
 export function noteInFlight(

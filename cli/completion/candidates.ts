@@ -83,6 +83,7 @@ const kindsOfOptions: Readonly<Record<string, LiveKind | 'context'>> = {
   '<secret>': 'secret',
   '--node <id>': 'node',
   '--task <id>': 'task',
+  '--parent <id>': 'task',
   '--schedule <id>': 'schedule',
   '--calendar <id[=mode]>': 'calendar',
   '--credential <name>': 'credential',
@@ -117,6 +118,7 @@ async function operandsOf(cursor: Cursor, operand: Argument): Promise<readonly C
   const verb = cursor.path.at(-1) ?? ''
   if (group === 'context') return await contexts()
   const isId = ['id', 'ids', 'queue'].includes(operand.name()) && verb !== 'create'
+  if (isId && group === 'group') return await operandsOf({ ...cursor, path: ['task'] }, operand)
   if (!isId || !isLiveKind(group)) return []
   const states = (statesOfCommands[verb] ?? []).map((state) => `TASK_STATE_${state}` as const)
   const found = await lookUp(cursor, group, states)

@@ -80,6 +80,12 @@ async function runTask(
     TASK_ATTEMPT: String(context.attemptNumber),
     TASK_LAST_ATTEMPT: context.lastAttempt ? '1' : '0',
     TASK_IDEMPOTENCY_KEY: context.idempotencyKey,
+    TASK_NAMESPACE: task.namespace,
+    TASK_LEASE_TOKEN: String(context.fencingToken),
+    TASK_AWAITED_COMPLETED: task.awaited?.completedCount.toString(),
+    TASK_AWAITED_FAILED: task.awaited?.failedCount.toString(),
+    TASK_AWAITED_CANCELLED: task.awaited?.cancelledCount.toString(),
+    TASK_AWAITED_UNFINISHED: task.awaited?.unfinishedCount.toString(),
   }
   let unreported: string | undefined
   const onOutput = (output: string): void => {

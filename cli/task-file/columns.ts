@@ -26,6 +26,8 @@ export type Column =
   | { readonly type: 'payload'; readonly name: string; readonly as: ValueType }
   /** An object of JSON whose members are fields, such as `retryPolicy`. */
   | { readonly type: 'group' }
+  /** The command reads it itself. */
+  | { readonly type: 'own'; readonly option: string }
   | { readonly type: 'ignored' }
 
 export interface ColumnOptions {
@@ -34,7 +36,7 @@ export interface ColumnOptions {
 }
 
 /** `Max Attempts`, `max_attempts` and `--max-attempts` are one name. */
-const plain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
+export const plain = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
 
 /** `target.webhook.url` is also `webhook.url`. */
 const spellings = (path: string): string[] => [path, path.replace(/^target\./, '')].map(plain)
@@ -97,10 +99,15 @@ export class Columns {
   private readonly named: ReadonlyMap<string, Column & { readonly type: 'payload' }>
   private readonly others: 'payload' | 'ignore' | undefined
   private readonly known = new Map<string, Column>()
+  private readonly ownNames: readonly string[]
   private readonly onNew: (text: string) => void
 
   /** `onNew` is told the meaning of each column when it is first seen. */
-  constructor({ payloadColumns, otherColumns }: ColumnOptions, onNew: (text: string) => void) {
+  constructor(
+    { payloadColumns, otherColumns }: ColumnOptions,
+    ownNames: readonly string[],
+    onNew: (text: string) => void,
+  ) {
     const items = payloadColumns === undefined ? [] : listOf(payloadColumns, '--payload-columns')
     this.named = new Map(
       items.map((item) => {
@@ -110,6 +117,7 @@ export class Columns {
       }),
     )
     this.others = nameOf(otherColumns, '--other-columns', ['payload', 'ignore'])
+    this.ownNames = ownNames
     this.onNew = onNew
   }
 
@@ -120,7 +128,7 @@ export class Columns {
     const column = this.known.get(name) ?? this.find(name)
     if (this.known.has(name) || this.known.size >= rememberedMax) return column
     this.known.set(name, column)
-    const meaning = column.type === 'option' ? column.option : column.type
+    const meaning = 'option' in column ? column.option : column.type
     this.onNew(`column ${JSON.stringify(name)}: ${meaning}`)
     return column
   }
@@ -142,6 +150,8 @@ export class Columns {
   private find(name: string): Column {
     const found = this.named.get(plain(name)) ?? byName.get(plain(name))
     if (found !== undefined) return found
+    const own = this.ownNames.find((one) => plain(one) === plain(name))
+    if (own !== undefined) return { type: 'own', option: `--${own}` }
     const [, prefix = '', entry = ''] = /^([^.:]+)[.:]\s*(.+)$/.exec(name) ?? []
     const map = byName.get(plain(prefix))
     if (map?.shape === 'map') return { ...map, entry }

@@ -1,4 +1,4 @@
-// `schedctl task create --file`: runs through a file, names the refused rows and counts the others.
+// The option `--file`: runs through a file of tasks, names the refused rows and counts the others.
 
 import { createReadStream, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
@@ -9,12 +9,24 @@ import { reportFailure, type Session } from '../session.ts'
 import { assertTarget } from '../task-options.ts'
 import { type ColumnOptions, Columns } from './columns.ts'
 import { DefaultError, type Defaults, defaultsOf, type RowTask, rowTaskOf } from './row-task.ts'
-import { readRows, type Row } from './rows.ts'
-import { Sender } from './send.ts'
+import { type Cells, readRows, type Row } from './rows.ts'
+import { type Outcome, Sender } from './send.ts'
 
 export interface FileOptions extends ColumnOptions {
   readonly id?: string
   readonly data?: string
+}
+
+/** What the rows become, and how they are sent. */
+interface Destination<Item> {
+  /** Columns that are no part of a task. */
+  readonly ownColumns: readonly string[]
+  readonly existedNote: readonly string[]
+  readonly checkHeader?: (names: readonly string[]) => void
+  /** A UsageError refuses the row. */
+  readonly itemOf: (task: RowTask, cells: Cells) => Item
+  /** Settles at least the first item. */
+  readonly sendSome: (items: readonly Item[]) => Promise<Outcome[]>
 }
 
 export async function createTasks(
@@ -22,21 +34,48 @@ export async function createTasks(
   file: string,
   options: FileOptions,
 ): Promise<void> {
+  const sender = new Sender(session)
+  await sendFile<RowTask>(session, file, options, {
+    ownColumns: [],
+    existedNote: [
+      'existed: the row equals one of this file or an earlier run, or has the id or the',
+      'dedupe key of a task; to create equal rows again, add a new --request-id',
+    ],
+    itemOf: (task) => task,
+    sendSome: (tasks) => sender.sendSome(tasks),
+  })
+}
+
+/** True: all rows are in the cluster. A file without even a header is taken for a failed export. */
+export async function sendFile<Item>(
+  session: Session,
+  file: string,
+  options: FileOptions,
+  to: Destination<Item>,
+): Promise<boolean> {
   assertFits(file, options)
   const tally = new Tally(session)
-  const columns = new Columns(options, (text) => tally.note(text))
+  const columns = new Columns(options, to.ownColumns, (text) => tally.note(text))
   const defaults = await defaultsOf({ ...options })
-  const sender = new Sender(session)
-  const onHeader = (names: readonly string[]): void => checkHeader(names, columns, defaults)
+  let hasHeader = false
+  const onHeader = (names: readonly string[]): void => {
+    hasHeader = true
+    to.checkHeader?.(names)
+    checkHeader(names, columns, defaults)
+  }
+  const read = async (cells: Cells): Promise<Item> =>
+    to.itemOf(await rowTaskOf(cells, columns, defaults), cells)
   let failure: Failure | undefined
   try {
     for await (const rows of readRows(bytesOf(file, session.signal, tally), onHeader)) {
-      await sendAll(await tasksOf(rows, columns, defaults, tally), sender, tally)
+      await sendAll(await tasksOf(rows, read, tally), to, tally)
     }
   } catch (error) {
     failure = stopOf(error, session)
   }
-  await tally.finish(failure)
+  await tally.finish(failure, to.existedNote)
+  const { created, existing, refused } = tally.counts
+  return failure === undefined && refused === 0 && (hasHeader || created + existing > 0)
 }
 
 function assertFits(file: string, { id, data, payloadColumns, otherColumns }: FileOptions): void {
@@ -76,19 +115,18 @@ function checkHeader(names: readonly string[], columns: Columns, defaults: Defau
   assertTarget('a task', { ...defaults.values, ...Object.fromEntries(keys) })
 }
 
-type LineTask = RowTask & { readonly line: number }
+type OnLine<Item> = Item & { readonly line: number }
 
-async function tasksOf(
+async function tasksOf<Item>(
   rows: readonly Row[],
-  columns: Columns,
-  defaults: Defaults,
+  read: (cells: Cells) => Promise<Item>,
   tally: Tally,
-): Promise<LineTask[]> {
-  const tasks: LineTask[] = []
+): Promise<OnLine<Item>[]> {
+  const tasks: OnLine<Item>[] = []
   for (const row of rows) {
     try {
       if ('fault' in row) tally.refuse(row.line, row.fault)
-      else tasks.push({ ...(await rowTaskOf(row.cells, columns, defaults)), line: row.line })
+      else tasks.push({ ...(await read(row.cells)), line: row.line })
     } catch (error) {
       if (!(error instanceof UsageError) || error instanceof DefaultError) throw error
       tally.refuse(row.line, `${error.message}; ${error.remedy}`)
@@ -97,9 +135,13 @@ async function tasksOf(
   return tasks
 }
 
-async function sendAll(tasks: LineTask[], sender: Sender, tally: Tally): Promise<void> {
+async function sendAll<Item>(
+  tasks: OnLine<Item>[],
+  to: Destination<Item>,
+  tally: Tally,
+): Promise<void> {
   while (tasks.length > 0) {
-    const outcomes = await sender.sendSome(tasks)
+    const outcomes = await to.sendSome(tasks)
     const sent = tasks.splice(0, outcomes.length)
     for (const [at, outcome] of outcomes.entries()) {
       if (typeof outcome === 'string') tally.counts[outcome] += 1
@@ -116,7 +158,7 @@ const remedies: Readonly<Record<string, string>> = {
 
 function faultOf(error: SchedulerError): string {
   const faults = error.violations.map(
-    ({ field, description }) => `${field.replace(/^(task|tasks\[\d+\])\./, '')}: ${description}`,
+    ({ field, description }) => `${field.replace(/^(\w+\[\d+\]\.)?(task\.)?/, '')}: ${description}`,
   )
   if (faults.length > 0) return faults.join('; ')
   return `${error.message}; ${remedies[error.code] ?? failureOf(error, []).remedy}`
@@ -158,16 +200,13 @@ class Tally {
     this.replaceLine(share + this.summary())
   }
 
-  async finish(failure: Failure | undefined): Promise<void> {
+  async finish(failure: Failure | undefined, existedNote: readonly string[]): Promise<void> {
     const { created, existing, refused } = this.counts
     const { out, given } = this.session
     this.replaceLine('')
     // Often the export that should have written it has failed.
     if (!failure && created + existing + refused === 0) this.note('warning: the file has no rows')
-    if (existing > 0) {
-      this.note('existed: the row equals one of this file or an earlier run, or has the id or the')
-      this.note('dedupe key of a task; to create equal rows again, add a new --request-id')
-    }
+    if (existing > 0) for (const line of existedNote) this.note(line)
     if (failure === undefined || created + existing + refused > 0) {
       const counts = { createdCount: created, existingCount: existing, refusedCount: refused }
       const isPrinted = await out.document({ ...counts, dryRun: given.dryRun === true })

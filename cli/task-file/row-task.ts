@@ -157,10 +157,10 @@ function readCells(cells: Cells, columns: Columns, read: Read): void {
   }
 }
 
-const isBlank = (value: unknown): boolean =>
+export const isBlank = (value: unknown): boolean =>
   value === null || (typeof value === 'string' && value.trim() === '')
 
-const twice = (one: string, other: string): UsageError =>
+export const twice = (one: string, other: string): UsageError =>
   new UsageError(`"${one}" and "${other}" are the same field`, 'it has one value', 'drop one')
 
 function readOption(
@@ -192,13 +192,13 @@ function itemsOf(name: string, { key, shape, entry }: OptionColumn, value: unkno
   return key === 'label' ? texts.flatMap((text) => text.split(/\s*,\s*(?=[^,=]+=)/)) : texts
 }
 
-function textOf(name: string, value: unknown): string {
+export function textOf(name: string, value: unknown): string {
   if (isRawJSON(value)) return value.rawJSON
   if (typeof value === 'string' || typeof value === 'boolean') return String(value).trim()
   throw wrong(name, value, 'a text', 'write it as the value of its option, in quotes')
 }
 
-function booleanOf(name: string, value: unknown): boolean {
+export function booleanOf(name: string, value: unknown): boolean {
   const text = textOf(name, value)
   if (/^(true|yes|1|false|no|0)$/i.test(text)) return /^[ty1]/i.test(text)
   throw wrong(name, value, 'true or false', 'write true or false')

@@ -92,7 +92,7 @@ test('other formats and endless rows are refused by name', async () => {
 test('TASKFILE-1: only a row that replaces has another request id in each run', async () => {
   const idOf = async (options: Record<string, string>) => {
     const base = await defaultsOf({ url: 'https://example.com/', ...options })
-    return (await rowTaskOf([['id', 'a']], new Columns({}, () => {}), base)).requestId
+    return (await rowTaskOf([['id', 'a']], new Columns({}, [], () => {}), base)).requestId
   }
   const isStable = async (options = {}) => (await idOf(options)) === (await idOf(options))
   assert.equal(await isStable(), true)

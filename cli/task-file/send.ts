@@ -23,6 +23,16 @@ const refusals =
 const isRefusal = (error: unknown): error is SchedulerError =>
   error instanceof SchedulerError && refusals.test(error.code)
 
+export function firstBatch<Item extends { readonly roughBytes: number }>(
+  all: readonly Item[],
+  countMax = batchCountMax,
+): Item[] {
+  let bytes = 0
+  return all
+    .slice(0, countMax)
+    .filter(({ roughBytes }, at) => (bytes += roughBytes) <= batchBytesMax || at === 0)
+}
+
 export class Sender {
   private readonly session: Session
   private countMax: number
@@ -37,10 +47,7 @@ export class Sender {
    * the file for tasks with an ordering key.
    */
   async sendSome(all: readonly RowTask[]): Promise<Outcome[]> {
-    let bytes = 0
-    const tasks = all
-      .slice(0, this.countMax)
-      .filter(({ roughBytes }, at) => (bytes += roughBytes) <= batchBytesMax || at === 0)
+    const tasks = firstBatch(all, this.countMax)
     if (this.session.given.dryRun) return await Promise.all(tasks.map((one) => this.check(one)))
     try {
       return await this.create(tasks)

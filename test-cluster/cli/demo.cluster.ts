@@ -57,6 +57,7 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
     })
   await arrivesBy('webhook')
   await arrivesBy('worker')
+  assert.match(said, /schedctl group get all-\w+\n/)
   assert.equal(said.match(/^ {2}node \d .* pid \d+$/gm)?.length, 3, said)
   await t.test('a task arrives by Redis', async (t) => {
     if ((await orSkip(t, redis)) !== undefined) await arrivesBy('Redis')

@@ -1,0 +1,98 @@
+// `schedctl group add --file`: each row is a child, whose name makes a rerun harmless.
+//   TASKFILE-2. The group is sealed only if every row of the file is in it. Otherwise its parent
+//       would report on a part of the work as if it were all.
+
+import { type RequestOf, SchedulerError } from '#sdk'
+import { exitCodes } from '../exit-codes.ts'
+import { UsageError } from '../failure.ts'
+import type { Session } from '../session.ts'
+import { listOf } from '../values.ts'
+import { plain } from './columns.ts'
+import { type FileOptions, sendFile } from './create-tasks.ts'
+import { booleanOf, isBlank, type RowTask, textOf, twice } from './row-task.ts'
+import type { Cells } from './rows.ts'
+import { firstBatch, type Outcome } from './send.ts'
+
+type Request = RequestOf<'AddChildren'>
+type Child = NonNullable<Request['children']>[number]
+
+/** What the command line says beside the children's tasks. */
+export interface Addition {
+  readonly parent: Pick<Request, 'taskId' | 'leaseToken' | 'policy'>
+  /** The defaults of a row. */
+  readonly child: Child
+  readonly seal: boolean
+}
+
+interface RowChild {
+  readonly child: Child
+  readonly roughBytes: number
+}
+
+const ownColumns = ['name', 'after', 'run-if-failed']
+
+export async function addFromFile(
+  session: Session,
+  file: string,
+  options: FileOptions,
+  { parent, child, seal }: Addition,
+): Promise<void> {
+  const { call, out, namespace } = session
+  const request = { ...parent, namespace }
+  const isWhole = await sendFile<RowChild>(session, file, options, {
+    ownColumns,
+    existedNote: ['existed: the group has a child with that name, which stays as it is'],
+    checkHeader(names) {
+      if (!names.map(plain).includes('name')) throw nameless('there is no column "name"')
+    },
+    itemOf: (task, cells) => childOf(task, cells, child),
+    sendSome: (rows) => add(session, request, firstBatch(rows)),
+  })
+  if (!seal) return
+  if (isWhole) {
+    await call('AddChildren', { ...request, seal })
+    return out.note(`task/${parent.taskId} sealed`)
+  }
+  out.note('not sealed by this run: repeat it with the whole file, or use "group seal"')
+  process.exitCode ||= exitCodes.failed
+}
+
+const nameless = (what: string): UsageError =>
+  new UsageError(what, "a child's id follows from its name", 'name each after what it works on')
+
+function childOf({ task, roughBytes }: RowTask, cells: Cells, defaults: Child): RowChild {
+  const [name, after, runIfFailed] = ownColumns.map((own) => {
+    const [one, other] = cells.filter(([at, value]) => plain(at) === plain(own) && !isBlank(value))
+    if (one && other) throw twice(one[0], other[0])
+    return one?.[1]
+  })
+  if (name === undefined) throw nameless('it has no name')
+  const link = { ...defaults, name: textOf('name', name) }
+  if (Array.isArray(after)) link.after = after.map((one) => textOf('after', one))
+  else if (after !== undefined) link.after = listOf(textOf('after', after), 'after')
+  if (runIfFailed !== undefined) link.runIfFailed = booleanOf('run-if-failed', runIfFailed)
+  else if (link.after?.length === 0) link.runIfFailed = false
+  const linkBytes = Buffer.byteLength(JSON.stringify(link))
+  return { child: { ...link, task }, roughBytes: roughBytes + linkBytes }
+}
+
+/** A call adds all or none, so one that is refused is halved. The order stays, for `after`. */
+async function add(session: Session, to: Request, rows: readonly RowChild[]): Promise<Outcome[]> {
+  try {
+    const children = rows.map(({ child }) => child)
+    const { addedCount } = await session.call('AddChildren', { ...to, children })
+    // Only their numbers are known, and shown.
+    return rows.map((_, at) => (at < addedCount ? 'created' : 'existing'))
+  } catch (error) {
+    if (!isFaultOfRows(error)) throw error
+    if (rows.length === 1) return [error]
+    const half = rows.length >> 1
+    const first = await add(session, to, rows.slice(0, half))
+    return [...first, ...(await add(session, to, rows.slice(half)))]
+  }
+}
+
+function isFaultOfRows(error: unknown): error is SchedulerError {
+  if (!(error instanceof SchedulerError) || error.violations.length === 0) return false
+  return error.violations.every(({ field }) => field.startsWith('children['))
+}
