@@ -38,26 +38,33 @@ const requestsPerPollMax = 11
 /** Maps a page token to the URL of the page before it. */
 const cameFrom = new Map<string, string>()
 
+/** A list whose length is known is not searched for more once all of it is found. */
+type Source = string | { readonly at: string; readonly totalCount: number }
+
 export function usePages<Name extends keyof MessageOutputs, Item>(
   route: Route,
-  at: string,
+  source: Source,
   filter: Query,
   itemsOf: (page: Message<Name>) => readonly Item[] | undefined,
 ): Paged<Item> {
   const { query } = route
+  const { at, totalCount } =
+    typeof source === 'string' ? { at: source, totalCount: Infinity } : source
   const size = sizes.find(({ rowCount }) => String(rowCount) === query['rows']) ?? sizes[0]
-  const key = JSON.stringify([at, route.namespace, query])
+  const key = JSON.stringify([at, route.namespace, route.id, query])
   const { value, error, reload } = useLive(key, size.everyMs, async (signal) => {
     const items: Item[] = []
     let next = query['page'] ?? ''
     for (let i = 0; i < requestsPerPollMax; i += 1) {
-      const pageSize = String(Math.min(requestRowsMax, size.rowCount - items.length))
+      const leftCount = Math.min(totalCount, size.rowCount) - items.length
+      if (leftCount <= 0) break
+      const pageSize = String(Math.min(requestRowsMax, leftCount))
       const page = await get<Name>(at, { ...filter, pageSize, pageToken: next }, signal)
       items.push(...(itemsOf(page) ?? []))
       next = (page as Page).nextPageToken ?? ''
-      if (next === '' || items.length >= size.rowCount) break
+      if (next === '') break
     }
-    return { items, next }
+    return { items, next: items.length < totalCount ? next : '' }
   })
   const { items, next = '' } = value ?? {}
   const isOnlyPage = (query['page'] ?? '') === '' && next === ''
@@ -65,12 +72,12 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
 }
 
 function pagerOf(route: Route, rowCount: number | undefined, next: string): ComponentChildren {
-  const { query } = route
+  const { id, query } = route
   const { page: token = '', row = '1', rows = '100' } = query
   const first = Number(row) || 1
   const last = first + (rowCount ?? 0)
   const to = (page: string, at: number): string =>
-    linkTo(route, { query: { ...query, page, row: page === '' ? '' : String(at) } })
+    linkTo(route, { id, query: { ...query, page, row: page === '' ? '' : String(at) } })
   const here = to(token, first)
   const link = (
     text: string,
@@ -79,7 +86,7 @@ function pagerOf(route: Route, rowCount: number | undefined, next: string): Comp
   ): ComponentChildren =>
     href === undefined ? null : h('a', { class: 'button', href, onClick }, text)
   const resize = (event: Event): void =>
-    go(route, { query: { ...query, rows: (event.currentTarget as HTMLSelectElement).value } })
+    go(route, { id, query: { ...query, rows: (event.currentTarget as HTMLSelectElement).value } })
   const choices = sizes.map((size) =>
     h('option', { value: String(size.rowCount) }, `${count(size.rowCount)} rows`),
   )
@@ -121,7 +128,10 @@ export function searchField(
     placeholder: capitalized(label),
     'aria-label': label,
     onChange: (event) =>
-      go(route, { query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() } }),
+      go(route, {
+        id: route.id,
+        query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() },
+      }),
   })
   // Without the example that a label may end with.
   const shortLabel = capitalized(label.replace(/[:,].*/, ''))

@@ -18,7 +18,8 @@ let trail:
 
 /** Called as the user follows `href` from a list of `ids`. */
 export function leaveTrail(href: string, ids: readonly string[]): void {
-  const [label = ''] = document.title.split(' · ')
+  // The title begins with the number of problems.
+  const [label = ''] = document.title.replace(/^\(\S+\) /, '').split(' · ')
   trail = { list: { href: location.hash, label }, opened: parseRoute(href), ids }
 }
 

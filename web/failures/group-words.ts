@@ -12,6 +12,7 @@ export function groupTitle(group: Group): string {
   const prefix = { worker: 'handler ', queue: 'connection ' }[targetKind] ?? ''
   const place = (url ?? prefix + target + path).replace(/^https?:\/\/|\/$/g, '')
   if (group.expiredCount !== undefined) return `Expired in queue ${group.queue}, for ${place}`
+  if (kind === 'FAILURE_KIND_DEPENDENCY') return `${causeText(kind)}, for ${place}`
   const what = errorType ?? causeText(kind, httpStatus)
   const title = `${what} ${httpStatus > 0 ? 'from' : 'at'} ${place}`
   return group.otherCauses === true ? `${title}, other causes` : title

@@ -121,6 +121,8 @@ function reasonsOf({ group, down }: CardProps): ComponentChildren {
   const nextTry = down?.nextProbeTime && ['; next try ', when(down.nextProbeTime)]
   return [
     group.expiredCount && line('Never ran: the start deadline passed first.'),
+    group.kind === 'FAILURE_KIND_DEPENDENCY' &&
+      line('Their own target is not at fault. Retry what they waited for, and they go on.'),
     group.otherCauses && line('Their paths or messages differ. The last one:'),
     !isStatus && group.lastError && line(longText(sentence(group.lastError))),
     response && codeBlock(response, 'Last response'),

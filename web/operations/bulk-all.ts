@@ -119,6 +119,7 @@ function formOf(
     intro: [
       subject && [h('strong', null, subject), h('br', null)],
       `${many} will be ${done}.${isDangerous ? ' This cannot be undone.' : ''}`,
+      kind.groupNote && ` ${kind.groupNote}`,
     ],
     isDangerous,
     fields: [

@@ -8,6 +8,7 @@ import type { Task } from '../messages.ts'
 import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
 import { pairLines, pairsIn, withPayload } from '../form-input.ts'
+import { waitOf } from '../tasks/family.ts'
 import { type Changes, overridesOf } from '../tasks/task-actions.ts'
 
 export interface BulkKind {
@@ -18,6 +19,10 @@ export interface BulkKind {
   readonly noun: 'task' | 'dead letter'
   /** The states of the tasks that it changes. */
   readonly states: RegExp
+  /** Whatever its state. */
+  readonly leavesOut?: (task: Task) => boolean
+  /** What it does to groups. */
+  readonly groupNote?: string
   readonly isDangerous?: boolean
   readonly fields?: readonly Field[]
   readonly all: {
@@ -47,6 +52,7 @@ export const cancel: BulkKind = {
   noun: 'task',
   states: unfinished,
   isDangerous: true,
+  groupNote: 'Any children are cancelled with their parents.',
   fields: [{ name: 'reason', label: 'Reason', hint: 'kept with the tasks' }],
   all: {
     method: 'OperationService/BulkCancelTasks',
@@ -71,6 +77,8 @@ export const run: BulkKind = {
   done: 'made due now',
   noun: 'task',
   states: /PENDING|RETRYING/,
+  leavesOut: (task) => waitOf(task) !== undefined,
+  groupNote: 'Any that wait for other tasks are left out.',
   all: {
     method: 'OperationService/BulkRunTasks',
     path: 'tasks:bulkRun',

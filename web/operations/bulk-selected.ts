@@ -36,7 +36,9 @@ export function SelectedActions(props: SelectedProps): ComponentChildren {
   const [batch, setBatch] = useState<Batch>()
   const selected = rows.filter(({ taskId = '' }) => selection.has(taskId))
   const buttons = kinds.map((kind) => {
-    const tasks = selected.filter(({ state = '' }) => kind.states.test(state))
+    const tasks = selected.filter(
+      (task) => kind.states.test(task.state ?? '') && !kind.leavesOut?.(task),
+    )
     if (tasks.length === 0 || !session.mayCall(kind.each.method, route.namespace)) return null
     const onClick = (): void =>
       setBatch({ kind, tasks, changed: new Set(), unchanged: new Set(), isStopped: false })
@@ -72,11 +74,13 @@ function BatchForm(props: {
     h('p', null, `${count(doneCount)} of ${many} done.`),
     meter(doneCount, tasks.length, 'Progress'),
   ]
+  const hasGroups = tasks.some(({ awaited, started }) => awaited ?? started)
+  const note = hasGroups && kind.groupNote ? ` ${kind.groupNote}` : ''
   const warning = isDangerous ? ' This cannot be undone.' : ''
   return h(Form, {
     title: `${verb} the selected ${noun}s`,
     button: `${verb} ${many}`,
-    intro: doneCount > 0 ? progress : `${many} will be ${done}.${warning}`,
+    intro: doneCount > 0 ? progress : `${many} will be ${done}.${warning}${note}`,
     isDangerous,
     fields: kind.fields ?? [],
     command: (values) => kind.each.command(ids, namespace, values),

@@ -24,10 +24,12 @@ import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pairLines } from '../form-input.ts'
+import { groupsOf, waitOf } from '../tasks/family.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
 import { requestOf, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
+import { Children } from './task-children.ts'
 
 export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
@@ -64,6 +66,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     verdict(route, task, explanations),
     mainAndAside(
       [
+        groupsOf(task).length > 0 && h(Children, { key: at, route, session, task }),
         card('Timeline', timeline(task, attempts, mayChange, log)),
         !hasStarted && card('Request', requestOf(task, mayChange)),
       ],
@@ -74,17 +77,21 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
 }
 
 function detailsOf(task: Task, route: Route): ComponentChildren {
-  const { scheduleId, endTime, expireTime } = task
+  const { scheduleId, endTime, expireTime, parent } = task
   const labels = pairLines(task.labels).map((label) => {
     const href = linkTo(route, { page: 'tasks', query: { labels: label } })
     return h('a', { class: 'label', href }, label)
   })
   return details([
+    ['Parent', parent && resourceLink(route, 'tasks', parent.taskId)],
+    ['Name', parent?.name],
+    ['Runs after', parent?.after?.join(', ')],
+    ['Events', task.eventCount],
     ['Target', targetText(task.target)],
     ['Queue', resourceLink(route, 'queues', task.queue)],
     ['Schedule', scheduleId && resourceLink(route, 'schedules', scheduleId)],
     ['Created', exactly(task.createTime)],
-    ['Due', exactly(task.scheduleTime)],
+    [waitOf(task) ? 'Not before' : 'Due', exactly(task.scheduleTime)],
     ['Ended', endTime && exactly(endTime)],
     ['Deleted after', expireTime && exactly(expireTime)],
     ['Labels', labels.length === 0 ? undefined : labels],

@@ -19,7 +19,7 @@ import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { stateNamed } from '../task-summary.ts'
-import { idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
+import { dueCell, idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
 import { type Filter, filterIn, listIn, queryOf, timeFieldIn, within } from '../tasks/filter.ts'
 import { pairLines } from '../form-input.ts'
@@ -115,6 +115,7 @@ function useTasks(route: Route) {
   const started = (wanted.length > 0 ? wanted : states).filter((one) => !/PENDING|READY/.test(one))
   // The due index serves waiting tasks, as long as no other filter is set.
   const isByDue =
+    route.query['order'] !== 'newest' &&
     wanted.length > started.length &&
     wanted.every((state) => waitingStates.includes(state)) &&
     Object.keys(filter).length === 1 &&
@@ -160,8 +161,13 @@ function isOrderRefused({ status, violations }: ApiError): boolean {
 function orderNote(route: Route, order: Order): ComponentChildren {
   const href = linkTo(route, { query: { states: waitingStates.join() } })
   const upcoming = h('a', { href }, 'upcoming tasks')
+  const byAge = linkTo(route, { query: { ...route.query, ...firstPage, order: 'newest' } })
   return {
-    due: 'Sorted by due time.',
+    due: [
+      'Sorted by due time. Tasks that wait for others have none: ',
+      h('a', { href: byAge }, 'include them'),
+      '.',
+    ],
     newest: ['Newest first. See also ', upcoming, ', soonest first.'],
     started: [
       'Newest first. Tasks that have not started are too many to sort in until the upgrade is ',
@@ -175,8 +181,6 @@ function orderNote(route: Route, order: Order): ComponentChildren {
 
 // ----------------------------------------------------------------------------------------- table
 
-const isSkipped = (state: Task['state']): boolean => state === 'TASK_STATE_SKIPPED'
-
 function columnsOf(route: Route): Column<Task>[] {
   return [
     {
@@ -187,12 +191,7 @@ function columnsOf(route: Route): Column<Task>[] {
     },
     { title: 'State', cell: stateCell },
     { title: 'Queue', cell: ({ queue }) => queue },
-    {
-      title: 'Due or ended',
-      cell: ({ state, endTime, nextAttemptTime, scheduleTime }) =>
-        // A skip may be recorded long after its scheduled time.
-        timeCell(isSkipped(state) ? scheduleTime : (endTime ?? nextAttemptTime ?? scheduleTime)),
-    },
+    { title: 'Due or ended', cell: dueCell },
     { title: 'Created', cell: (row) => timeCell(row.createTime) },
   ]
 }

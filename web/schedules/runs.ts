@@ -8,6 +8,7 @@ import { count, skipText, span, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Schedule, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
+import { waitText } from '../tasks/family.ts'
 import { runDurationMs } from './run-figures.ts'
 import { schedulePath } from './schedule-actions.ts'
 import { timeText } from './times-preview.ts'
@@ -115,6 +116,7 @@ function detailsText(run: Task): string {
   const since = firstMissedTime === undefined ? '' : ` since ${timeText(firstMissedTime)}`
   return [
     skipText(skipReason),
+    waitText(run),
     missedCount > 0 && `stands for ${count(missedCount)} more${since}`,
     run.state !== 'TASK_STATE_COMPLETED' && lastError?.message,
     attemptCount > 1 && `${attemptCount} attempts`,

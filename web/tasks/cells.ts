@@ -7,6 +7,7 @@ import { skipText, targetText, word } from '../format.ts'
 import type { Task } from '../messages.ts'
 import type { Route } from '../route.ts'
 import { pairLines } from '../form-input.ts'
+import { waitOf, waitText } from './family.ts'
 import { causeText } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -16,21 +17,25 @@ export function noteLine(...text: ComponentChildren[]): ComponentChildren {
   return h('div', { class: 'note cell-note' }, text)
 }
 
-export function nameCell(route: Route, task: Task): ComponentChildren {
-  const target = targetText(task.target)
-  const line = h('span', { class: 'one-line', title: target }, target)
-  return [resourceLink(route, 'tasks', idOf(task)), noteLine(line)]
+export function targetLine(task: Task, before = ''): ComponentChildren {
+  const target = before + targetText(task.target)
+  return noteLine(h('span', { class: 'one-line', title: target }, target))
 }
 
-export function stateCell({
-  state,
-  skipReason,
-  lastError,
-  attemptCount = 0,
-}: Task): ComponentChildren {
+/** A child's id is a hash, so its name is shown too. */
+export function nameCell(route: Route, task: Task): ComponentChildren {
+  const name = task.parent && `${task.parent.name}: `
+  return [resourceLink(route, 'tasks', idOf(task)), targetLine(task, name)]
+}
+
+export function stateCell(task: Task): ComponentChildren {
+  const { state, skipReason, lastError, attemptCount = 0, eventCount } = task
+  const events = eventCount && plural(eventCount, 'event')
   const attempts = attemptCount > 1 ? plural(attemptCount, 'attempt') : ''
   const cause = lastError && causeText(lastError.kind, lastError.httpStatus)
-  const note = [skipText(skipReason), cause, attempts].filter(Boolean).join(', ')
+  const note = [skipText(skipReason), waitText(task), events, cause, attempts]
+    .filter(Boolean)
+    .join(', ')
   return [
     pill(word(state, 'TASK_STATE')),
     note && noteLine(h('span', { title: lastError?.message }, note)),
@@ -41,6 +46,14 @@ export function timeCell(time: string | undefined): ComponentChildren {
   return h('span', { class: 'unbroken' }, when(time))
 }
 
+/** When it is due, or has ended. */
+export function dueCell(task: Task): ComponentChildren {
+  const { state, endTime, nextAttemptTime, scheduleTime } = task
+  // A skip may be recorded long after its scheduled time.
+  if (state === 'TASK_STATE_SKIPPED') return timeCell(scheduleTime)
+  return timeCell(waitOf(task) ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
+}
+
 /** For a download. */
 export const taskColumns: CsvColumns<Task> = {
   id: idOf,
@@ -49,7 +62,7 @@ export const taskColumns: CsvColumns<Task> = {
   target: ({ target }) => target?.webhook?.url ?? targetText(target),
   schedule: ({ scheduleId }) => scheduleId,
   created: ({ createTime }) => createTime,
-  due: ({ scheduleTime }) => scheduleTime,
+  due: (task) => (waitOf(task) ? undefined : task.scheduleTime),
   ended: ({ endTime }) => endTime,
   attempts: ({ attemptCount = 0 }) => attemptCount,
   'last status': ({ lastError, result }) => lastError?.httpStatus ?? result?.httpStatus,

@@ -48,7 +48,7 @@ export function FilterBar(props: {
     props.hasTimeChoice && timeChoice(route),
     h(RangePicker, { route, fallback: range }),
   ]
-  return toolbar(picker, unfold, ...fields, causeChip(route))
+  return toolbar(picker, unfold, ...fields, causeChip(route), parentChip(route))
 }
 
 function timeChoice(route: Route): ComponentChildren {
@@ -67,7 +67,16 @@ function causeChip(route: Route): ComponentChildren {
   if (failure + cause === '') return null
   const kind = failure && causeText(`FAILURE_KIND_${failure}`, Number(status))
   const text = cause === '' ? kind : `${kind || 'Expired'}, one group`
-  const query = { ...route.query, ...firstPage, failure: '', status: '', kind: '', cause: '' }
+  return filterChip(route, text, { failure: '', status: '', kind: '', cause: '' })
+}
+
+function parentChip(route: Route): ComponentChildren {
+  const { parent } = route.query
+  return parent && filterChip(route, `Children of ${parent}`, { parent: '' })
+}
+
+function filterChip(route: Route, text: string, cleared: Route['query']): ComponentChildren {
+  const query = { ...route.query, ...firstPage, ...cleared }
   const look = { class: 'button cause', 'aria-label': `Remove the filter: ${text}` }
   return h('a', { ...look, href: linkTo(route, { query }) }, text, icon('close'))
 }

@@ -11,6 +11,7 @@ import type { Task } from '../messages.ts'
 import { go } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
+import { cancelQuestion, hasFailedWaiting, hasRun, runQuestion, waitOf } from './family.ts'
 import { useSuggestions } from './filter-bar.ts'
 import { dueHint, dueOf, dueOptions, payloadText, withPayload } from '../form-input.ts'
 import { contentTypeOf } from './work-settings.ts'
@@ -30,7 +31,8 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
   const state = word(task.state, 'TASK_STATE')
-  const isWaiting = state === 'pending' || state === 'retrying'
+  const isWaiting = (state === 'pending' || state === 'retrying') && !hasRun(task)
+  const isBehindOthers = waitOf(task) !== undefined || hasFailedWaiting(task)
   const opener = (label: string, onClick: () => void): ComponentChildren =>
     h('button', { key: label, type: 'button', onClick }, label)
   const action = (verb: string, label: string, done: string) => ({
@@ -45,15 +47,21 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
     setForm(undefined)
     void after()
   }
+  const runNow = hasRun(task)
+    ? action('run', 'Complete now', 'The task is completed.')
+    : action('run', 'Run now', 'The task is due now.')
   return [
-    state === 'failed' && [
-      h(Action, { ...action('retry', 'Retry', 'Retrying the task.'), isMain: true }),
-      mayRedrive && opener('Edit and retry', () => setForm(editForm(task, queues))),
-    ],
-    isWaiting && [
-      h(Action, { ...action('run', 'Run now', 'The task is due now.'), isMain: true }),
-      opener('Reschedule', () => setForm(rescheduleForm(task))),
-    ],
+    task.endReason === 'END_REASON_WAIT_TIMEOUT' &&
+      h(Action, action('retry', 'Wait again', 'The task has a new deadline.')),
+    state === 'failed' &&
+      !isBehindOthers && [
+        h(Action, { ...action('retry', 'Retry', 'Retrying the task.'), isMain: true }),
+        mayRedrive && opener('Edit and retry', () => setForm(editForm(task, queues))),
+      ],
+    isBehindOthers
+      ? h(Action, { ...runNow, question: runQuestion(task) })
+      : isWaiting && h(Action, { ...runNow, isMain: true }),
+    isWaiting && opener('Reschedule', () => setForm(rescheduleForm(task))),
     (isWaiting || state === 'ready') && opener('Edit', () => setForm(editForm(task, queues))),
     opener('Duplicate', duplicate),
     h(
@@ -63,7 +71,7 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
         ? h(Action, {
             ...action('cancel', 'Cancel task', 'Task cancelled.'),
             isDangerous: true,
-            question: 'The task will not run again. This cannot be undone.',
+            question: cancelQuestion(task),
           })
         : deleteAction(props),
     ),

@@ -78,5 +78,9 @@ export function valuesOf(task: Task): Values {
 export function uncopiedOf(task: Task): string[] {
   const { onSuccess, onFailure } = valuesOf(task)
   const copiedCount = [onSuccess, onFailure].filter(Boolean).length
-  return uncopiedParts(task, { 'its other callbacks': (task.callbacks?.length ?? 0) > copiedCount })
+  return uncopiedParts(task, {
+    'its other callbacks': (task.callbacks?.length ?? 0) > copiedCount,
+    'its wait for other tasks': task.awaited !== undefined,
+    'its place in a group': task.parent !== undefined,
+  })
 }

@@ -9,6 +9,7 @@ import { shownHeaders } from '../secret-headers.ts'
 import { clockTime, dateTime, dayOf } from '../zone.ts'
 import { pairLines } from '../form-input.ts'
 import { attemptLog, type LogLine } from './attempt-log.ts'
+import { hasRun, waitOf } from './family.ts'
 import { causeText, sentence } from './words.ts'
 
 type Attempt = Message<'Attempt'>
@@ -84,7 +85,12 @@ function stepsOf(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
     steps.push({ title: `Attempt ${attemptNumber}`, fromMs, untilMs: atMs, attempt })
     before = attempt
   }
-  if (nextAttemptTime !== undefined) {
+  // One that has expired had its wait behind it.
+  const hasEndedWaiting = task.awaited && !before && endTime && task.state !== 'TASK_STATE_EXPIRED'
+  if (waitOf(task) || hasRun(task) || hasEndedWaiting) {
+    const untilMs = msOf(endTime) || nowMs
+    steps.push({ title: 'Waiting for other tasks', fromMs: atMs, untilMs, isOpen: !endTime })
+  } else if (nextAttemptTime !== undefined) {
     wait(Math.max(nowMs, msOf(nextAttemptTime)), msOf(nextAttemptTime))
   } else if (endTime !== undefined && (before === undefined || msOf(endTime) - atMs >= 1_000)) {
     wait(msOf(endTime), msOf(before?.nextAttemptTime ?? task.scheduleTime))

@@ -7,6 +7,7 @@ import type { Message, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import { dateTime } from '../zone.ts'
 import { progressText } from './attempt-log.ts'
+import { hasFailedWaiting, hasRun, waitOf, waitText } from './family.ts'
 import { sentence } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -40,6 +41,7 @@ export function inDisplayZone(message: string): string {
 const toldElsewhere = /^(?:CREATED|ATTEMPT|REDRIVEN|NOT_DUE|RETRY_BACKOFF|MAX_AGE|START_DEADLINE)/
 
 function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
+  if (waitOf(task) || hasFailedWaiting(task)) return waitVerdict(task, explanations)
   const { attemptCount = 0, nextAttemptTime, endTime } = task
   const error = task.lastError?.message ?? ''
   const waits = explanations.filter(({ code = '' }) => !toldElsewhere.test(code))
@@ -73,6 +75,22 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
     default:
       return endOf(task, reasons.at(-1) ?? '')
   }
+}
+
+/** For a task that waits for others, or has failed by them. */
+function waitVerdict(task: Task, explanations: readonly Explanation[]): Verdict {
+  const told = explanations.filter(({ code = '' }) => /^AWAIT|^NOT_SEALED|_PAUSED$/.test(code))
+  const reasons = told.map(({ message = '' }) => message)
+  const own = hasRun(task) ? 'Its own attempt succeeded' : 'Has not run'
+  const wait = waitOf(task)
+  if (wait === undefined) {
+    const why = endTexts[word(task.endReason, 'END_REASON')]
+    const headline = [`${own}. It failed `, when(task.endTime), `: ${why}.`]
+    return { tone: 'bad', headline, reasons }
+  }
+  const headline = [`${own}. It ${waitText(task)}, and gives up `, when(wait.deadlineTime), '.']
+  const isTroubled = told.some(({ code = '' }) => /_FAILED$|_PAUSED$/.test(code))
+  return { tone: isTroubled ? 'warn' : 'busy', headline, reasons }
 }
 
 /** For a task that ended without success. */
@@ -115,6 +133,9 @@ const endTexts: Readonly<Record<string, string>> = {
   'cancelled by request': '',
   replaced: 'a later task took its place',
   'schedule deleted': 'its schedule was deleted',
+  'dependency failed': 'tasks that it waited for did not succeed',
+  'wait timeout': 'its wait for other tasks timed out',
+  'parent cancelled': 'its parent, or a task above that, was cancelled',
 }
 
 /** A link to the page on which the obstacle can be removed. */
@@ -130,5 +151,6 @@ function remedyOf(route: Route, task: Task, all: readonly Explanation[]): Compon
   if (/\bHOST_|CIRCUIT_OPEN|END_REASON_TARGET_DISABLED/.test(codes)) {
     return link('See the receivers', { page: 'receivers' })
   }
-  return null
+  const { taskId: id = '', after } = task.parent ?? {}
+  return after && codes.includes('AWAIT') ? link('Open its group', { page: 'tasks', id }) : null
 }

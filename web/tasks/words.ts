@@ -14,6 +14,7 @@ const causes: Readonly<Record<string, string>> = {
   'lease lost': 'Outcome lost',
   configuration: 'Invalid request',
   'target disabled': 'URL disabled',
+  dependency: 'Awaited tasks failed or late',
 }
 
 /** Such as `HTTP 500` or `Timeout`. */

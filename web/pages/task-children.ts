@@ -1,0 +1,97 @@
+// The card of a group on its parent's page. The counts are the parent's own, since counting a
+// million children would read them all.
+
+import { type ComponentChildren, h } from 'preact'
+import { path } from '../api.ts'
+import { card, errorAlert, loading, longText, meter, table, tabs } from '../controls.ts'
+import { count } from '../format.ts'
+import { breakable } from '../inline.ts'
+import type { Task } from '../messages.ts'
+import { BulkButton } from '../operations/bulk-all.ts'
+import { retry } from '../operations/bulk-kinds.ts'
+import { OperationProgress } from '../operations/progress.ts'
+import { usePages } from '../paged.ts'
+import { linkTo, type Route } from '../route.ts'
+import type { PageProps } from '../session.ts'
+import type { Column } from '../table.ts'
+import { stateNamed } from '../task-summary.ts'
+import { capitalized } from '../wording.ts'
+import { dueCell, idOf, stateCell, targetLine } from '../tasks/cells.ts'
+import { childCount, groupsOf, policyText, type Progress } from '../tasks/family.ts'
+import { queryOf } from '../tasks/filter.ts'
+
+/** The first that has children is shown, until the user chooses. */
+const views = [
+  { name: 'failed', states: ['FAILED'] },
+  { name: 'unfinished', states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] },
+  { name: 'cancelled', states: ['CANCELLED', 'EXPIRED'] },
+  { name: 'completed', states: ['COMPLETED'] },
+] as const
+
+export function Children({
+  task,
+  ...props
+}: PageProps & { readonly task: Task }): ComponentChildren {
+  const { route, session } = props
+  const { namespace, id } = route
+  const view =
+    views.find(({ name }) => name === route.query['children']) ??
+    views.find(({ name }) => childCount(task, `${name}Count`) > 0) ??
+    views[1]
+  const totalCount = childCount(task, `${view.name}Count`)
+  const { items, error, pager, reload } = usePages<'ListTasksResponse', Task>(
+    // The link to the next page names the tab, or its token would meet another filter.
+    { ...route, query: { ...route.query, children: view.name } },
+    { at: path`/v1/namespaces/${namespace}/tasks`, totalCount },
+    queryOf({ parentId: id, states: view.states.map(stateNamed) }),
+    ({ tasks }) => tasks,
+  )
+  const choices = views.map(({ name }) => ({
+    label: name === 'cancelled' ? 'Cancelled or expired' : capitalized(name),
+    count: childCount(task, `${name}Count`),
+    href: linkTo(route, { id, query: { children: name } }),
+    isCurrent: name === view.name,
+  }))
+  const failedCount = childCount(task, 'failedCount')
+  const mayRetry =
+    task.state !== 'TASK_STATE_CANCELLED' && session.mayCall(retry.all.method, namespace)
+  const look = { label: `Retry ${count(failedCount)} failed`, subject: `Children of ${id}` }
+  const actions = [
+    mayRetry &&
+      failedCount > 0 &&
+      h(BulkButton, { ...look, route, kind: retry, filter: { parentId: id }, after: reload }),
+    h('a', { class: 'button', href: linkTo(route, { query: { parent: id } }) }, 'Search'),
+  ]
+  const none = totalCount > 0 ? 'None on this page. Ended ones may have been deleted.' : 'None.'
+  const bars = groupsOf(task).map((group) => bar(group, group === task.started))
+  return [
+    h(OperationProgress, { ...props, onProgress: () => void reload() }),
+    card(
+      { title: 'Children', actions },
+      h('div', { class: 'group-progress' }, bars, tabs('Children by state', choices)),
+      errorAlert(error),
+      items ? table(items, { keyOf: idOf, none }, columnsOf(route)) : !error && loading(),
+      pager,
+    ),
+  ]
+}
+
+function bar(group: Progress, isStarted: boolean): ComponentChildren {
+  const { totalCount = 0, unfinishedCount = 0, completedCount = 0 } = group
+  const endedCount = totalCount - unfinishedCount
+  const label = isStarted ? 'Started by its run' : 'Before its run'
+  const text = `${label}: ${count(endedCount)} of ${count(totalCount)} ended. ${policyText(group)}`
+  const tone = endedCount > completedCount ? 'warn' : 'good'
+  return h('div', null, text, meter(endedCount, totalCount, label, tone))
+}
+
+function columnsOf(route: Route): Column<Task>[] {
+  const link = (child: Task): ComponentChildren =>
+    h('a', { href: linkTo(route, { id: idOf(child) }) }, breakable(child.parent?.name ?? ''))
+  return [
+    { title: 'Child', isLong: true, cell: (child) => [link(child), targetLine(child)] },
+    { title: 'State', cell: stateCell },
+    { title: 'Due or ended', cell: dueCell },
+    { title: 'Last error', isLong: true, cell: ({ lastError }) => longText(lastError?.message) },
+  ]
+}
