@@ -54,7 +54,7 @@ export function keeperOf(tasks: Relatives, task: TaskRecord): TaskRecord | undef
   return followers.find((follower) => follower !== undefined && mayGoOn(follower))
 }
 
-function mayGoOn(task: TaskRecord): boolean {
+export function mayGoOn(task: TaskRecord): boolean {
   return !hasEnded(task) || task.state === 'FAILED'
 }
 

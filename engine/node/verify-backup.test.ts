@@ -12,7 +12,14 @@ import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
 import { snapshotOf } from '#engine/shard/shard-snapshot'
 import { anyDefinition, temporaryDirectory } from '#engine/testing/solo-shard'
-import { emptyShardMeta, initialTask, type ShardMeta, TaskCounts } from '#machine'
+import {
+  emptyShardMeta,
+  initialTask,
+  noFamily,
+  plainTask,
+  type ShardMeta,
+  TaskCounts,
+} from '#machine'
 import { keys, openStateStore } from '#storage'
 import { wholeBackup } from './restore/restore-point.ts'
 import { verifyByRestoring } from './verify-backup.ts'
@@ -64,6 +71,19 @@ test('a missing, miscounted or unreadable task is found', async (t) => {
   await assert.rejects(verify(t, { taskCount: 2 }), /group 1 .* the number of tasks: 1, not 2/)
   await assert.rejects(verify(t, { counts: countsIn('other') }), /the tasks by queue and state/)
   await assert.rejects(verify(t, {}, Buffer.from('no task')), { code: 'BACKUP_DAMAGED' })
+})
+
+test('GROUP-1: a parent that would wait for a child which the backup lacks is found', async (t) => {
+  const tally = { unfinished: 1, completed: 0, failed: 0, cancelled: 0 }
+  const before = {
+    ...tally,
+    state: 'SEALED',
+    toleratedFailures: 0,
+    timeoutMs: 9,
+    sinceMs: 1,
+  } as const
+  const row = encodeTask({ ...task, extra: { ...plainTask, family: { ...noFamily, before } } })
+  await assert.rejects(verify(t, {}, row), /task default\/a counts 1 unfinished tasks, but has 0/)
 })
 
 test('a backup is found under the name that its folder was given', async (t) => {

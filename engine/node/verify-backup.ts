@@ -20,7 +20,7 @@ import type { S3Config } from '#engine/kernel/backup-config'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
 import { decodeReservation, decodeSchedule, decodeTask } from '#engine/shard/codec/record-codec'
 import { ShardReplica } from '#engine/shard/replica'
-import { TaskCounts } from '#machine'
+import { TallyRecount, TaskCounts } from '#machine'
 import type { LogStore } from '#raft/host/ports'
 import { keys, type Row, type StateStore } from '#storage'
 import { realEnvironment } from './environment.ts'
@@ -159,10 +159,11 @@ async function compareGroup(store: StateStore, expected: Expected, contents: Bac
   compare('the tasks by queue and state', found.counts.snapshot(), machine.counts())
 }
 
-/** Decodes every record, and counts the tasks anew. */
+/** Decodes every record, and counts the tasks and the members of each group anew. */
 async function scanGroup(store: StateStore, group: GroupId, contents: BackupContents) {
   const sum = new RowChecksum()
   const counts = new TaskCounts([])
+  const tallies = new TallyRecount()
   const before = { ...contents }
   for await (const page of store.scan(keys.groupRange(group))) {
     for (const { key, value } of page) {
@@ -172,6 +173,7 @@ async function scanGroup(store: StateStore, group: GroupId, contents: BackupCont
       if (type === 'task') {
         const task = decodeTask(value)
         counts.add(task, task.definition.queue, task.state)
+        tallies.add(task)
         contents.tasks += 1
         contents.tasksByState[task.state] = (contents.tasksByState[task.state] ?? 0) + 1
       } else if (type === 'schedule') {
@@ -180,6 +182,8 @@ async function scanGroup(store: StateStore, group: GroupId, contents: BackupCont
       } else if (type === 'reservation') decodeReservation(value)
     }
   }
+  const fault = tallies.fault()
+  if (fault !== undefined) throw new Error(fault)
   const [rows, tasks] = [contents.rows - before.rows, contents.tasks - before.tasks]
   return { rows, tasks, counts, checksum: sum.value }
 }
