@@ -17,7 +17,8 @@ import {
   type Tally,
   totalOf,
 } from './family-records.ts'
-import { editedDueMs, isInDoubt } from './lost-period.ts'
+import { exclusiveKeyOf, holderOf, reserve } from './idempotency.ts'
+import { editedDueMs, keepDoubt } from './lost-period.ts'
 import type { EndReason, TaskRecord } from './records.ts'
 import {
   addExtra,
@@ -45,6 +46,7 @@ export function countRedrive(state: State, redriven: TaskRecord): void {
       const barrier = recount(state, waiter, stage, ['failed', 'unfinished'])
       if (barrier.state === 'PASSED' && waiter.state === 'PENDING' && waiter.attemptCount === 0) {
         // It has tolerated the failure, but not begun yet.
+        keepDoubt(state, waiter)
         const again = { state: 'SEALED', sinceMs: nowMs(state) } as const
         changeTask(state, waiter, 'PENDING', (t) => editBarrier(t, stage, again))
       } else if (hasFailedWaiting(waiter) && stageOf(waiter) === stage && isTolerable(barrier)) {
@@ -88,6 +90,7 @@ function recount(
 export function settleWait(state: State, task: TaskRecord): void {
   const barrier = barrierOf(task)
   if (!isBlocked(task) || barrier?.state !== 'SEALED' || barrier.unfinished > 0) return
+  if (cancelIfBelowCancelled(state, task)) return
   if (isTolerable(barrier)) pass(state, task, 'PASSED')
   else {
     const count = `${barrier.failed + barrier.cancelled} of ${totalOf(barrier)}`
@@ -97,6 +100,7 @@ export function settleWait(state: State, task: TaskRecord): void {
 }
 
 export function timeOutWait(state: State, task: TaskRecord): void {
+  if (cancelIfBelowCancelled(state, task)) return
   const barrier = defined(barrierOf(task), 'a WAIT timer is that of a barrier')
   const count = `${barrier.unfinished} of ${totalOf(barrier)}`
   const seal = barrier.state === 'OPEN' ? ', and its group was never sealed' : ''
@@ -104,12 +108,21 @@ export function timeOutWait(state: State, task: TaskRecord): void {
   endWaiter(state, task, 'WAIT_TIMEOUT', note)
 }
 
+/**
+ * For a task without a lease that the sweep has not come to yet: it must neither begin, nor end in
+ * another way (GROUP-3). Returns whether it ended the task.
+ */
+export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean {
+  if (!isBelowCancelled(state.tasks, task)) return false
+  changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'PARENT_CANCELLED'))
+  return true
+}
+
 function endWaiter(state: State, task: TaskRecord, reason: EndReason, endNote: string): void {
-  // The sweep has not come to it yet, and a cancel must leave no dead letters.
-  const isCancelled = isBelowCancelled(state.tasks, task)
-  changeTask(state, task, isCancelled ? 'CANCELLED' : 'FAILED', (t) => {
-    markEnded(state, t, isCancelled ? 'PARENT_CANCELLED' : reason)
-    if (!isCancelled) addExtra(t, { endNote })
+  keepDoubt(state, task)
+  changeTask(state, task, 'FAILED', (t) => {
+    markEnded(state, t, reason)
+    addExtra(t, { endNote })
   })
 }
 
@@ -121,11 +134,9 @@ export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): 
     })
     return
   }
-  // Its new time would hide the doubt (RESTORED-2).
-  const doubt = { isInDoubt: isInDoubt(state, task) }
+  keepDoubt(state, task)
   changeTask(state, task, 'PENDING', (t) => {
     editBarrier(t, 'before', { state: how })
-    addFamily(t, doubt)
     // The wait counts neither for its start deadline and maximum age, nor as dispatch delay.
     t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
     t.nextAttemptAtMs = editedDueMs(state, t.definition)
@@ -138,7 +149,15 @@ export function hasFailedWaiting({ endReason }: TaskRecord): boolean {
 
 /** A redrive that no client asked for by name. The caller counts it. */
 export function revive(state: State, task: TaskRecord): void {
-  changeTask(state, task, 'PENDING', (t) => markRedriven(state, t))
+  const reservation = exclusiveKeyOf(task)
+  const wasFreed = reservation?.windowMs === 0
+  // Its own attempt is over, so it may go on beside a task that has taken its dedupe key.
+  const isTaken = wasFreed && holderOf(state, reservation.key) !== undefined
+  changeTask(state, task, 'PENDING', (t) => {
+    markRedriven(state, t)
+    if (isTaken) addExtra(t, { reservation: undefined })
+  })
+  if (wasFreed && !isTaken) reserve(state, reservation, task.key)
 }
 
 /** Called inside `changeTask`. A task that had not passed its barrier gets a new deadline. */

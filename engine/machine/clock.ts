@@ -12,6 +12,7 @@ import { loseLease } from './attempts.ts'
 import { timeOutWait } from './barriers.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
+import { settleEndedMembers } from './ended.ts'
 import { removeReservation } from './idempotency.ts'
 import { limits } from './limits.ts'
 import { closeLostPeriod } from './lost-period.ts'
@@ -28,6 +29,7 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   if (jumpMs > 0) closeLostPeriod(state)
   mix(state.digest, state.clockMs)
   expireSessions(state)
+  settleEndedMembers(state)
   runMaintenance(state, command.removalsMax ?? Infinity)
   return ok(0)
 }
@@ -40,6 +42,7 @@ function runMaintenance(state: State, removalsMax: number): void {
     if (row === undefined) return
     if (!actOn(state, row)) continue
     state.expiriesLeft -= 1
+    settleEndedMembers(state)
     if (row.kind === 'RETENTION') removalCount += 1
   }
 }

@@ -50,7 +50,7 @@ function appendToHolder(state: State, command: CollectEvent): TaskRecord | undef
     collected.events.length >= (collected.countMax || limits.collectedEventsMax) ||
     collectedBytes(task) + command.event.length + 1 > limits.collectedBytesMax
   if (isFull) return undefined
-  changeTask(state, task, 'PENDING', (t) =>
+  changeTask(state, task, task.state, (t) =>
     addExtra(t, { collected: withEvent(collected, command) }),
   )
   return task

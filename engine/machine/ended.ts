@@ -26,3 +26,8 @@ export function settleEnded(state: State): void {
   }
   ended.length = 0
 }
+
+/** Between two timers of one command: the next may be a deadline or a removal in that family. */
+export function settleEndedMembers(state: State): void {
+  if (state.ended.some(({ extra }) => extra?.family !== undefined)) settleEnded(state)
+}

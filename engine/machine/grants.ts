@@ -4,6 +4,7 @@
 
 import { assert } from '#base/assert'
 import { cutText } from './attempt-output.ts'
+import { cancelIfBelowCancelled } from './barriers.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
@@ -13,7 +14,6 @@ import { requeue } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
 import { liveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
-import { cancelIfBelowCancelled } from './sweep.ts'
 import { ageBeginsMs, isReady, isTooOld, missedStart } from './tasks.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {

@@ -67,7 +67,10 @@ export function addChildren(state: State, command: AddChildren): Outcome {
   }
   if (hasEnded(parent)) return { ok: false, code: 'TASK_ENDED', version: parent.version }
   if (isBelowCancelled(state.tasks, parent)) return refusal('CANCELLED_ABOVE')
-  if (ancestorsOf(state.tasks, parent).length >= limits.familyDepthMax) return refusal('TOO_DEEP')
+  // A child that is a group needs a level for its own children.
+  const levels = fresh.some(({ group }) => group !== undefined) ? 2 : 1
+  const depth = ancestorsOf(state.tasks, parent).length + levels
+  if (depth > limits.familyDepthMax) return refusal('TOO_DEEP')
   const seals = command.seals && place.stage === 'before'
   return adopt(state, parent, place, { fresh, seals })
 }

@@ -53,6 +53,11 @@ export function holderOf(state: State, key: string): ReservationRecord | undefin
   return reservation.untilMs === 0 || reservation.untilMs > state.clockMs ? reservation : undefined
 }
 
+/** Several digests of one key may be under way. */
+export function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
+  return extra?.collected === undefined ? extra?.reservation : undefined
+}
+
 /** Reserves a dedupe key for a task. */
 export function reserve(state: State, reservation: Reservation, task: string): void {
   hold(state, { key: reservation.key, task }, reservation.windowMs)

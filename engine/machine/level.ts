@@ -30,6 +30,8 @@ const rulesSince = {
   lastRunsDoNotPause: 10,
   /** The record of an attempt has its last progress text. */
   attemptsKeepProgress: 10,
+  /** RESTORED-2 holds for a handler whose time was changed after the restore. */
+  doubtsOutlastMoves: 10,
 } as const
 
 export const latestLevel: number = Math.max(...Object.values(rulesSince))

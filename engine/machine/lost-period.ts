@@ -7,9 +7,18 @@
 
 import { ancestorsOf } from './ancestors.ts'
 import { type Stage, stageOf } from './family-records.ts'
+import { follows } from './level.ts'
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
-import { addExtra, addFamily, changeTask, markEnded, nowMs, type State } from './state.ts'
+import {
+  addExtra,
+  addFamily,
+  amendTask,
+  changeTask,
+  markEnded,
+  nowMs,
+  type State,
+} from './state.ts'
 import { dueAtMs, isWaiting } from './tasks.ts'
 
 const endNote = 'it may have run in the cluster that this one was restored from'
@@ -29,6 +38,16 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
     if (t.extra?.family !== undefined) addFamily(t, { isInDoubt: false })
   })
   return true
+}
+
+/** A task's times tell the doubt, so it is noted before they move (RESTORED-2). */
+export function keepDoubt(state: State, task: TaskRecord): void {
+  if (state.lostPeriod === undefined) return
+  if (task.extra?.family === undefined && !follows(state, 'doubtsOutlastMoves')) return
+  const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
+  if (isOnce ? isInDoubt(state, task) : mayHaveRun(state, task)) {
+    amendTask(state, task, { isInDoubt: true })
+  }
 }
 
 /**
@@ -69,16 +88,16 @@ export function mayStartAgain(state: State, parent: TaskRecord, stage: Stage): b
 }
 
 function mayHaveRun(state: State, { number, definition, origin, extra }: TaskRecord): boolean {
+  if (extra?.family?.isInDoubt === true) return true
   if (isRestored(state, number)) {
-    // The end of a wait and a redrive have moved its time.
-    const hasMoved = extra?.family?.before !== undefined || (extra?.redriveCount ?? 0) > 0
-    return hasMoved || isLost(state, dueAtMs(definition))
+    // A redrive has moved its time.
+    return (extra?.redriveCount ?? 0) > 0 || isLost(state, dueAtMs(definition))
   }
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
   return isLost(state, origin.nominalMs)
 }
 
-export function isInDoubt(state: State, task: TaskRecord): boolean {
+function isInDoubt(state: State, task: TaskRecord): boolean {
   if (state.lostPeriod === undefined) return false
   const { definition, origin, extra } = task
   if (definition.guarantee !== 'AT_MOST_ONCE' || !isWaiting(task)) return false

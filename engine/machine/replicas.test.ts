@@ -5,243 +5,36 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createPrng, type Prng } from '#base/prng'
 import { endEvents } from './callbacks.ts'
-import type { AttemptResult, CommandBatch, Outcome } from './command.ts'
-import { TaskCounts } from './counts.ts'
+import type { AttemptResult } from './command.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
-import type { Machine } from './machine.ts'
 import type { TaskRecord } from './records.ts'
-import { lifeOf } from './schedule-records.ts'
+import { hasEnded, isWaiting } from './tasks.ts'
+import { taskKeys } from './testing/random-commands.ts'
 import {
-  deadRowOf,
-  hasEnded,
-  isReady,
-  isWaiting,
-  scheduleDueMs,
-  timerOfReservation,
-  timerOfSchedule,
-  timerOfTask,
-} from './tasks.ts'
-import type { MemoryRecords } from './testing/memory-records.ts'
-import { ModelShell } from './testing/model-shell.ts'
-import { isItsTurn } from './testing/order-model.ts'
-import { randomBatch, taskKeys } from './testing/random-commands.ts'
-import { startMs } from './testing/random-definition.ts'
+  assertAllEnd,
+  assertReplicasAgree,
+  type Entry,
+  forEachSeed,
+  playRandomly,
+  type World,
+} from './testing/replica-pair.ts'
 
-const bounds = {
-  expiriesPerEntryMax: 3,
-  leasesLostPerEntryMax: 2,
-  cleanTasksMax: 6,
-  cleanRecordsMax: 6,
-  sweepFromTimers: 12,
-}
 const seeds = Number(process.env['SEEDS'] ?? 200)
-const entriesPerSeed = 160
-
-interface Entry {
-  readonly batch: CommandBatch
-  readonly outcomes: readonly Outcome[]
-  readonly digest: string
-}
-
-interface World {
-  readonly prng: Prng
-  readonly leader: ModelShell
-  readonly replica: ModelShell
-  readonly log: Entry[]
-  /** Each task as it was after the last entry, by key. */
-  seen: Map<string, TaskRecord>
-  readonly lastTokens: Map<number, number>
-}
-
-function newWorld(seed: number): World {
-  const prng = createPrng(seed)
-  return {
-    prng,
-    leader: new ModelShell(createPrng(seed + 1_000_000), bounds),
-    replica: new ModelShell(createPrng(seed + 2_000_000), bounds),
-    log: [],
-    seen: new Map(),
-    lastTokens: new Map(),
-  }
-}
-
-function forEachSeed(play: (world: World) => void): void {
-  for (let seed = 1; seed <= seeds; seed += 1) {
-    try {
-      play(newWorld(seed))
-    } catch (error) {
-      throw new Error(`seed ${seed}`, { cause: error })
-    }
-  }
-}
-
-function digestOf(machine: Machine): string {
-  const { digestHigh, digestLow } = machine.meta()
-  return `${digestHigh}-${digestLow}`
-}
-
-function propose(world: World, batch: CommandBatch): readonly Outcome[] {
-  const { leader, log } = world
-  const outcomes = leader.apply(log.length + 1, batch)
-  log.push({ batch, outcomes, digest: digestOf(leader.machine) })
-  return outcomes
-}
-
-/** The replica applies the next entries it has not applied, and must come to the same. */
-function follow(world: World, count: number): void {
-  const { replica, log } = world
-  for (let left = count; left > 0; left -= 1) {
-    const index = replica.machine.appliedIndex + 1
-    const entry = log[index - 1]
-    if (entry === undefined) return
-    assert.deepEqual(
-      replica.apply(index, entry.batch),
-      entry.outcomes,
-      `outcomes of entry ${index}`,
-    )
-    assert.equal(digestOf(replica.machine), entry.digest, `digest after entry ${index}`)
-  }
-}
-
-function maybe(prng: Prng, denominator: number): boolean {
-  return prng.chance({ numerator: 1, denominator })
-}
-
-function playRandomly(world: World, afterEntry: (entry: Entry) => void): void {
-  const { prng, leader, replica } = world
-  for (let step = 0; step < entriesPerSeed; step += 1) {
-    const batch = randomBatch(prng, leader.machine)
-    propose(world, batch)
-    afterEntry(world.log.at(-1) as Entry)
-    if (maybe(prng, 2)) leader.disturb()
-    if (maybe(prng, 3)) leader.disturb()
-    for (let left = prng.range(0, 4); left > 0; left -= 1) {
-      replica.disturb()
-      follow(world, prng.range(0, 3))
-    }
-    if (maybe(prng, 30)) replica.restart()
-    if (maybe(prng, 20)) leader.machine.checkInvariants()
-    if (maybe(prng, 20)) replica.machine.checkInvariants()
-  }
-  follow(world, Infinity)
-}
 
 test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, OVERLAY-4)', () => {
-  forEachSeed((world) => {
+  forEachSeed(seeds, (world) => {
     playRandomly(world, () => {})
-    for (const shell of [world.leader, world.replica]) {
-      shell.endLoad()
-      shell.machine.checkInvariants()
-      shell.flushAll()
-      assertRecordsAreWhole(shell)
-      assertAllReadyAreOffered(shell)
-    }
-    assert.deepEqual(world.replica.records.meta, world.leader.records.meta)
-    assert.deepEqual(world.replica.records.tasks(), world.leader.records.tasks())
-    assert.deepEqual(world.replica.records.schedules(), world.leader.records.schedules())
-    assert.deepEqual(world.replica.records.reservations(), world.leader.records.reservations())
+    assertReplicasAgree(world)
   })
 })
 
-/** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
-function assertRecordsAreWhole({ records, machine }: ModelShell): void {
-  const tasks = records.tasks()
-  const rows = [
-    ...tasks.map(timerOfTask),
-    ...records.schedules().flatMap((schedule) => timerOfSchedule(schedule) ?? []),
-    ...records.reservations().flatMap((reservation) => timerOfReservation(reservation) ?? []),
-  ]
-  rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
-  assert.deepEqual(records.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
-  const dead = tasks.flatMap((task) => deadRowOf(task.key, task) ?? [])
-  assert.deepEqual(records.deadRows(), dead, 'one row per dead letter')
-  assert.deepEqual(machine.counts(), countTasks(tasks), 'COUNT-1: counted as they are')
-  assertReservationsHold(records)
-  assertRunsAreCounted(records)
-  assert.equal(machine.taskCount, tasks.length)
-  assert.equal(machine.dirtyCount, 0)
-  assert.equal(machine.dirtyBytes, 0)
-}
-
-/** SCHEDULE-3, the slow way: what a schedule says of its runs is what their records say. */
-function assertRunsAreCounted(records: MemoryRecords): void {
-  const tasks = records.tasks()
-  for (const schedule of records.schedules()) {
-    const life = lifeOf(schedule)
-    const running = tasks
-      .filter(({ origin }) => origin?.run?.scheduleNumber === schedule.number)
-      .filter((task) => !hasEnded(task) && (task.extra?.redriveCount ?? 0) === 0)
-      .map((task) => task.origin?.nominalMs)
-    assert.equal(life.runningCount, running.length, `SCHEDULE-3: runs of ${schedule.key}`)
-    assert.deepEqual(new Set(life.runs), new Set(running), `SCHEDULE-3: runs of ${schedule.key}`)
-    const { counts } = life
-    const over = counts.completed + counts.failed + counts.cancelled
-    const isNew = schedule.life !== undefined && counts.runs === schedule.firedCount
-    if (isNew) assert.ok(over + life.runningCount <= counts.runs, 'SCHEDULE-3: counted once')
-  }
-}
-
-/**
- * DEDUPE-1, the slow way: what was made until its end holds its key, alone, as long as it lives.
- */
-function assertReservationsHold(records: MemoryRecords): void {
-  const holders = new Map<string, string>()
-  for (const task of records.tasks()) {
-    const reservation = task.extra?.reservation
-    if (reservation === undefined || reservation.windowMs > 0 || hasEnded(task)) continue
-    assert.equal(
-      holders.get(reservation.key),
-      undefined,
-      `DEDUPE-1: one holder of ${reservation.key}`,
-    )
-    holders.set(reservation.key, task.key)
-    const held = records.readReservation(reservation.key)
-    assert.equal(held?.task, task.key)
-    assert.equal(held?.untilMs, 0)
-  }
-  for (const { key, task, untilMs } of records.reservations()) {
-    if (untilMs === 0) assert.equal(holders.get(key), task, 'DEDUPE-1: an end sets its key free')
-  }
-}
-
-/** A ready task that the leader's view never offers would wait for ever. */
-function assertAllReadyAreOffered({ records, machine }: ModelShell): void {
-  if (machine.loadedUntilMs <= machine.clockMs) return
-  // Whatever a leader took was settled by its entry.
-  machine.collectDue(1_000_000)
-  const { clockMs } = machine
-  const every = records.tasks()
-  const ready = every.filter((task) => isReady(task, clockMs) && isItsTurn(task, every, clockMs))
-  const all = 1_000_000
-  // What an old timer led astray comes with the second look.
-  const offered = [...machine.takeWork(all), ...machine.takeReady(all), ...machine.takeWork(all)]
-  assert.deepEqual(
-    offered.map((task) => task.key).sort(),
-    ready.map((task) => task.key),
-  )
-  const due = records.schedules().filter((schedule) => {
-    const dueMs = scheduleDueMs(schedule)
-    return dueMs > 0 && dueMs <= machine.clockMs
-  })
-  assert.deepEqual(
-    machine
-      .takeDueSchedules(1_000)
-      .map(({ key }) => key)
-      .sort(),
-    due.map(({ key }) => key),
-    'a due schedule is offered to the leader',
-  )
-}
-
-// ---- what no entry may
-// break
+// ---- what no entry may break
 
 test('one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT-1, ATTEMPT-2)', () => {
   const met = new Set<string>()
-  forEachSeed((world) => {
+  forEachSeed(seeds, (world) => {
     playRandomly(world, (entry) => {
       checkEntry(world, entry)
       for (const outcome of entry.outcomes) if (!outcome.ok) met.add(outcome.code)
@@ -441,66 +234,8 @@ function checkGrants(world: World, entry: Entry): void {
 
 // If this breaks: some task waits for ever once the cluster has healed.
 test('after the trouble every task comes to an end, on a restarted replica as well', () => {
-  forEachSeed((world) => {
+  forEachSeed(seeds, (world) => {
     playRandomly(world, () => {})
-    const shell = maybe(world.prng, 2) ? world.leader : world.replica
-    if (shell === world.replica && maybe(world.prng, 2)) {
-      shell.flushAll()
-      shell.restart()
-    }
-    heal(world, shell)
-    shell.flushAll()
-    for (const task of shell.records.tasks()) assert.ok(hasEnded(task), `${task.key} ${task.state}`)
+    assertAllEnd(world)
   })
 })
-
-function heal(world: World, shell: ModelShell): void {
-  let index = shell.machine.appliedIndex
-  const sessionId = 9
-  shell.flushAll()
-  const open = (): void => {
-    index += 1
-    shell.apply(index, {
-      atMs: startMs,
-      commands: [{ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 10 ** 9 }],
-    })
-  }
-  open()
-  for (let round = 0; round < 400; round += 1) {
-    const { machine } = shell
-    const clockMs = machine.clockMs + 100_000
-    machine.collectDue(1_000)
-    const ready = [...machine.takeReady(100), ...machine.takeWork(100)]
-    const keys = ready.map((task) => task.key)
-    const results = machine.leasesOf(sessionId).map((lease) => ({
-      task: lease.number,
-      token: lease.token,
-      outcome: 'SUCCEEDED' as const,
-      status: 200,
-      error: '',
-      response: new Uint8Array(0),
-      startedAtMs: 0,
-      endedAtMs: 0,
-      retryAfterMs: 0,
-      jitter: 0,
-    }))
-    index += 1
-    shell.apply(index, {
-      atMs: clockMs,
-      commands: [
-        { type: 'CompleteAttempts', sessionId, results },
-        { type: 'AdvanceClock', clockMs, sparesSessions: false },
-        { type: 'GrantLeases', sessionId, start: true, keys },
-      ],
-    })
-    if (maybe(world.prng, 3)) shell.disturb()
-    if (round > 20 && keys.length === 0 && machine.leaseCount === 0 && machine.readyCount === 0)
-      return
-  }
-}
-
-function countTasks(tasks: readonly TaskRecord[]): unknown {
-  const counts = new TaskCounts([])
-  for (const task of tasks) counts.add(task, task.definition.queue, task.state)
-  return counts.snapshot()
-}

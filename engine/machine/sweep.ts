@@ -2,7 +2,7 @@
 // by a timer, so that a million of them stall no replica and a new leader has nothing to take over.
 //   GROUP-3. No attempt begins below a cancelled task, even where the sweep has not arrived yet.
 
-import { childAt, isBelowCancelled } from './ancestors.ts'
+import { childAt } from './ancestors.ts'
 import type { Sweep } from './family-records.ts'
 import type { TaskRecord } from './records.ts'
 import { amendTask, type State } from './state.ts'
@@ -10,13 +10,6 @@ import { cancelNow } from './task-commands.ts'
 import { hasEnded } from './tasks.ts'
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
-
-/** Returns whether it ended the task (GROUP-3). */
-export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean {
-  if (!isBelowCancelled(state.tasks, task)) return false
-  cancelNow(state, task, byParent)
-  return true
-}
 
 /** Begins or continues. The newest go first, so a follower goes before its predecessor. */
 export function sweepChildren(state: State, parent: TaskRecord): void {

@@ -24,6 +24,7 @@ import type {
 } from './command.ts'
 import { barrierOf, isBlocked, isTolerable } from './family-records.ts'
 import {
+  exclusiveKeyOf,
   findRequest,
   holderOf,
   rememberCreation,
@@ -37,7 +38,7 @@ import {
   withRequest,
 } from './idempotency.ts'
 import { follows } from './level.ts'
-import { editedDueMs, failIfInDoubt } from './lost-period.ts'
+import { editedDueMs, failIfInDoubt, keepDoubt } from './lost-period.ts'
 import type {
   EndReason,
   Reservation,
@@ -47,6 +48,7 @@ import type {
 } from './records.ts'
 import {
   addExtra,
+  amendTask,
   assertDefinition,
   changeTask,
   type Done,
@@ -183,7 +185,7 @@ function resolveConflict(
         return { ...refused, version: task.version }
       }
       // The children that it has started belong to the old content.
-      const isEditable = isWaiting(task) && task.extra?.family === undefined
+      const isEditable = isWaiting(task) && task.extra?.family?.started === undefined
       if (isFollowed(reservation) && !isEditable) {
         // A retry of the old content must not arrive after the new task, which takes the key.
         if (task.state === 'RETRYING') {
@@ -255,6 +257,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const attempt = task.lease?.attempt ?? 0
   assertDefinition(definition)
   const moved = dueAtMs(definition) !== dueAtMs(task.definition)
+  if (moved && definition.guarantee === 'AT_LEAST_ONCE') keepDoubt(state, task)
   changeTask(state, task, task.state, (t) => {
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
@@ -275,6 +278,7 @@ export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   if (refused !== undefined) return refused
   const attempt = task.lease?.attempt ?? 0
   const { fireAtMs, requestHash: hash } = command
+  keepDoubt(state, task)
   redefine(state, task, { definition: { ...task.definition, fireAtMs }, hash })
   return inFlight(ok(task.version), attempt)
 }
@@ -318,10 +322,20 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
     const previous = findRequest(task, command.requestHash)
     return inFlight(ok(previous?.version ?? task.version, true), cutAttempt(task))
   }
+  if (hasEnded(task) && versionRefusal(task, command.expectedVersion) === undefined) {
+    cancelBelow(state, task)
+  }
   const refused = refusal(task, command)
   if (refused !== undefined) return refused
   const { requestHash: hash, reason = '' } = command
   return inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
+}
+
+/** It keeps its end, but its descendants may be unfinished, as after WAIT_TIMEOUT (GROUP-3). */
+function cancelBelow(state: State, task: TaskRecord): void {
+  const { lastChild: next = '', sweep } = task.extra?.family ?? {}
+  if (next === '' || sweep !== undefined) return
+  amendTask(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
 }
 
 /** Returns the attempt that was under way; 0: none. */
@@ -384,13 +398,10 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   return ok(task.version)
 }
 
-/** Several digests of one key may be under way. */
-function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
-  return extra?.collected === undefined ? extra?.reservation : undefined
-}
-
 function cancelledRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  if (!isBelowCancelled(state.tasks, task)) return undefined
+  // Its own sweep may outlast the record of the cancelled ancestor.
+  const isSwept = task.extra?.family?.sweep !== undefined
+  if (!isSwept && !isBelowCancelled(state.tasks, task)) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
 }
 
@@ -440,7 +451,10 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   // The create request is unknown once `idempotencyRecordsMax` later ones have displaced it.
   const requests = task.requests.filter(({ version: made }) => made === 1)
   const { createdAtMs } = task
-  rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
+  // It would shorten the memory of a digest's first event (COLLECT-1).
+  if (task.extra?.collected === undefined) {
+    rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
+  }
   return inFlight(ok(version), attempt)
 }
 
@@ -454,7 +468,9 @@ function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefin
 
 /** Ends a task in doubt, which an edit must not make runnable (RESTORED-1). */
 function doubtRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  if (!failIfInDoubt(state, task)) return undefined
+  // If it failed before the end of its wait, neither its children nor RunTask would bring it back.
+  if (isBlocked(task)) keepDoubt(state, task)
+  if (isBlocked(task) || !failIfInDoubt(state, task)) return undefined
   return { ok: false, code: 'TASK_ENDED', version: task.version }
 }
 

@@ -9,7 +9,9 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
   SEALED: ['is sealed and takes no new children; leave a group open until all are added'],
   ORDERED: ['has an ordering key, which its children would hold up; create a group beside it'],
   CANCELLED_ABOVE: ['belongs to a group that was cancelled; create a new task'],
-  TOO_DEEP: [`is ${limits.familyDepthMax} levels below its root, the limit; create a new group`],
+  TOO_DEEP: [
+    `would make its family more than ${limits.familyDepthMax} levels deep; create a new group`,
+  ],
   TOO_MANY_CHILDREN: [`would have more than ${limits.childrenMax} children; split the group`],
   STILL_FAILING: [
     'would fail again at once; redrive the tasks that it waited for, and it goes on by itself, ' +

@@ -199,7 +199,9 @@ const deleteCommand: CommandFor<TaskRecord> = (task) => {
 const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
   const waits = task.state === 'PENDING' || task.state === 'RETRYING'
   if (!waits || task.nextAttemptAtMs <= nowMs) return undefined
-  return { type: 'RunTask', key: task.key, ...unconditional, atMs: nowMs }
+  // A member may have begun to wait for others by then, and RunTask would end that wait.
+  const expectedVersion = task.extra?.family === undefined ? 0 : task.version
+  return { type: 'RunTask', key: task.key, ...unconditional, expectedVersion, atMs: nowMs }
 }
 
 const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
