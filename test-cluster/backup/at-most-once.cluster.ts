@@ -1,5 +1,5 @@
 // If this broke: a restore would repeat an at-most-once task that ran ahead of its time, or an
-// unreachable location would hold such a task back for good (ARCHIVE-11, RESTORED-1).
+// unreachable location would hold such a task back for good (ARCHIVE-11, RESTORED-1, RESTORED-2).
 // Covers: engine/scheduler/limits/archive-wait.ts engine/cluster/backup/archiver.ts
 // Covers: engine/node/restore/ engine/api/schedules/schedule-backfill.ts
 
@@ -103,6 +103,57 @@ test('what ran ahead of its time in the last moment is in doubt', {
     await eventually('the tasks end', allEnded, { ...patiently, everyMs: 1_000 })
     assert.equal(receiver.arrivals.count, delivered)
   }
+})
+
+test('a restored family is whole, and repeats no at-most-once member', {
+  timeout: 400_000,
+}, async (t) => {
+  const { cluster, client, receiver, location, archivedNow, restore } = await startArchiving(t)
+  const again = { target: { webhook: { url: receiver.url } } }
+  const once = { ...again, deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' } as const
+  const policy = { toleratedFailures: -1 }
+  const children = [
+    { name: 'done', task: once },
+    { name: 'handler', task: { target: { worker: { handler: 'h' } } } },
+    { name: 'once', task: once, after: ['done', 'handler'] },
+    { name: 'again', task: again, after: ['done', 'handler'] },
+  ]
+  const { childIds } = await client.call('CreateGroup', {
+    task: { ...once, taskId: 'root' },
+    policy,
+    children,
+  })
+  /** Plays the handler, which starts one more. The ends of that one, the children and the root. */
+  const finish = async (at: SchedulerClient) => {
+    const wanted = { workerId: 'w', queues: ['default'], wait: { seconds: 20 } }
+    const [leased] = (await at.call('LeaseTasks', wanted)).assignments
+    assert.ok(leased?.task && leased.attempt)
+    const report = { taskId: leased.task.taskId, leaseToken: leased.attempt.leaseToken }
+    const part = await at.call('AddChildren', {
+      ...report,
+      policy,
+      children: [{ name: 'part', task: once }],
+    })
+    await at.call('CompleteTask', { report, completed: {} })
+    const ids = [...part.childIds, ...childIds, 'root']
+    return await Promise.all(ids.map(async (id) => (await at.waitTask(id, waited)).endReason))
+  }
+  await client.waitTask(childIds[0] ?? '', waited)
+  const toMs = Date.now()
+  await archivedNow()
+  const [ran, doubted] = ['SUCCEEDED', 'OUTCOME_UNKNOWN']
+  assert.deepEqual(await finish(client), [ran, ran, ran, ran, ran, ran])
+  await archivedNow()
+  await cluster.killAll()
+  const verified = await schedctl(t, 'backup', 'verify', '-d', location, '--offline')
+  assert.equal(verified.code, 0, verified.text)
+  const delivered = receiver.arrivals.count
+
+  const reader = await restore('--to', new Date(toMs).toISOString())
+  assert.deepEqual(await finish(reader), [doubted, ran, ran, doubted, ran, doubted])
+  assert.equal(receiver.arrivals.count, delivered + 1)
+  const { task } = await reader.call('GetTask', { taskId: 'root' })
+  assert.partialDeepStrictEqual(task?.awaited, { totalCount: 4, completedCount: 3, failedCount: 1 })
 })
 
 test('without the location, only such a task waits, and not for long', async (t) => {

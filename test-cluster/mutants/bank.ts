@@ -9,6 +9,7 @@ import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
+import { groupMutants } from './group-mutants.ts'
 import { machineCommandMutants } from './machine-command-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
 import { machineTimeMutants } from './machine-time-mutants.ts'
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...codecMutants,
   ...creationIndexMutants,
   ...deliveryMutants,
+  ...groupMutants,
   ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,

@@ -120,6 +120,12 @@ export const workLooks: readonly string[] = [
   'fair share',
   'limited rate',
   'limited concurrency',
+  ...['redriven', 'unsealed', 'reused'].map((script) => `${script} group`),
+  'family cancelled',
+  'waiter began',
+  'child started',
+  'stale start',
+  'digest again',
   'triggered run',
   'backfilled run',
 ]

@@ -107,12 +107,20 @@ const starvedRuns = 5
 const workerRuns = 7
 /** Others of the same seven have one of these each, in turn. */
 export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
-/** One simulation of so many, another one, has queues with limits. */
+/** One simulation of so many, another one, has queues with limits; three more, groups or digests. */
 const limitRuns = 21
-export type ExtraKind = (typeof extraKinds)[number] | 'limits'
+/** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
+export type ExtraKind =
+  | (typeof extraKinds)[number]
+  | 'limits'
+  | 'groups'
+  | 'large groups'
+  | 'digests'
 
 function extraOf(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'
+  if (seed % limitRuns === 16 || seed % limitRuns === 19) return 'groups'
+  if (seed % limitRuns === 20) return 'digests'
   if (seed % workerRuns !== 4) return ''
   return extraKinds[Math.floor(seed / workerRuns) % extraKinds.length] ?? ''
 }
@@ -129,7 +137,8 @@ export function drawPlan(seed: number): SimulationPlan {
   const extra = extraOf(seed)
   const isDrawnCalm = prng.range(0, 8) === 0
   // What is fair shows where nothing else decides.
-  const isCalm = isDrawnCalm || extra === 'tenants' || (extra !== '' && seed % 2 === 0)
+  const judgesTimes = extra !== '' && extra !== 'groups' && extra !== 'digests'
+  const isCalm = isDrawnCalm || extra === 'tenants' || (judgesTimes && seed % 2 === 0)
   const cutsLinks = nodes === 3 && !isCalm && seed % maskRuns === 1
   const hasSpares = nodes > replicationFactor
   const spare = (replicationFactor - 1) / 2

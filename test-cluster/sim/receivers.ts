@@ -57,6 +57,10 @@ export class Receivers {
     if (body.startsWith('extra line') && !this.isKind && this.prng.range(0, 4) === 0) {
       return 'asksForRetry'
     }
+    if (body.startsWith('extra member doomed')) return 'refuses'
+    if (/extra (member|event)/.test(body) && !this.isKind && this.prng.range(0, 3) === 0) {
+      return this.prng.pick(['asksForRetry', 'refuses'])
+    }
     return this.isKind ? 'answers' : this.prng.pick(this.manners)
   }
 

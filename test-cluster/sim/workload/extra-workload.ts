@@ -32,9 +32,34 @@ export interface WorkloadContext {
   readonly violated: (what: string) => void
 }
 
+export interface WorkloadSight extends WorkloadContext {
+  readonly shardOf: (key: string) => number
+  /** Attempts under way at a place, by the newest replica of each shard. */
+  readonly underWay: (place: string) => number
+  /** When the attempt under this token began. */
+  readonly beganMs: (key: string, token: number) => number
+}
+
 const mark = 'extra '
 
-export const isExtra = (body: string): boolean => body.startsWith(mark)
+/** A digest's body is a list of such. */
+export const isExtra = (body: string): boolean =>
+  body.startsWith(mark) || body.startsWith(`["${mark}`)
+
+/** As a request has it. */
+export function extraTask(
+  api: RecordingClient,
+  { body, dueMs }: Pick<ExtraTask, 'body' | 'dueMs'>,
+): object {
+  return {
+    target: { webhook: { url: api.sim.targets.task } },
+    payload: Buffer.from(body),
+    scheduleTime: timestamp(dueMs),
+    attemptTimeout: duration(2_000),
+    retryPolicy: { minBackoff: duration(100), maxBackoff: duration(500), maxAttempts: 100 },
+    retention: duration(86_400_000),
+  }
+}
 
 export class ExtraTasks {
   readonly all = new Map<string, ExtraTask>()
@@ -49,15 +74,7 @@ export class ExtraTasks {
     const { api } = this.sim
     const made: ExtraTask = { body: `${mark}${name}`, dueMs, key: '', arrivals: [] }
     this.all.set(made.body, made)
-    const task = {
-      target: { webhook: { url: api.sim.targets.task } },
-      payload: Buffer.from(made.body),
-      scheduleTime: timestamp(dueMs),
-      attemptTimeout: duration(2_000),
-      retryPolicy: { minBackoff: duration(100), maxBackoff: duration(500), maxAttempts: 100 },
-      retention: duration(86_400_000),
-      ...more,
-    }
+    const task = { ...extraTask(api, made), ...more }
     const told: Told = await api.write('TaskService/CreateTask', { task })
     if (told.outcome !== 'done') return undefined
     const { taskId } = (told.answer as { task: { taskId: string } }).task

@@ -2,21 +2,17 @@
 // Owns: the choice, and what of the simulation each of them may see.  Does not: run any.
 
 import type { ExtraKind, SimulationPlan } from '../plan.ts'
+import { Digests } from './digests.ts'
+import { Groups, type Script } from './groups.ts'
 import { Limited } from './limited.ts'
 import { Lines } from './lines.ts'
-import type { ExtraTasks, ExtraWorkload, WorkloadContext } from './extra-workload.ts'
+import type { ExtraTasks, ExtraWorkload, WorkloadSight } from './extra-workload.ts'
 import { Takeovers } from './takeovers.ts'
 import { Tenants } from './tenants.ts'
 
-export interface WorkloadSight extends WorkloadContext {
-  readonly shardOf: (key: string) => number
-  /** Attempts under way at a place, by the newest replica of each shard. */
-  readonly underWay: (place: string) => number
-  /** When the attempt under this token began. */
-  readonly beganMs: (key: string, token: number) => number
-}
+export type RunningWorkload = ExtraWorkload & { readonly tasks: Pick<ExtraTasks, 'whatIsOpen'> }
 
-export type RunningWorkload = ExtraWorkload & { readonly tasks: ExtraTasks }
+const scripts: readonly Script[] = ['redriven', 'cancelled', 'reused', 'redriven', 'unsealed']
 
 const made: Readonly<
   Record<ExtraKind, (plan: SimulationPlan, sight: WorkloadSight) => RunningWorkload>
@@ -27,6 +23,9 @@ const made: Readonly<
     return new Tenants(sight, { atOnce: nodes * concurrency, shardOf: sight.shardOf })
   },
   limits: (_, sight) => new Limited(sight, sight),
+  groups: (_, sight) => new Groups(sight, [...scripts, ...scripts, ...scripts]),
+  'large groups': (_, sight) => new Groups(sight, ['retained', 'swept', 'swept']),
+  digests: (_, sight) => new Digests(sight),
 }
 
 export function extraOf(plan: SimulationPlan, sight: WorkloadSight): RunningWorkload | undefined {

@@ -1,0 +1,68 @@
+// If this breaks: under faults, a member of a group runs early, below a cancel or never, or an event
+// misses its digest.
+// Run: slow
+// Covers: engine/machine/ engine/api/tasks/group-
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { SimulationPlan } from './plan.ts'
+import { type RunOptions, runSeed } from './run.ts'
+import type { Simulation } from './simulation.ts'
+
+const seeds = process.env['GROUP_SEEDS']?.split(' ').map(Number) ?? [1, 3, 5, 7, 9, 13]
+const quiet = { clients: 1, thinkMs: 400, schedules: 0, workers: 0 } as const
+const calm: Partial<SimulationPlan> = {
+  ...quiet,
+  nodes: 3,
+  replicationFactor: 3,
+  shards: 1,
+  concurrency: 64,
+  faults: [],
+  faultEveryMs: 0,
+  bootsUnderFaults: false,
+  safetyMs: 8_000,
+}
+
+async function simulate(seed: number, options: RunOptions, ...looks: string[]): Promise<void> {
+  const { violations, tail, counts } = await runSeed(seed, { ...options, tailLines: 20 })
+  assert.equal(violations.length, 0, [...violations, ...tail].join('\n'))
+  for (const look of looks) assert.ok(counts[`saw ${look}`], look)
+}
+
+/** Its network is calm too. */
+const calmSeed = 2
+
+test('groups without faults', async () => {
+  const looks = ['waiter began', 'child started', 'stale start', 'family cancelled']
+  await simulate(calmSeed, { plan: { ...calm, extra: 'groups' } }, ...looks)
+})
+
+test('digests without faults', async () => {
+  await simulate(calmSeed, { plan: { ...calm, extra: 'digests' } }, 'digest again')
+})
+
+test('a child outlives its retention, and a sweep its leader', async () => {
+  let hasStruck = false
+  const onBegin = (sim: Simulation): void => {
+    if (sim.recordOf('default/swept-2')?.extra?.family?.sweep === undefined) {
+      sim.queue.after(1, () => onBegin(sim))
+      return
+    }
+    for (const machine of sim.machines) {
+      if (![...(machine.process?.node?.shards.handles() ?? [])][0]?.isLeader) continue
+      hasStruck = true
+      machine.end('killed')
+      machine.startLater(3_000)
+    }
+  }
+  const plan = { ...calm, extra: 'large groups' } as const
+  await simulate(calmSeed, { plan, onBegin }, 'retained group', 'family cancelled')
+  assert.ok(hasStruck)
+})
+
+for (const seed of seeds) {
+  for (const extra of ['groups', 'digests'] as const) {
+    test(`${extra} under the faults of seed ${seed}`, () =>
+      simulate(seed, { plan: { ...quiet, extra } }))
+  }
+}
