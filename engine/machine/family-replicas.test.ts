@@ -1,6 +1,7 @@
 // If this breaks: replicas disagree about a family, a tally is wrong, a member runs early, below a
 // cancelled task or never, or a digest loses or doubles an event.
-// Run: core
+// Run: slow
+// Covers: engine/machine/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,7 +19,7 @@ import {
   type World,
 } from './testing/replica-pair.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 80)
+const seeds = Number(process.env['SEEDS'] ?? 200)
 
 type Tasks = ReadonlyMap<string, TaskRecord>
 

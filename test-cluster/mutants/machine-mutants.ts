@@ -265,8 +265,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'callbacks-tell-all-before',
     rule: 'CALLBACK-1',
     file: 'engine/machine/callbacks.ts',
-    find: 'extra: { ...extra, cause: undefined } }',
-    replace: 'extra }',
+    find: ', cause: undefined } }',
+    replace: ' } }',
     effect: 'the callback of a callback holds all before it: records that grow without bound',
   },
   {
@@ -298,8 +298,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'start-deadline-at-retry',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/tasks.ts',
-    find: "if (startDeadlineMs === 0 || task.state !== 'PENDING') return false",
-    replace: 'if (startDeadlineMs === 0) return false',
+    find: "startDeadlineMs === 0 || task.state !== 'PENDING'",
+    replace: 'startDeadlineMs === 0',
     effect: 'a task that began in time ends when its retry comes after the start deadline',
   },
   {

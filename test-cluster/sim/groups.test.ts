@@ -1,5 +1,5 @@
-// If this breaks: under faults, a member of a group runs early, below a cancel or never, or an event
-// misses its digest.
+// If this breaks: under faults, a member of a group runs early, below a cancel or never, or an
+// event misses its digest.
 // Run: slow
 // Covers: engine/machine/ engine/api/tasks/group-
 

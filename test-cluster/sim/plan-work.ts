@@ -120,7 +120,7 @@ export const workLooks: readonly string[] = [
   'fair share',
   'limited rate',
   'limited concurrency',
-  ...['redriven', 'unsealed', 'reused'].map((script) => `${script} group`),
+  ...['redriven', 'abandoned', 'reused'].map((script) => `${script} group`),
   'family cancelled',
   'waiter began',
   'child started',

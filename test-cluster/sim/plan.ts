@@ -107,7 +107,7 @@ const starvedRuns = 5
 const workerRuns = 7
 /** Others of the same seven have one of these each, in turn. */
 export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
-/** One simulation of so many, another one, has queues with limits; three more, groups or digests. */
+/** One simulation of so many has queues with limits, and three have groups or digests. */
 const limitRuns = 21
 /** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
 export type ExtraKind =

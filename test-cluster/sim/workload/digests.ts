@@ -1,4 +1,4 @@
-// Events that are collected under a few keys, and sometimes sent again. Each acknowledged one arrives
+// Events collected under a few keys, and sometimes sent again. Each acknowledged one arrives
 // in exactly the digest that its answer named (COLLECT-1), the same in every attempt (COLLECT-2).
 
 import { hasEnded } from '#machine'

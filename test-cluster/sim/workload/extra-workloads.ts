@@ -12,7 +12,7 @@ import { Tenants } from './tenants.ts'
 
 export type RunningWorkload = ExtraWorkload & { readonly tasks: Pick<ExtraTasks, 'whatIsOpen'> }
 
-const scripts: readonly Script[] = ['redriven', 'cancelled', 'reused', 'redriven', 'unsealed']
+const scripts: readonly Script[] = ['redriven', 'cancelled', 'reused', 'redriven', 'abandoned']
 
 const made: Readonly<
   Record<ExtraKind, (plan: SimulationPlan, sight: WorkloadSight) => RunningWorkload>

@@ -10,7 +10,7 @@ import { extraTask, type ExtraWorkload, type WorkloadSight } from './extra-workl
 import type { Told } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
-export type Script = 'redriven' | 'cancelled' | 'unsealed' | 'reused' | 'swept' | 'retained'
+export type Script = 'redriven' | 'cancelled' | 'abandoned' | 'reused' | 'swept' | 'retained'
 
 const lookEveryMs = 200
 const recountEveryMs = 500
@@ -99,7 +99,7 @@ export class Groups implements ExtraWorkload {
     for (const { body } of root.awaited.slice(soon.length)) this.checker.members.delete(body)
   }
 
-  private async unsealed(root: Member): Promise<void> {
+  private async abandoned(root: Member): Promise<void> {
     await this.open(root, [this.child(root, 'a')], { timeout: duration(2_000) })
     await this.until(() => this.recordOf(root)?.endReason === 'WAIT_TIMEOUT')
   }
