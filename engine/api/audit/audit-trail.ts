@@ -261,6 +261,7 @@ function withoutUserInfo(text: string): string {
 
 function shown(value: JsonValue): JsonValue {
   if (typeof value === 'string') {
+    if (!value.includes('://')) return value
     return withoutUserInfo(value).replaceAll(/https?:\/\/\S*/gi, withoutQueryValues)
   }
   if (Array.isArray(value)) return value.map(shown)

@@ -119,13 +119,16 @@ function withoutPayload(message: ScheduleMessage): ScheduleMessage {
   return { ...message, taskTemplate: template, initialPauseReason: '' }
 }
 
+let definedFields: readonly (keyof ScheduleMessage)[] | undefined
+
 /** Drops the output-only fields and fills in the defaults. */
 function withDefaults(given: ScheduleMessage): ScheduleMessage {
   const { overlapPolicy, catchup, spec, initialPauseReason } = given
-  const defined = changeableFields('Schedule') as (keyof ScheduleMessage)[]
+  const defined: Record<keyof ScheduleMessage, unknown> = wholeMessage('Schedule')
+  definedFields ??= changeableFields('Schedule') as (keyof ScheduleMessage)[]
+  for (const field of definedFields) defined[field] = given[field]
   return {
-    ...wholeMessage('Schedule'),
-    ...Object.fromEntries(defined.map((field) => [field, given[field]])),
+    ...(defined as ScheduleMessage),
     initialPauseReason,
     // SKIP and ONCE: neither slow runs nor an outage lead to a burst of runs.
     overlapPolicy: overlapPolicy.endsWith('_UNSPECIFIED') ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,

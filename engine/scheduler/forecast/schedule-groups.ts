@@ -1,10 +1,15 @@
 // Reads a shard's schedules into groups that have the same times, so that the times of a thousand
 // schedules for "0 3 * * *" are computed once. A what-if is applied on the way.
 
+import { memoized } from '#engine/kernel/caches'
 import { durationMs } from '#engine/kernel/wire-time'
 import { stableJitterMs } from '#engine/schedule/index'
 import { decodeSchedule as decodeRecord } from '#engine/shard/codec/record-codec'
-import { decodeSchedule, type StoredSchedule } from '#engine/shard/codec/schedule-spec'
+import {
+  decodeSchedule,
+  splitSchedule,
+  type StoredSchedule,
+} from '#engine/shard/codec/schedule-spec'
 import type { TaskSource } from '#engine/shard/state-rows'
 import { idOf, keyPrefix, lifeOf, type ScheduleRecord, siblingKey } from '#machine'
 import { keys } from '#storage'
@@ -15,6 +20,8 @@ import { slotMs } from './slot-counts.ts'
 export const changedIdsMax = 1_000
 /** Schedules that a source names. */
 export const sourceIdsMax = 10
+/** Different times that one scan remembers. */
+const decodedMax = 2_000
 
 type Spec = NonNullable<StoredSchedule['message']['spec']>
 
@@ -67,6 +74,7 @@ export async function groupSchedules(
 ): Promise<GroupedSchedules> {
   const groups = new Map<string, ScheduleGroup>()
   const found = { changedIds: [] as string[], changedCount: 0, scheduleCount: 0 }
+  const decoded = new Map<string, StoredSchedule>()
   const ids = new Set(whatIf?.scheduleIds)
   const range = keys.scheduleRange(shard, { prefix: namespace === '' ? '' : keyPrefix(namespace) })
   for await (const page of store.scan(range)) {
@@ -74,7 +82,7 @@ export async function groupSchedules(
       if (pacer.spend(workCosts.schedule)) await pacer.rest()
       found.scheduleCount += 1
       const record = decodeRecord(row.value)
-      const stored = decodeSchedule(record.spec)
+      const stored = timesOf(record, decoded)
       const isNamed = ids.size === 0 || ids.has(idOf(record.key))
       const changed = whatIf && isNamed ? tryChange(record, stored, whatIf) : undefined
       if (changed !== undefined && (found.changedCount += 1) <= changedIdsMax) {
@@ -85,6 +93,16 @@ export async function groupSchedules(
   }
   return { ...found, groups: [...groups.values()] }
 }
+
+/** Equal times are decoded once. So of the message, only `spec` is surely this schedule's. */
+function timesOf({ spec }: ScheduleRecord, decoded: Map<string, StoredSchedule>): StoredSchedule {
+  const { times, anchorMs, jitter } = splitSchedule(spec)
+  const stored = decoded.get(times) ?? decodeSchedule(spec)
+  if (decoded.size < decodedMax) decoded.set(times, stored)
+  return { ...stored, anchorMs, jitter }
+}
+
+const textOf = memoized((spec: Spec) => JSON.stringify(spec))
 
 /** Undefined: the what-if is not about this schedule. */
 function tryChange(
@@ -122,7 +140,8 @@ function join(
     runsMax: policy.runsMax === 0 ? Infinity : policy.runsMax - counts.ownRuns,
     nextMs: policy.followsRuns ? nextNominalMs : 0,
   }
-  const name = JSON.stringify([own, stored.jitter.maxMs, spec, hiddenInputs(key, stored, spec)])
+  const name =
+    JSON.stringify([own, stored.jitter.maxMs, hiddenInputs(key, stored, spec)]) + textOf(spec)
   const group = groups.get(name) ?? {
     ...own,
     key,
