@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { cycle } from './task-cycle.ts'
 import type { Counts } from './counted-cluster.ts'
-import { burst, cron, idle, type Share, trickle } from './loads.ts'
+import { burst, cron, idle, midnight, type Share, trickle } from './loads.ts'
 
 type Bounds = Partial<Record<keyof Counts, number>>
 
@@ -16,6 +16,8 @@ const bounds = {
   burst: { logSyncs: 0.74, logBytes: 970, rows: 9.7, reads: 4, messages: 2.3, rounds: 2.4 },
   trickle: { logSyncs: 10, logBytes: 2_330, rows: 15.3, messages: 24, rounds: 32 },
   cron: { logSyncs: 1.7, logBytes: 1_080, rows: 13.6, messages: 70, rounds: 8.2 },
+  storedTask: { logBytes: 255, rows: 5.8, reads: 0.46 },
+  storedRun: { logBytes: 595, rows: 21.6, reads: 2.9 },
   idle: { logSyncs: 0, logBytes: 0, rows: 0, messages: 75, rounds: 0 },
 } satisfies Record<string, Bounds>
 
@@ -39,6 +41,12 @@ describe('what three nodes write and send', () => {
   })
   test('for a run of a schedule', async () => {
     assertWithin(await cron(100, 2), bounds.cron, 'a run')
+  })
+  test('from its due time on, for a task that was stored long before', async () => {
+    assertWithin(await midnight(1_000, 'tasks'), bounds.storedTask, 'a task')
+  })
+  test('from its due time on, for a run of a schedule that was stored long before', async () => {
+    assertWithin(await midnight(1_000, 'schedules'), bounds.storedRun, 'a run')
   })
   test('for a second without work', async () => {
     assertWithin(await idle(60), bounds.idle, 'a second')

@@ -132,7 +132,7 @@ export async function cron(schedules: number, minutes: number): Promise<Share> {
 
 /** Tasks or schedules that were stored long before their time; the cost of each from then on. */
 export async function midnight(count: number, kind: 'tasks' | 'schedules'): Promise<Share> {
-  // Few shards, so that each has more of them than it caches or flushes at a time.
+  // One shard, so that it has more of them than it caches or flushes at a time.
   const cluster = await started({ nodes: 3, shards: 1 })
   const dueMs = (Math.floor(cluster.queue.nowMs / 60_000) + 4) * 60_000
   const due = new Date(dueMs)
@@ -145,7 +145,11 @@ export async function midnight(count: number, kind: 'tasks' | 'schedules'): Prom
   const method = kind === 'tasks' ? 'TaskService/CreateTask' : 'ScheduleService/CreateSchedule'
   await askAll(cluster, method, requests)
   await cluster.pass(dueMs - 1_000 - cluster.queue.nowMs)
-  return await costOf(cluster, count, () => ended(cluster, count))
+  return await costOf(cluster, count, async () => {
+    await ended(cluster, count)
+    // The flush that has waited for the peak.
+    await cluster.pass(5_000)
+  })
 }
 
 /** The cost of a second in which nothing is asked. */

@@ -135,6 +135,11 @@ function addStorage(page: MetricsPage, node: NodeParts): void {
     replicas.reduce((sum, { machine }) => sum + machine.dirtyCount, 0),
   )
   page.gauge(
+    'schedd_read_ahead_bytes',
+    'Estimated heap of the records that were read ahead of their due time',
+    shards.prefetcher.pinnedBytes,
+  )
+  page.gauge(
     'schedd_disk_slow',
     '1 while the node gives up its leaderships because of a slow disk',
     Number(leaderships.hasSlowDisk),
