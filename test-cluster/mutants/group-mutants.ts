@@ -106,7 +106,7 @@ export const groupMutants: readonly Mutant[] = [
     rule: 'COLLECT-2',
     file: 'engine/machine/collect.ts',
     find: "task.state === 'PENDING' && task.attemptCount === 0",
-    replace: 'true',
+    replace: "task.state === 'PENDING' || collected.countMax === 0",
     effect: 'an event joins a digest that has left, and never arrives',
   },
   {
