@@ -35,6 +35,7 @@ function run(options: {
   readonly stepsSchedules?: boolean
   /** The executor is full, and this many of its attempts end in a millisecond. */
   readonly endsPerMs?: number
+  readonly areHostsFull?: boolean
 }): Grant[] {
   let nowMs = 1
   const timers = new Set<{ readonly atMs: number; readonly act: () => void }>()
@@ -55,7 +56,8 @@ function run(options: {
   const pace = new BurstPace({
     clock,
     batchSize: () => batchSize,
-    slotCount: () => 400,
+    inFlight: () => 350,
+    areHostsFull: () => options.areHostsFull === true,
     slots: { reserve, release: () => {} },
     callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
     busyMs: () => Math.min(nowMs, options.busyUntilMs ?? 0),
@@ -186,4 +188,10 @@ test('a full executor is refilled by eighths, and no free slot waits for long', 
   assert.deepEqual([...new Set(last(5).map(({ count }) => count))], [50])
   assert.deepEqual(gapsOf(last(1)), [refillWaitMsMax])
   assert.deepEqual(gapsOf(last(15)), [stepMs])
+})
+
+test('a few grants wait for more only where hosts are full', () => {
+  const shards = [{ commitMs: 2, due: 5 }]
+  assert.deepEqual(gapsOf(run({ shards, forMs: 200 })), [stepMs])
+  assert.deepEqual(gapsOf(run({ shards, forMs: 200, areHostsFull: true })), [refillWaitMsMax])
 })

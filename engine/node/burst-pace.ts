@@ -25,7 +25,7 @@ export const batchGrowth = 1.25
 export const batchShareMin = 0.25
 /** The fastest batch is forgotten after this time: it may have been refused, not committed. */
 export const fastestForMs = 10_000
-/** A full executor is refilled when this share of its slots is free, not slot by slot. */
+/** A full executor or host is refilled when this share of the attempts has ended. */
 const refillShare = 1 / 8
 /** Free slots wait for others at most this long. */
 export const refillWaitMsMax = 20
@@ -33,8 +33,10 @@ export const refillWaitMsMax = 20
 interface BurstPaceOptions {
   readonly clock: Clock
   readonly slots: Slots
-  /** All slots of the executor. */
-  readonly slotCount: () => number
+  /** Attempts that the executor holds. */
+  readonly inFlight: () => number
+  /** Many tasks are late, and some wait for their hosts. */
+  readonly areHostsFull: () => boolean
   /** Grants in one step, at most. */
   readonly batchSize: () => number
   /** Calls of clients since the start. */
@@ -106,8 +108,8 @@ export class BurstPace implements Slots {
     if (granted <= 0) return 0
     const sinceMs = this.steppedMs - this.grantedMs
     this.grantedMs = this.steppedMs
-    const wanted = Math.min(this.options.slotCount() * refillShare, this.grantsMax)
-    if (!this.isExecutorFull || granted >= 2 * wanted) return 0
+    const wanted = Math.min((this.options.inFlight() + granted) * refillShare, this.grantsMax)
+    if (granted >= 2 * wanted || !(this.isExecutorFull || this.options.areHostsFull())) return 0
     return Math.min((sinceMs * wanted) / granted, refillWaitMsMax)
   }
 

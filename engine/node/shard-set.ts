@@ -146,6 +146,8 @@ export class ShardSet {
       slots: this.executing.slots,
       slowStart,
       locals: this.locals,
+      areHostsFull: () =>
+        this.isInPeak() && [...this.shards.values()].some((one) => one.scheduler.waitsForResources),
       wakeWaiting: () => this.onSlotFree(),
     })
     pacerOf(clock).isInPeak = this.isInPeak

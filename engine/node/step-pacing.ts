@@ -10,17 +10,19 @@ interface Paced {
   readonly slots: Slots
   readonly slowStart: SlowStart
   readonly locals: ReadonlyMap<unknown, LocalShard>
+  readonly areHostsFull: () => boolean
   /** Makes the shards that got no slots ask again in the next step. */
   readonly wakeWaiting: () => void
 }
 
 export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
   const { clock, wakeups } = node
-  const { slots, slowStart, locals, wakeWaiting } = paced
+  const { slots, slowStart, locals, areHostsFull, wakeWaiting } = paced
   const pace = new BurstPace({
     clock,
     slots,
-    slotCount: () => node.config.webhook.concurrency,
+    inFlight: () => node.executor.inFlight,
+    areHostsFull,
     batchSize: () => node.config.webhook.batchSize,
     // A write needs the node that takes it, its leader and a follower.
     callCount: () =>
