@@ -43,7 +43,7 @@ export interface Subject {
   addDaily(schedules: readonly DueTask[]): Promise<void>
   /**
    * Restarts the processes that deliver, which empties their caches. A peer's workers then run as
-   * many attempts at a time as a node does, which slow receivers need.
+   * many webhooks at a time as a node does, which slow receivers need.
    */
   restart(): Promise<void>
   /** Which of a run's tasks are stored and wait. */

@@ -16,7 +16,7 @@ import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
 
 const pollMs = 50
-/** The default of `webhook.concurrency`. */
+/** The connections that a node has to eight hosts. */
 const nodeConcurrency = 512
 
 /** The one that clients talk to, and its replicas. */

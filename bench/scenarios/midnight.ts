@@ -32,7 +32,7 @@ const drainMsFor = (count: number): number => 120_000 + count
 export const midnight: ComparedScenario = {
   name: 'midnight',
   summary: 'tasks and schedules (15 %) due at once, to 8 receivers of 100 ms; 50 calls/s beside',
-  columns: ['dispatch delay p99', 'drain', 'creation p99', 'cancel p99'],
+  columns: ['dispatch delay p99', 'first delivery after', 'drain', 'creation p99', 'cancel p99'],
   lessIsBetter: true,
   run,
 }
@@ -52,9 +52,8 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const leadership = await watchLeadership(subject)
   const meter = await subject.startMeter()
   const probing = probe.run()
-  await subject.sink.arrived(scene.count, drainMsFor(scene.count))
+  await subject.sink.arrived(scene.count, drainMsFor(scene.count)).finally(() => probe.stop())
   const costs = await meter.lap()
-  probe.stop()
   // What was put off is done now, and callers must not pay for that either.
   const later = probeOf(subject, 'later-')
   const probingLater = later.run()
@@ -68,6 +67,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const { p50, p99, max } = stats.dispatchDelayMs
   const figures: Figure[] = [
     { name: 'drain', value: ((stats.count - 1) * 1_000) / stats.spanMs, unit: 'deliveries/s' },
+    { name: 'first delivery after', value: stats.firstWallMs - scene.dueMs, unit: 'ms' },
     { name: 'dispatch delay p50', value: p50, unit: 'ms' },
     { name: 'dispatch delay p99', value: p99, unit: 'ms', bar: { atMost: 30_000 } },
     { name: 'dispatch delay max', value: max, unit: 'ms' },

@@ -17,7 +17,7 @@ export const flushAgeMaxMs = 3_000
 export const flushEntriesMax = 2_000
 
 /** What counts against the budget beside the records' own bytes: about their size on the heap. */
-const weights = { record: 900, event: 100, entry: 300, logByte: 2 } as const
+const weights = { record: 1_400, event: 100, entry: 300, logByte: 2 } as const
 /**
  * Labels and the errors of earlier attempts can add 20 KiB to the rows of one task, and are not
  * among its counted bytes. So many changes of that kind fit a batch of the store.

@@ -16,6 +16,7 @@ import { machineTimeMutants } from './machine-time-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { nodeMutants } from './node-mutants.ts'
 import { pairMutants } from './pair-mutants.ts'
+import { peakMutants } from './peak-mutants.ts'
 import { raftCoreMutants } from './raft-core-mutants.ts'
 import { raftHostMutants } from './raft-host-mutants.ts'
 import { scheduleMutants } from './schedule-mutants.ts'
@@ -40,6 +41,7 @@ export const mutants: readonly Mutant[] = [
   ...machineTimeMutants,
   ...nodeMutants,
   ...pairMutants,
+  ...peakMutants,
   ...raftCoreMutants,
   ...raftHostMutants,
   ...scheduleMutants,
