@@ -60,6 +60,7 @@ import type {
   TaskResult,
   TaskState,
 } from './generated/types.ts'
+import { GroupClient } from './group-client.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { NamespaceClient } from './namespace-client.ts'
 import { ChannelClient, RuleClient } from './notification-client.ts'
@@ -93,6 +94,8 @@ import {
 export class SchedulerClient {
   /** Recurring tasks. */
   readonly schedules: ScheduleClient
+  /** Tasks that wait for others. */
+  readonly groups: GroupClient
   /** Queues with their limits, pauses, keys and dead letters. */
   readonly queues: QueueClient
   /** Tenants and their quotas. */
@@ -137,6 +140,7 @@ export class SchedulerClient {
     })
     this.calls = new Calls(this.cluster, settings)
     this.schedules = new ScheduleClient(this.calls, this.autoBatch)
+    this.groups = new GroupClient(this.calls)
     this.queues = new QueueClient(this.calls)
     this.namespaces = new NamespaceClient(this.calls)
     this.calendars = new CalendarClient(this.calls)

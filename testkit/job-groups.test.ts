@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { all, application, type Job, job, type JobContext, NonRetryableError } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { recorded } from './testing/recorded-cluster.ts'
+import { app as url, recorded } from './testing/recorded-cluster.ts'
 
 /** `echo` fails for a text that begins with `!`, and `join` lists the results of `echo`. */
 async function working(t: TestContext, ...more: Job[]) {
@@ -128,6 +128,19 @@ test('each job of a batch lasts as long as its own children', async (t) => {
   const [good, bad] = await split.enqueueMany(['a', '!b'])
   await good?.result()
   await assert.rejects(async () => await bad?.result(), { endReason: 'DEPENDENCY_FAILED' })
+})
+
+test('the plain client fills an open group over several calls', async (t) => {
+  const { client, clock, calls } = await recorded(t)
+  const task = { webhook: url }
+  const children = [{ name: 'a', task }]
+  const { taskId } = await client.groups.create({ task, children, leaveOpen: true })
+  await client.groups.add(taskId, [...children, { name: 'b', task, children }])
+  await clock.advance('1m')
+  assert.equal(calls.length, 3)
+  await client.groups.seal(taskId)
+  await clock.advance('1m')
+  assert.equal(calls[3]?.id, taskId)
 })
 
 test('a digest waits, and fails whole: onFailure gets each event', async (t) => {

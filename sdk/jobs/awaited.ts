@@ -2,7 +2,6 @@
 
 import type { SchedulerClient } from '../client.ts'
 import type { AwaitedTask, TaskState } from '../generated/types.ts'
-import { GroupClient } from '../group-client.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { readResult } from './json-values.ts'
 import { inputOf, InvalidResult, type Schemas } from './payloads.ts'
@@ -52,10 +51,7 @@ export class AwaitedJobs {
     this.cancelled = awaited?.cancelledCount ?? 0
     this.unfinished = awaited?.unfinishedCount ?? 0
     this.#list = (...states) =>
-      new GroupClient(client['calls']).awaited(
-        { taskId, fencingToken },
-        { namespace, signal, states },
-      )
+      client.groups.awaited({ taskId, fencingToken }, { namespace, signal, states })
   }
 
   /** The completed members of that job, in their order, checked by its schemas. */

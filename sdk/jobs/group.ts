@@ -5,7 +5,7 @@ import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../group-client.ts'
-import { GroupClient, positionMark, unread } from '../group-client.ts'
+import { positionMark, unread } from '../group-client.ts'
 import { elsewhere, oneOf, shape, text } from '../shape.ts'
 import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
@@ -101,10 +101,7 @@ export class Group<Result = unknown> {
     if (stray) throw invalidArgument(stray, 'is for a member of a group; this one takes an id')
     const named = { ...(await this.planned.task), taskId: options.id ?? '' }
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
-    const { taskId } = await new GroupClient(client()['calls']).create({
-      task,
-      ...contentOf(this.before),
-    })
+    const { taskId } = await client().groups.create({ task, ...contentOf(this.before) })
     return handle(taskId)
   }
 }

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../errors.ts'
-import { GroupClient, type GroupPolicy } from '../group-client.ts'
+import type { GroupPolicy } from '../group-client.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { all, contentOf, type GroupMember, Members } from './group.ts'
 import { InvalidGroup } from './payloads.ts'
@@ -49,11 +49,7 @@ export class Starter {
     const { fencingToken, signal } = this.#context
     const options = { namespace, signal, policy }
     try {
-      await new GroupClient(this.#client['calls']).start(
-        { taskId, fencingToken },
-        children,
-        options,
-      )
+      await this.#client.groups.start({ taskId, fencingToken }, children, options)
     } catch (cause) {
       const breaksRule = cause instanceof SchedulerError && 'rule' in cause.metadata
       throw breaksRule ? new InvalidGroup(cause.message, { cause }) : cause
