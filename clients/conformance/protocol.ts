@@ -110,6 +110,7 @@ export interface HandlerEvent {
   readonly lastAttempt?: boolean
   readonly fencingToken?: number
   readonly payload?: string
+  readonly awaited?: readonly number[]
   readonly cause?: string
   readonly text?: string
 }

@@ -46,6 +46,7 @@ async function deliver(url: string, { id, token, forged }: Attempt): Promise<Req
     'webhook-timestamp': `${seconds}`,
     'webhook-signature': `v1,${hmac.update(`${id}.${seconds}.${payload}`).digest('base64')}`,
     'task-fencing-token': `${token}`,
+    'task-awaited': 'failed=2, completed=48, cancelled=1, unfinished=3',
   }
   const response = await fetch(url, { method: 'POST', headers, body: payload })
   const text = await response.text()
@@ -63,6 +64,7 @@ async function checkAttempts(s: Session, { attempts }: DedupeVector): Promise<vo
     assert.equal('run' in first, handler !== undefined, `${what}: whether the handler is called`)
     if ('run' in first && handler !== undefined) {
       assert.deepEqual([first.payload, first.fencingToken], [payload, attempt.token])
+      assert.deepEqual(first.awaited, [48, 2, 1, 3])
       await s.finish(first, handler)
     }
     assert.partialDeepStrictEqual(await answered, expect)

@@ -131,6 +131,7 @@ async function startReceiver({ secrets, waitMs }: Commands['startReceiver'], ses
         attempt,
         fencingToken,
         payload: delivery.text(),
+        awaited: Object.values(delivery.awaited ?? {}),
       })
       if (outcome.type !== 'respond') throw new Error('the handler fails')
       return { status: outcome.status, headers: outcome.headers, body: outcome.text }

@@ -17,7 +17,8 @@ import {
 type Table = Readonly<Record<string, string>>
 
 /** These messages, and all that they refer to, become structs. */
-const roots = 'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine'
+const roots =
+  'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine AwaitedTask'
 
 /** The client knows the namespace, and the query of a URL cannot hold a list of ranges. */
 const leftOut = /\.namespace$|^TaskFilter\.httpStatuses$/

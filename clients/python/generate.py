@@ -21,7 +21,7 @@ BEHAVIOUR = "(google.api.field_behavior)"
 
 # These messages, and all that they refer to, become dataclasses.
 ROOTS = ["Task", "Schedule", "Queue", "DeadLetter", "Operation", "Explanation", "MatchingTime"]
-ROOTS += ["LogLine"]
+ROOTS += ["LogLine", "AwaitedTask", "GroupPolicy"]
 # These become keyword arguments.
 FILTERS = ["TaskFilter", "ScheduleFilter", "QueueFilter"]
 

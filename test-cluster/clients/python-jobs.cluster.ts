@@ -167,7 +167,7 @@ test('a Django project with PostgreSQL', async (t) => {
 
   await t.test('its own tests pass, on the test clock', async () => {
     const before = await taskCount()
-    assert.match(await run([python, '-m', 'pytest', '-q'], { cwd, env }), /^5 passed in/m)
+    assert.match(await run([python, '-m', 'pytest', '-q'], { cwd, env }), /^6 passed in/m)
     assert.equal(await taskCount(), before)
   })
 

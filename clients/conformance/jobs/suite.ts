@@ -8,6 +8,7 @@ import { eventually, within } from '../../../test-cluster/rig/cluster-fixture.ts
 import { DriverProcess } from '../driver-process.ts'
 import { waitMsMax } from '../event-log.ts'
 import { RealNode, rootKey } from '../real-node.ts'
+import { groupPairCases, groupProducerCases, groupWorkerCases } from './group-cases.ts'
 import { producerCases } from './producer-cases.ts'
 import { type Cases, Producer, type Program, type Scene } from './program.ts'
 import { pairCases, workerCases } from './worker-cases.ts'
@@ -46,7 +47,8 @@ export async function runJobConformance(
   }
   const producers = programs.map((program) => new Producer(program, start(program, 'produce')))
   await t.test('producers', { concurrency: true }, async (group) => {
-    await Promise.all(producers.map((producer) => run(group, producerCases, { producer, admin })))
+    const cases = { ...producerCases, ...groupProducerCases }
+    await Promise.all(producers.map((producer) => run(group, cases, { producer, admin })))
   })
   for (const producer of producers) {
     await t.test(`the ${producer.program.language} worker`, { concurrency: true }, (group) =>
@@ -99,6 +101,10 @@ async function runWorker(t: TestContext, own: Producer, stage: Stage): Promise<v
   await Promise.all([
     run(t, workerCases, { producer: own, admin, failureOf }),
     ...producers.map((producer) => run(t, pairCases, { producer, admin, failureOf })),
+  ])
+  await Promise.all([
+    run(t, groupWorkerCases, { producer: own, admin }),
+    ...producers.map((producer) => run(t, groupPairCases, { producer, admin })),
   ])
   await t.test('finishes its job after SIGTERM, and exits with 0', async () => {
     const taskId = await own.enqueue('report', { millis: 2_500 })

@@ -3,39 +3,81 @@
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { application, job, JobFailed, type JobUpdate, NonRetryableError } from '#sdk'
+import { all, application, job, JobFailed, type JobUpdate, NonRetryableError } from '#sdk'
 import type { Job, SchedulerError } from '#sdk'
 
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
 
+const add = job('add', {
+  input: z.object({ a: z.int(), b: z.int() }),
+  run: ({ a, b }) => ({ sum: a + b }),
+})
+const ping = job('ping', {
+  monthly: { day: 31, at: '09:00', shortMonths: 'last-day' },
+  timeZone: 'Europe/Berlin',
+  run: () => {},
+})
+const charge = job('charge', {
+  input: z.object({ customer: z.string() }),
+  queue: 'billing',
+  retry: { after: ['100ms', '200ms'] },
+  timeout: '45s',
+  priority: 3,
+  startDeadline: '1h',
+  concurrencyKey: ({ customer }) => customer,
+  run({ customer }) {
+    throw new Error(`the card of ${customer} was declined`)
+  },
+  onFailure({ customer }, { taskId, state, endReason, message }) {
+    write({ event: 'failure', customer, taskId, state, endReason, message })
+  },
+})
+const hold = job('hold', { input: z.object({ text: z.string() }) })
+const list = job('list', {
+  async run(_: void, { awaited }) {
+    const lines = [`${awaited.completed} of ${awaited.total}`]
+    for await (const { name, input, result } of awaited.results(add)) {
+      lines.push(`${name}: ${input.a} ${result.sum}`)
+    }
+    for await (const { name, message } of awaited.failures()) lines.push(`${name}: ${message}`)
+    return lines
+  },
+})
+const minus = job('minus', {
+  run: async (_: void, { awaited }) =>
+    (await awaited.result(add, 'x')).sum - (await awaited.result(add, 'y')).sum,
+})
+
 const jobs = [
-  job('add', { input: z.object({ a: z.int(), b: z.int() }), run: ({ a, b }) => ({ sum: a + b }) }),
+  list,
+  minus,
+  job('fan', {
+    input: z.object({ n: z.int() }),
+    retry: { after: ['100ms'] },
+    async run({ n }, { start, attemptNumber }) {
+      const eve = charge.with({ customer: 'eve' }, { name: 'eve' })
+      const inner = all([add.with({ a: attemptNumber, b: 1 }), ping.with(), eve], { tolerate: 1 })
+      await start(inner.next(list.with(undefined, { name: 'list' })))
+      const x = add.with({ a: 50, b: n * attemptNumber }, { name: 'x' })
+      const y = add.with({ a: 8, b: 0 }, { name: 'y' })
+      await start(all([x, y, minus.with(undefined, { after: ['x', 'y'] })])).catch(() => {})
+      if (attemptNumber === 1) throw new Error('crash')
+    },
+  }),
+  job('gather', {
+    input: z.object({ key: z.string(), n: z.int() }),
+    digest: { key: ({ key }) => key, wait: '1h', max: 3 },
+    runDigest: (events) => events.map(({ n }) => n),
+  }),
+  add,
   job('later', {
     input: z.object({ at: z.date() }),
     output: z.object({ at: z.date() }),
     run: ({ at }) => ({ at: new Date(at.getTime() + 3_600_000) }),
   }),
   job('repeat', { input: z.object({ count: z.int() }), run: ({ count }) => 'x'.repeat(count) }),
-  job('ping', {
-    monthly: { day: 31, at: '09:00', shortMonths: 'last-day' },
-    timeZone: 'Europe/Berlin',
-    run: () => {},
-  }),
-  job('charge', {
-    input: z.object({ customer: z.string() }),
-    queue: 'billing',
-    retry: { after: ['100ms', '200ms'] },
-    timeout: '45s',
-    priority: 3,
-    startDeadline: '1h',
-    concurrencyKey: ({ customer }) => customer,
-    run({ customer }) {
-      throw new Error(`the card of ${customer} was declined`)
-    },
-    onFailure({ customer }, { taskId, state, endReason, message }) {
-      write({ event: 'failure', customer, taskId, state, endReason, message })
-    },
-  }),
+  ping,
+  charge,
   job('report', {
     input: z.object({ millis: z.int() }),
     async run({ millis }, { log, progress, signal }) {
@@ -68,6 +110,8 @@ interface Command {
   readonly inMs?: number
   readonly labels?: Record<string, string>
   readonly timeoutMs?: number
+  readonly tolerate?: number
+  readonly breaks?: boolean
   readonly lines: number
   readonly scheduleId: string
   readonly cron: string
@@ -82,6 +126,17 @@ const operations = {
   },
   async enqueueMany(named: Named, { inputs }: Command) {
     return { taskIds: (await named.enqueueMany(inputs)).map(({ id }) => id) }
+  },
+  async group(named: Named, { inputs, taskId: id, tolerate, timeoutMs, breaks }: Command) {
+    function* members() {
+      for (const input of inputs) yield named.with(input)
+      if (breaks) throw new Error('broken')
+    }
+    const group = all(members(), { tolerate, timeout: timeoutMs }).next(list.with())
+    const handle = await group.enqueue({ id, ifExists: 'keep' })
+    let listed = 0
+    for await (const _ of handle.children()) listed += 1
+    return { total: (await handle.progress())?.totalCount, listed }
   },
   async result(named: Named, { taskId, timeoutMs }: Command) {
     return { value: await named.handle(taskId).result({ timeout: timeoutMs }) }
@@ -122,7 +177,7 @@ if (process.argv.at(-1) === 'work') await app.work()
 else {
   for await (const line of createInterface({ input: process.stdin })) {
     const command = JSON.parse(line) as Command
-    const named = jobs.find(({ name }) => name === command.job) as unknown as Named
+    const named = [...jobs, hold].find(({ name }) => name === command.job) as unknown as Named
     operations[command.op](named, command).then(
       (ok) => write({ id: command.id, ok }),
       (error: SchedulerError) => write({ id: command.id, error: errorOf(error) }),

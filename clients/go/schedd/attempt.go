@@ -68,6 +68,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			FencingToken:   leased.Attempt.LeaseToken,
 			worker:         w,
 			notes:          newNotes(),
+			starts:         &starts{},
 		},
 	}
 }
@@ -161,6 +162,7 @@ func (a *attempt) handle(ctx context.Context) report {
 			done <- outcome
 		}()
 		result, err := a.worker.handlerFor(a.job.Task.Target)(ctx, a.job)
+		err = cmp.Or(err, a.job.starts.finish())
 		failure = err
 		if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			// "context canceled" alone would tell the task's history nothing.

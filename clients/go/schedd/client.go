@@ -62,6 +62,7 @@ func ConfigFromEnv() Config {
 // Client talks to a cluster. It is safe for concurrent use, and one is enough for a process.
 type Client struct {
 	Tasks       Tasks
+	Groups      Groups
 	Schedules   Schedules
 	Queues      Queues
 	DeadLetters DeadLetters
@@ -116,6 +117,7 @@ func (c *Client) InNamespace(namespace string) *Client {
 	other := &Client{config: c.config, nodes: c.nodes, http: c.http}
 	other.config.Namespace = cmp.Or(namespace, "default")
 	other.Tasks = Tasks{other}
+	other.Groups = Groups{other}
 	other.Schedules = Schedules{other}
 	other.Queues = Queues{other}
 	other.DeadLetters = DeadLetters{other}

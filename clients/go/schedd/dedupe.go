@@ -44,7 +44,7 @@ func DedupeHandler(
 		work := func(tx *sql.Tx) (string, bool, error) {
 			result, err := handle(ctx, job, tx)
 			// After the end of ctx, another attempt may have the task.
-			if err = cmp.Or(err, context.Cause(ctx)); err != nil {
+			if err = cmp.Or(err, context.Cause(ctx), job.starts.finish()); err != nil {
 				return "", false, err
 			}
 			return storedResultOf(result, createdMs), true, nil

@@ -45,6 +45,7 @@ type Definition[In, Out any] struct {
 	name    string
 	options JobOptions
 	keyOf   func(In) string
+	digest  *Digest[In]
 	// when and input are those of the job's own schedule.
 	when  *When
 	input In
@@ -174,7 +175,7 @@ func (d *Definition[In, Out]) taskOf(input In, field string, own EnqueueOptions)
 	if err != nil {
 		return Task{}, err
 	}
-	return Task{
+	return d.asEvent(input, Task{
 		Queue: t.Queue, Target: t.Target, Payload: t.Payload, ContentType: t.ContentType,
 		RetryPolicy: t.RetryPolicy, AttemptTimeout: t.AttemptTimeout, StartDeadline: t.StartDeadline,
 		DeliveryGuarantee: t.DeliveryGuarantee, Callbacks: t.Callbacks,
@@ -185,7 +186,7 @@ func (d *Definition[In, Out]) taskOf(input In, field string, own EnqueueOptions)
 		ID: own.ID, IfExists: own.IfExists, Delay: own.In, ScheduleTime: own.At,
 		OrderingKey: own.OrderingKey, Labels: own.Labels, Metadata: own.Metadata, Dedupe: own.Dedupe,
 		Jitter: own.Jitter, Fairness: own.Fairness, Retention: own.Retention, TraceContext: own.TraceContext,
-	}, nil
+	})
 }
 
 // failureSuffix makes the name of a job's failure handler.

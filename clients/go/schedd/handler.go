@@ -44,9 +44,10 @@ type Job struct {
 	// writes of an attempt that was presumed dead.
 	FencingToken int64
 
-	// Both are nil in a Job that a test has made.
+	// These are nil in a Job that a test has made.
 	worker *Worker
 	notes  *notes
+	starts *starts
 }
 
 // JSONHandler decodes the payload for a handler. A payload that does not fit fails permanently.

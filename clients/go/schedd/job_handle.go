@@ -3,6 +3,7 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,20 +42,24 @@ func (h *JobHandle[Out]) Result(ctx context.Context) (result Out, err error) {
 	if task.State != TaskCompleted {
 		return result, failureOf(h.job, task)
 	}
+	return resultIn[Out](task.Result, h.unusable)
+}
+
+func resultIn[Out any](stored *Result, unusable func(why string) error) (result Out, err error) {
 	// Who expects no result can do with any.
 	if _, isNone := any(&result).(*None); isNone {
 		return result, nil
 	}
 	var data []byte
-	if task.Result != nil {
-		if task.Result.Truncated {
-			return result, h.unusable("is truncated: a result holds 64 KiB, so store a larger one elsewhere")
+	if stored != nil {
+		if stored.Truncated {
+			return result, unusable("is truncated: a result holds 64 KiB, so store a larger one elsewhere")
 		}
-		data = task.Result.Data
+		data = stored.Data
 	}
 	result, misfit := strictjson.Unmarshal[Out](data)
 	if misfit != nil {
-		return result, h.unusable("does not fit: " + misfit.Error())
+		return result, unusable("does not fit: " + misfit.Error())
 	}
 	return result, nil
 }
@@ -81,6 +86,20 @@ func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return err == nil && task.State == TaskCancelled, err
+}
+
+// Progress counts the jobs that it has started, or else those that it runs after. Zero if it has none.
+func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
+	task, err := h.client.Tasks.Get(ctx, h.ID)
+	if err != nil {
+		return GroupProgress{}, err
+	}
+	return *cmp.Or(task.Started, task.Awaited, &GroupProgress{}), nil
+}
+
+// Children yields the members of its group and the jobs that it has started. Parent.Name tells which.
+func (h *JobHandle[Out]) Children(ctx context.Context, states ...TaskState) iter.Seq2[*Task, error] {
+	return h.client.Tasks.List(ctx, TaskFilter{ParentID: h.ID, States: states}, ListOptions{})
 }
 
 // Watch yields states, progress and log lines until the end, as [Tasks.FollowLog] does.

@@ -21,11 +21,13 @@ import (
 // [Handler]. A payload or result that does not fit makes a dead letter at once, of the error type
 // InvalidPayload or InvalidResult. Handle panics if app has a handler for this name.
 func (d *Definition[In, Out]) Handle(app *Application, handle func(ctx context.Context, job *Job, input In) (Out, error)) {
+	d.expectDigest(false)
 	app.implement(d, func(int, time.Duration) (Handler, error) { return d.checked(handle), nil })
 }
 
 // HandleBatch is like Handle, for many tasks in one call. One that does not fit joins no batch.
 func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[In, Out]) {
+	d.expectDigest(false)
 	app.implement(d, func(concurrency int, waitMax time.Duration) (Handler, error) {
 		batches, err := newCollector(d.name, batch, concurrency)
 		if err != nil {
@@ -43,10 +45,17 @@ func (d *Definition[In, Out]) HandleOnce(
 	store webhook.Store,
 	handle func(ctx context.Context, job *Job, tx *sql.Tx, input In) (Out, error),
 ) {
+	d.expectDigest(false)
+	d.handleAllOnce(app, store, func(ctx context.Context, job *Job, tx *sql.Tx, inputs []In) (Out, error) {
+		return handle(ctx, job, tx, inputs[0])
+	})
+}
+
+func (d *Definition[In, Out]) handleAllOnce(app *Application, store webhook.Store, handle func(context.Context, *Job, *sql.Tx, []In) (Out, error)) {
 	// The result is checked inside, so that one that does not fit rolls the transaction back.
 	once := DedupeHandler(store, DedupeOptions{}, func(ctx context.Context, job *Job, tx *sql.Tx) (any, error) {
-		return d.checked(func(ctx context.Context, job *Job, input In) (Out, error) {
-			return handle(ctx, job, tx, input)
+		return d.checkedAll(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
+			return handle(ctx, job, tx, inputs)
 		})(ctx, job)
 	})
 	handler := func(ctx context.Context, job *Job) (any, error) {
@@ -63,6 +72,7 @@ func (d *Definition[In, Out]) HandleOnce(
 // OnFailure attaches a handler for when the job has failed for good or started too late. That is a
 // task of its own, which the cluster makes with the failure, so no crash loses it; it is retried if
 // it fails. OnFailure panics unless the job has the option HasFailureHandler.
+// For a digest, the handler is called with each event.
 func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx context.Context, job *Job, input In, failure *JobFailed) error) {
 	own := app.add(d)
 	if !d.options.HasFailureHandler {
@@ -74,29 +84,43 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 	own.onFailure = func(ctx context.Context, job *Job) (any, error) {
 		var event struct{ Task *Task }
 		if protojson.Unmarshal(job.Task.Payload, &event) != nil || event.Task == nil {
-			return nil, d.misfit("InvalidPayload", "payload", errors.New("its failure handler takes only callbacks"))
+			return nil, d.misfit("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
 		}
-		input, misfit := strictjson.Unmarshal[In](event.Task.Payload)
-		if misfit != nil {
-			return nil, d.misfit("InvalidPayload", "payload", misfit)
+		inputs, err := d.inputsIn(event.Task.Payload)
+		for i := 0; err == nil && i < len(inputs); i++ {
+			err = handle(ctx, job, inputs[i], failureOf(d.name, event.Task))
 		}
-		return nil, handle(ctx, job, input, failureOf(d.name, event.Task))
+		return nil, err
 	}
 }
 
+func (d *Definition[In, Out]) inputIn(payload []byte, what string) (In, error) {
+	input, misfit := strictjson.Unmarshal[In](payload)
+	if misfit != nil {
+		return input, d.misfit("InvalidPayload", what, misfit)
+	}
+	return input, nil
+}
+
 func (d *Definition[In, Out]) checked(handle func(context.Context, *Job, In) (Out, error)) Handler {
+	return d.checkedAll(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
+		return handle(ctx, job, inputs[0])
+	})
+}
+
+func (d *Definition[In, Out]) checkedAll(handle func(context.Context, *Job, []In) (Out, error)) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
-		input, misfit := strictjson.Unmarshal[In](job.Task.Payload)
-		if misfit != nil {
-			return nil, d.misfit("InvalidPayload", "payload", misfit)
+		inputs, err := d.inputsIn(job.Task.Payload)
+		if err != nil {
+			return nil, err
 		}
-		result, err := handle(ctx, job, input)
+		result, err := handle(ctx, job, inputs)
 		if err != nil {
 			return nil, err
 		}
 		data, misfit := strictjson.Marshal(result)
 		if misfit != nil {
-			return nil, d.misfit("InvalidResult", "result", misfit)
+			return nil, d.misfit("InvalidResult", "the result", misfit)
 		}
 		if len(data) == 0 {
 			return nil, nil
@@ -105,10 +129,12 @@ func (d *Definition[In, Out]) checked(handle func(context.Context, *Job, In) (Ou
 	}
 }
 
-// misfit is an error that no retry would mend. Its types are the same in all languages.
-func (d *Definition[In, Out]) misfit(errorType, part string, why error) error {
-	return Permanent(&typedError{fmt.Errorf("the %s does not fit the job %s: %w", part, d.name, why), errorType})
+func (d *Definition[In, Out]) misfit(errorType, what string, why error) error {
+	return unmendable(errorType, fmt.Errorf("%s does not fit the job %s: %w", what, d.name, why))
 }
+
+// unmendable is an error that no retry would mend. Its types are the same in all languages.
+func unmendable(errorType string, err error) error { return Permanent(&typedError{err, errorType}) }
 
 type typedError struct {
 	error

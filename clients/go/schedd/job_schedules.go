@@ -56,6 +56,9 @@ func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id
 }
 
 func (d *Definition[In, Out]) scheduleOf(id string, when When, input In) (*Schedule, error) {
+	if d.digest != nil {
+		return nil, d.digestCannot("have a schedule")
+	}
 	spec, err := when.spec()
 	if err != nil {
 		return nil, err

@@ -1519,6 +1519,28 @@ const (
 	LogLevelError LogLevel = "LOG_LEVEL_ERROR"
 )
 
+// AwaitedTask is a child or a predecessor, as the task that waited for it sees it.
+type AwaitedTask struct {
+	// Its name among its siblings.
+	Name string
+	// Its id.
+	TaskID string `api:"taskId"`
+	// Terminal, unless the wait was ended by RunTask, or it was redriven since.
+	State TaskState
+	// Why it is terminal.
+	EndReason string
+	// COMPLETED: what it returned.
+	Result Result
+	// As in Task.
+	LastError AttemptError
+	// Its worker's handler; empty for other targets.
+	Handler string
+	// Its payload. Not for callers with a `report_token`.
+	Payload []byte
+	// Media type of the payload.
+	ContentType string
+}
+
 // scheduleFields are all that an update can change.
 var scheduleFields = []string{
 	"description", "labels", "metadata", "spec", "taskTemplate", "overlapPolicy",

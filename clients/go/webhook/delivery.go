@@ -22,6 +22,8 @@ type Delivery struct {
 	ScheduledTime time.Time
 	// ScheduleID is set if a schedule created the task.
 	ScheduleID string
+	// Awaited is nil unless the task has waited for children or predecessors.
+	Awaited *AwaitedCounts
 	// ReportToken is for the client's Reports, after a response made with [ReportLater].
 	ReportToken string
 	// Tx is the transaction of a [PostgresStore], and otherwise nil. Write through it, but never
@@ -41,8 +43,24 @@ func newDelivery(id string, header http.Header, body []byte) Delivery {
 		FencingToken:  countIn(header, "Task-Fencing-Token"),
 		ScheduledTime: scheduled,
 		ScheduleID:    header.Get("Schedule-Id"),
+		Awaited:       awaitedIn(header.Get("Task-Awaited")),
 		ReportToken:   header.Get("Task-Report-Token"),
 	}
+}
+
+// AwaitedCounts says how the tasks have ended that another has waited for.
+type AwaitedCounts struct{ Completed, Failed, Cancelled, Unfinished int }
+
+func awaitedIn(header string) *AwaitedCounts {
+	if header == "" {
+		return nil
+	}
+	counts := map[string]int{}
+	for member := range strings.SplitSeq(header, ",") {
+		name, count, _ := strings.Cut(strings.TrimSpace(member), "=")
+		counts[name], _ = strconv.Atoi(count)
+	}
+	return &AwaitedCounts{counts["completed"], counts["failed"], counts["cancelled"], counts["unfinished"]}
 }
 
 // countIn returns 0 unless the header is a number that every client can hold: below 2^53.

@@ -11,12 +11,26 @@ import sys
 import tempfile
 import threading
 import unittest
+from collections.abc import AsyncIterator
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from uuid import UUID
 
-from schedd import App, Batch, JobFailed, Retry, SchedulerError, Worker, WorkerTask, current_task
+from schedd import (
+    All,
+    App,
+    Batch,
+    Child,
+    JobCall,
+    JobFailed,
+    Retry,
+    SchedulerError,
+    Worker,
+    WorkerTask,
+    current_batch,
+    current_task,
+)
 from schedd.receiver import SqliteStore
 from schedd.testing import TestCluster
 
@@ -55,6 +69,73 @@ class JobsTest(unittest.TestCase):
         self.cluster.advance("1m")
         self.assertEqual(handle.result(WAIT), 42)
         self.assertEqual(self.cluster.client.tasks.get(handle.id).attempt_count, 1)
+
+    def test_a_group_from_an_async_iterable_is_read_in_pages(self) -> None:
+        @self.app.job
+        async def size(text: str) -> int:
+            return len(text)
+
+        @self.app.job
+        async def total() -> int:
+            return sum([one.result async for one in self.app.async_awaited().results(size)])
+
+        async def members() -> AsyncIterator[JobCall[int]]:
+            for _ in range(30):
+                yield size.prepare("x" * 200_000)
+
+        async def produce() -> int:
+            group = All(members()).next(total.prepare())
+            async with self.app.async_client:
+                handle = await group.aenqueue()
+                with self.assertRaisesRegex(SchedulerError, "were read before"):
+                    await group.aenqueue()
+                return await handle.result(WAIT)
+
+        self.cluster.run(self.app)
+        self.assertEqual(asyncio.run(produce()), 6_000_000)
+
+    def test_each_job_of_a_batch_answers_for_its_own_starts(self) -> None:
+        part = self.app.job(name="part")(lambda: None)
+
+        @self.app.batch_job(size=2, wait="5s", retry=Retry(after=[]))
+        async def whole(waits: list[bool]) -> list[None]:
+            for is_awaited, task in zip(waits, current_batch()):
+                start = self.app.astart_jobs(part.using(delay="1h").prepare(), task)
+                await start if is_awaited else start.close()
+            return [None] * len(waits)
+
+        self.cluster.run(self.app)
+        good, forgetful = self.app.enqueue_many([whole.prepare(True), whole.prepare(False)])
+        self.cluster.advance("59m")
+        self.assertEqual(self.cluster.client.tasks.get(good.id).state, "PENDING")
+        self.cluster.advance("2m")
+        good.result(WAIT)
+        self.assertRaisesRegex(JobFailed, "has not finished", forgetful.result, WAIT)
+
+        groups, fields = self.cluster.client.groups, part.prepare().fields
+        group = part.handle(groups.create(fields, [], leave_open=True))
+        groups.add(group.id, [Child("a", fields)])
+        groups.seal(group.id)
+        group.result(WAIT)
+        self.assertEqual(len(list(group.children(["COMPLETED"]))), 1)
+
+    def test_the_failure_handler_of_a_digest_gets_each_event(self) -> None:
+        told = []
+
+        @self.app.digest_job(wait="1h", retry=Retry(after=[]))
+        def notify(events: list[int]) -> None:
+            raise RuntimeError(events)
+
+        @notify.on_failure
+        async def tell(failure: JobFailed, event: int) -> None:
+            told.append((failure.message, event))
+
+        self.cluster.run(self.app)
+        self.app.enqueue_many(map(notify.prepare, [7, 8]))
+        self.cluster.advance("59m")
+        self.assertEqual(told, [])
+        self.cluster.advance("2m")
+        self.assertEqual(told, [("[7, 8]", 7), ("[7, 8]", 8)])
 
     def test_listed_waits_and_the_failure_handler_keep_to_the_clock(self) -> None:
         days, told = [], []

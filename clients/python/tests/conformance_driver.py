@@ -144,6 +144,8 @@ class Session:
         about = {"attempt": task.attempt_number, "fencingToken": task.fencing_token}
         if isinstance(task, schedd.WorkerTask):
             about["lastAttempt"] = task.last_attempt
+        else:
+            about["awaited"] = task.awaited
         write(
             event="started",
             session=self.name,

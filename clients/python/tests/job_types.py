@@ -7,7 +7,7 @@ from uuid import UUID
 
 from typing_extensions import assert_type
 
-from schedd import App, JobFailed
+from schedd import All, App, JobFailed
 
 app = App("types")
 
@@ -52,6 +52,11 @@ def returns_text(width: int) -> str:
 def tells_text(failure: JobFailed, width: str) -> None: ...
 
 
+@app.digest_job(wait="5m")
+async def notify(events: list[int]) -> list[str]:
+    return []
+
+
 async def right(customer: UUID) -> None:
     assert_type(charge(customer), str)
     assert_type(await mail("a"), int)
@@ -59,6 +64,11 @@ async def right(customer: UUID) -> None:
     assert_type(mail.enqueue("a").result(), int)
     assert_type(await (await mail.aenqueue(to="a")).result(), int)
     assert_type(app.enqueue_many([resize.prepare(1)])[0].result(), bytes)
+    members = All([resize.prepare(1).named("a"), All([]).next(mail.prepare("a"))])
+    assert_type(members.next(charge.prepare(customer)).enqueue().result(), str)
+    assert_type(next(app.awaited().results(mail)).result, int)
+    assert_type(await app.async_awaited().result(resize, "a"), bytes)
+    assert_type(notify.enqueue(1).result(), list[str])
     assert_type(index.enqueue(1).result(), str)
     charge.schedule("daily", {"cron": "@daily"}, customer)
 
@@ -71,6 +81,8 @@ async def wrong(customer: UUID) -> int:
     charge.using(delay="1d").enqueue(5)  # type: ignore[arg-type]
     charge.schedule("daily", {"cron": "@daily"}, "ada")  # type: ignore[arg-type]
     await mail.aenqueue(5)  # type: ignore[arg-type]
+    notify.enqueue([1])  # type: ignore[arg-type]
+    app.start_jobs(charge)  # type: ignore[arg-type]
     index.enqueue("1")  # type: ignore[arg-type]
     resize.implement(takes_text)  # type: ignore[arg-type]
     resize.implement(returns_text)  # type: ignore[arg-type]

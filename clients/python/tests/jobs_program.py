@@ -1,15 +1,20 @@
 """The program of clients/conformance/jobs: jobs_program.py work|produce"""
 
+import contextlib
 import json
 import sys
 import threading
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Union
 
 from schedd import (
+    All,
     App,
+    InvalidGroup,
     Job,
+    JobCall,
     JobFailed,
     Monthly,
     NonRetryableError,
@@ -91,7 +96,67 @@ def double(items: list[Number]) -> list[Union[dict[str, int], Exception]]:
     ]
 
 
+@app.declaration
+def hold(text: str) -> None:
+    pass
+
+
+@app.job(name="list")
+def list_awaited() -> list[str]:
+    awaited = app.awaited()
+    return [
+        f"{awaited.completed} of {awaited.total}",
+        *(f"{one.name}: {one.arguments['a']} {one.result['sum']}" for one in awaited.results(add)),
+        *(f"{one.name}: {one.message}" for one in awaited.failures()),
+    ]
+
+
+@app.job
+async def minus() -> int:
+    awaited = app.async_awaited()
+    return (await awaited.result(add, "x"))["sum"] - (await awaited.result(add, "y"))["sum"]
+
+
+@app.job(retry=Retry(after=["100ms"]))
+def fan(n: int) -> None:
+    attempt, eve = current_task().attempt_number, charge.prepare("eve").named("eve")
+    inner = All([add.prepare(attempt, 1), ping.prepare(), eve], tolerate=1)
+    app.start_jobs(inner.next(list_awaited.prepare().named("list")))
+    x, y = add.prepare(50, n * attempt).named("x"), add.prepare(8, 0).named("y")
+    with contextlib.suppress(InvalidGroup):
+        app.start_jobs(All([x, y, minus.prepare().after("x", "y")]))
+    if attempt == 1:
+        raise RuntimeError("crash")
+
+
+@dataclass
+class Event:
+    key: str
+    n: int
+
+
+@app.digest_job(key=lambda event: event.key, wait="1h", max=3)
+def gather(events: list[Event]) -> list[int]:
+    return [event.n for event in events]
+
+
 JOBS: list[Job[..., Any]] = [add, later, repeat, ping, charge, report, double]
+JOBS += [hold, list_awaited, minus, fan, gather]
+
+
+def enqueue_group(job: "Job[..., Any]", command: Json) -> Json:
+    def members() -> Iterator[JobCall[object]]:
+        yield from (job.prepare(**one) for one in command["inputs"])
+        if command.get("breaks"):
+            raise SchedulerError("UNKNOWN", "broken")
+
+    timeout = command["timeoutMs"] * MS if "timeoutMs" in command else None
+    before = All(members(), tolerate=command.get("tolerate", 0), timeout=timeout)
+    handle = before.next(list_awaited.prepare()).enqueue(
+        task_id=command["taskId"], if_exists="keep"
+    )
+    progress = handle.progress()
+    return {"total": progress and progress.total_count, "listed": len(list(handle.children()))}
 
 
 def run(command: Json) -> Json:
@@ -102,10 +167,10 @@ def run(command: Json) -> Json:
         if "at" in arguments:
             arguments["at"] = datetime.fromisoformat(arguments["at"])
         job = job.using(**options_of(command))
-        is_item = job.name == "double"
-        return {
-            "taskId": (job.enqueue(Number(**arguments)) if is_item else job.enqueue(**arguments)).id
-        }
+        item = {"double": Number, "gather": Event}.get(job.name)
+        return {"taskId": (job.enqueue(item(**arguments)) if item else job.enqueue(**arguments)).id}
+    if op == "group":
+        return enqueue_group(job, command)
     if op == "enqueueMany":
         handles = app.enqueue_many(job.prepare(Number(**one)) for one in command["inputs"])
         return {"taskIds": [handle.id for handle in handles]}

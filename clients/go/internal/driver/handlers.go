@@ -107,8 +107,13 @@ func (s *session) startReceiver(c command) (message, error) {
 }
 
 func (s *session) receive(ctx context.Context, d *webhook.Delivery) (*webhook.Response, error) {
+	var awaited []int
+	if a := d.Awaited; a != nil {
+		awaited = []int{a.Completed, a.Failed, a.Cancelled, a.Unfinished}
+	}
 	o := s.handle(ctx, message{
 		"taskId": d.ID, "payload": string(d.Body), "attempt": d.Attempt, "fencingToken": d.FencingToken,
+		"awaited": awaited,
 	})
 	if o.Type != "respond" {
 		return nil, errors.New(o.Text)

@@ -18,7 +18,8 @@ import (
 
 // command has the fields of all operations.
 type command struct {
-	ID, Lines                  int
+	Breaks                     bool
+	ID, Lines, Tolerate        int
 	Op, Job, TaskID, IfExists  string
 	ScheduleID, Cron, TimeZone string
 	InMs, TimeoutMs            time.Duration
@@ -53,6 +54,8 @@ func main() {
 	jobs := map[string]producer{
 		"add": producerOf(add), "later": producerOf(later), "repeat": producerOf(repeat), "ping": producerOf(ping),
 		"charge": producerOf(charge), "report": producerOf(report), "double": producerOf(double),
+		"list": producerOf(list), "minus": producerOf(minus), "fan": producerOf(fan), "gather": producerOf(gather),
+		"hold": producerOf(hold),
 	}
 	for input := json.NewDecoder(os.Stdin); ; {
 		var c command
@@ -95,6 +98,8 @@ func producerOf[In, Out any](job *schedd.Definition[In, Out]) producer {
 				ids = append(ids, handles[i].ID)
 			}
 			return message{"taskIds": ids}, err
+		case "group":
+			return enqueueGroup(ctx, client, job, typed.Inputs, c)
 		case "schedule":
 			_, err := job.Schedule(ctx, client, c.ScheduleID, schedd.When{Cron: c.Cron, TimeZone: c.TimeZone}, typed.Input)
 			return message{}, err

@@ -5,16 +5,20 @@
 `schedd.models` has the resources and policies, and `schedd.receiver` receives webhooks.
 """
 
+from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
+from schedd._children import Child
 from schedd._dedupe import dedupe
 from schedd._errors import FieldViolation, SchedulerError, TryAgain
 from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
 from schedd._jobs.app import App
-from schedd._jobs.calls import JobCall, JobFailed
+from schedd._jobs.calls import JobCall, JobFailed, MemberFailure, MemberResult
+from schedd._jobs.groups import All, Group
 from schedd._jobs.job import Job
 from schedd._jobs.options import CallOptions, JobOptions, Monthly, Retry, When
 from schedd._jobs.signature import InvalidPayload, InvalidResult
+from schedd._jobs.starts import InvalidGroup
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze
 from schedd._results import (
     BatchResult,
@@ -28,6 +32,7 @@ from schedd._results import (
     TaskUpdate,
 )
 from schedd._settings import Backoff
+from schedd._sync.awaited import AwaitedJobs
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle
 from schedd._version import __version__
@@ -39,27 +44,35 @@ from schedd._worker.task import WorkerTask, current_batch, current_task
 
 __all__ = [
     "AbortCause",
+    "All",
     "App",
+    "AsyncAwaitedJobs",
     "AsyncClient",
     "AsyncHandle",
     "AsyncWorker",
     "AttemptAborted",
+    "AwaitedJobs",
     "Backoff",
     "Batch",
     "BatchResult",
     "CallOptions",
+    "Child",
     "Client",
     "CreatedSchedule",
     "CreatedTask",
     "FieldViolation",
+    "Group",
     "Handle",
     "Heartbeat",
+    "InvalidGroup",
     "InvalidPayload",
     "InvalidResult",
     "Job",
     "JobCall",
     "JobFailed",
     "JobOptions",
+    "MemberFailure",
+    "MemberResult",
     "Monthly",
     "NonRetryableError",
     "Progress",

@@ -7,8 +7,8 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Callable
-from typing import Optional, TypeVar
+from collections.abc import AsyncIterable, Callable, Iterable, Iterator
+from typing import Optional, TypeVar, Union
 
 from schedd._http import (
     IDLE_SECONDS_MAX,
@@ -38,6 +38,12 @@ def returned_by(returned: T) -> T:
         returned.close()
         raise TypeError("the handler is a coroutine function: use AsyncReceiver, or an async store")
     return returned
+
+
+def each(items: Union[Iterable[T], AsyncIterable[T]]) -> Iterator[T]:
+    if not isinstance(items, Iterable):
+        raise TypeError(f"a blocking call cannot iterate over a {type(items).__name__}")
+    return iter(items)
 
 
 def to_its_end(work: T) -> T:

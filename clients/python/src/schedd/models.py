@@ -1449,6 +1449,42 @@ class LogLine:
 
 
 @dataclass(frozen=True)
+class AwaitedTask:
+    """A child or a predecessor, as the task that waited for it sees it."""
+
+    name: str = ""
+    """Its name among its siblings."""
+    task_id: str = ""
+    """Its id."""
+    state: TaskState = "UNSPECIFIED"
+    """Terminal, unless the wait was ended by RunTask, or it was redriven since."""
+    end_reason: EndReason = "UNSPECIFIED"
+    """Why it is terminal."""
+    result: Optional[TaskResult] = None
+    """COMPLETED: what it returned."""
+    last_error: Optional[AttemptError] = None
+    """As in Task."""
+    handler: str = ""
+    """Its worker's handler; empty for other targets."""
+    payload: bytes = b""
+    """Its payload. Not for callers with a `report_token`."""
+    content_type: str = ""
+    """Media type of the payload."""
+
+
+@dataclass(frozen=True)
+class GroupPolicy:
+    """How a parent waits for its children."""
+
+    tolerated_failures: int = 0
+    """How many children may fail, expire or be cancelled. With more, the parent fails with
+    DEPENDENCY_FAILED once all are over. Default 0. -1: all."""
+    timeout: Optional[timedelta] = None
+    """Still waiting this long after its own time, the parent fails with WAIT_TIMEOUT. Unset: 30
+    days. 1 second to 366 days."""
+
+
+@dataclass(frozen=True)
 class TimeRange:
     """A range of time, half open."""
 

@@ -8,7 +8,7 @@ from schedd._async.receiver import AsyncReceiver
 from schedd._async.stores import AsyncMemoryStore, AsyncPostgresStore, AsyncStore
 from schedd._receiver.answer import Answer, Response
 from schedd._receiver.claims import Busy, Done, Result, Stale, postgres_schema
-from schedd._receiver.delivery import Delivery
+from schedd._receiver.delivery import AwaitedCounts, Delivery
 from schedd._receiver.signature import SignatureError, VerifiedWebhook, Verifier
 from schedd._receiver.sqlite import SqliteStore
 from schedd._sync.receiver import Receiver
@@ -20,6 +20,7 @@ __all__ = [
     "AsyncPostgresStore",
     "AsyncReceiver",
     "AsyncStore",
+    "AwaitedCounts",
     "Busy",
     "Delivery",
     "Done",

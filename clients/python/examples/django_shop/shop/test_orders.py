@@ -6,7 +6,7 @@ from uuid import uuid4
 import pytest
 from django.db import transaction
 
-from schedd import SchedulerError
+from schedd import All, SchedulerError
 from shop.jobs import ask_for_review, charge
 from shop.models import Note, Order
 from shop.tasks import print_receipt
@@ -55,6 +55,17 @@ def test_a_job_waits_for_the_commit_and_a_rollback_drops_it(schedd):
             kept.result()
     assert kept.result() == Decimal(5)
     assert schedd.client.tasks.count(queues=["billing"]).count == 1
+
+
+def test_a_group_waits_for_the_commit(schedd):
+    with transaction.atomic():
+        orders = [Order.objects.create(total=total) for total in (5, 6)]
+        rows = Order.objects.iterator()
+        charges = All(charge.prepare(row.pk, row.total).named(str(row.pk)) for row in rows)
+        run = charges.next(ask_for_review.prepare(orders[0].pk)).enqueue()
+        assert schedd.client.tasks.count(queues=["billing"]).count == 0
+    run.result()
+    assert notes() == ["charged", "charged", "asked for a review"]
 
 
 def test_a_task_of_django_has_its_result_or_its_error(schedd):

@@ -9,6 +9,7 @@ from typing import Any, Literal, Optional, Union
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.dead_letters import AsyncDeadLetters, AsyncOperations
+from schedd._async.groups import AsyncGroups
 from schedd._async.queues import AsyncQueues
 from schedd._async.reports import AsyncReports
 from schedd._async.runtime import AsyncTransport
@@ -55,6 +56,7 @@ class AsyncClient:
     def _use(self, calls: AsyncCalls) -> None:
         self._calls = calls
         self.tasks = AsyncTasks(calls)
+        self.groups = AsyncGroups(calls)
         self.schedules = AsyncSchedules(calls)
         self.queues = AsyncQueues(calls)
         self.dead_letters = AsyncDeadLetters(calls)

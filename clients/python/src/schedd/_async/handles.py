@@ -2,7 +2,7 @@
 
 import math
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 from typing import Generic, Optional, TypeVar
@@ -16,7 +16,7 @@ from schedd._jobs.calls import Receipt, Shipment, failure_of
 from schedd._jobs.codecs import Misfit
 from schedd._jobs.signature import Signature
 from schedd._results import TaskUpdate
-from schedd.models import Task, TaskResult
+from schedd.models import GroupProgress, Task, TaskState
 
 R_co = TypeVar("R_co", covariant=True)
 
@@ -64,11 +64,8 @@ class AsyncHandle(Generic[R_co]):
         task = await self._until_ended(ends)
         if task.state != "COMPLETED":
             raise failure_of(task)
-        result = task.result or TaskResult()
         try:
-            if result.truncated:
-                raise Misfit("", "it was truncated at 64 KiB; store it elsewhere")
-            value: R_co = self._signature.result_in(result.data)
+            value: R_co = self._signature.result_in(task.result)
         except Misfit as misfit:
             message = f"task {self.id} has completed, but its result cannot be read: {misfit}"
             raise SchedulerError("INVALID_RESULT", message) from None
@@ -86,6 +83,18 @@ class AsyncHandle(Generic[R_co]):
             if error.code != "TASK_NOT_FOUND":
                 raise
             return False
+
+    async def progress(self) -> Optional[GroupProgress]:
+        """The counts of the jobs that it has started, or else of those that it runs after."""
+        await self._until_created(RELAY_SECONDS)
+        task = await self._client.tasks.get(self.id)
+        return task.started or task.awaited
+
+    async def children(self, states: Sequence[TaskState] = ()) -> AsyncIterator[Task]:
+        """The members of its group and the jobs that it has started. `parent.name` tells which."""
+        await self._until_created(RELAY_SECONDS)
+        async for task in self._client.tasks.list(parent_id=self.id, states=states):
+            yield task
 
     async def watch(self) -> AsyncIterator[TaskUpdate]:
         """Its `state`, `progress` and new log `lines` at each change, until it has ended."""

@@ -4,8 +4,8 @@ import asyncio
 import inspect
 import ssl
 import time
-from collections.abc import Awaitable, Callable
-from typing import Any, NamedTuple, Optional, TypeVar
+from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
+from typing import Any, NamedTuple, Optional, TypeVar, Union
 
 from schedd._http import (
     IDLE_SECONDS_MAX,
@@ -48,6 +48,15 @@ async def awaited(work: Awaitable[T]) -> T:
     while inspect.iscoroutine(result):
         result = await result
     return result
+
+
+async def each(items: Union[Iterable[T], AsyncIterable[T]]) -> AsyncIterator[T]:
+    if isinstance(items, AsyncIterable):
+        async for item in items:
+            yield item
+    else:
+        for item in items:
+            yield item
 
 
 async def to_its_end(work: Awaitable[T]) -> T:

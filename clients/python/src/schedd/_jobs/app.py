@@ -11,19 +11,23 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Optional, Protocol, TypedDict, TypeVar, Union, overload
 
 from schedd._async import handles as async_handles
+from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
-from schedd._durations import Duration
+from schedd._durations import Duration, duration_of
 from schedd._errors import invalid_argument
 from schedd._fields import QueueFields
 from schedd._inputs import queue_json
 from schedd._jobs.calls import JobCall, Shipment
 from schedd._jobs.declaration import Declaration
+from schedd._jobs.groups import All, Member
 from schedd._jobs.handlers import JobHandlers
 from schedd._jobs.job import CoroutineJob, Job, P, R
-from schedd._jobs.options import JobOptions
+from schedd._jobs.options import Digest, JobOptions
+from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
 from schedd._settings import ApiKey, Tls
+from schedd._sync.awaited import AwaitedJobs
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle, send
 from schedd._wire import check_names
@@ -31,6 +35,7 @@ from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.handlers import Handler
 from schedd._worker.loop import AsyncWorker, WorkerOptions
+from schedd._worker.task import WorkerTask, current_task
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -73,6 +78,15 @@ class BatchDecorator(Protocol):
     def __call__(
         self, run: Callable[[list[Item]], Sequence[Union[R, Exception]]], /
     ) -> Job[[Item], R]: ...
+
+
+class DigestDecorator(Protocol):
+    @overload
+    def __call__(
+        self, run: Callable[[list[Item]], Coroutine[Any, Any, R]], /
+    ) -> Job[[Item], R]: ...
+    @overload
+    def __call__(self, run: Callable[[list[Item]], R], /) -> Job[[Item], R]: ...
 
 
 class App:
@@ -153,6 +167,57 @@ class App:
 
         return add
 
+    def digest_job(
+        self,
+        *,
+        wait: Duration,
+        key: Optional[Callable[[Any], object]] = None,
+        max: Optional[int] = None,
+        **options: Unpack[JobOptions],
+    ) -> DigestDecorator:
+        """Decorates a function that takes a list, as a job that is enqueued event by event.
+
+        The server collects the events with one `key` for `wait`, or until they are `max`.
+        """
+        digest = Digest(key, duration_of(wait, "wait"), max)
+
+        def add(run: Any, /) -> Any:
+            return self._add(run, options=options, is_implemented=True, digest=digest)
+
+        return add
+
+    def start_jobs(self, what: Union[All, Member], task: Optional[WorkerTask] = None) -> None:
+        """Inside a job: starts others now. After it has returned, it lasts until they are over.
+
+        In a batch, `task` says which of `current_batch()` starts them.
+        """
+        attempt = task or current_task()
+        start = Start(attempt, what)
+        with start:
+            self.client.groups.start(attempt, start.children, policy=start.policy)
+
+    def astart_jobs(
+        self, what: Union[All, Member], task: Optional[WorkerTask] = None
+    ) -> Coroutine[Any, Any, None]:
+        """`start_jobs` for asyncio."""
+        attempt = task or current_task()
+        # Outside the coroutine, so that a forgotten `await` fails the attempt.
+        start = Start(attempt, what)
+
+        async def send_all() -> None:
+            with start:
+                await self.async_client.groups.start(attempt, start.children, policy=start.policy)
+
+        return send_all()
+
+    def awaited(self, task: Optional[WorkerTask] = None) -> AwaitedJobs:
+        """Inside a job: the members of its group, or those that it runs `after`."""
+        return AwaitedJobs(self.client, task or current_task())
+
+    def async_awaited(self, task: Optional[WorkerTask] = None) -> AsyncAwaitedJobs:
+        """`awaited` for asyncio."""
+        return AsyncAwaitedJobs(self.async_client, task or current_task())
+
     def enqueue_many(
         self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
     ) -> list[Handle[R]]:
@@ -215,10 +280,11 @@ class App:
         options: JobOptions,
         is_implemented: bool,
         batch: Optional[Batch] = None,
+        digest: Optional[Digest] = None,
     ) -> Job[..., Any]:
         if not callable(function):
             raise TypeError(f"a job's options are keywords, as in name={function!r}")
-        job: Job[..., Any] = Job(self, function, options, batch)
+        job: Job[..., Any] = Job(self, function, options, batch, digest)
         if job.name in self._jobs:
             modules = f"{self._jobs[job.name].__module__} and {job.__module__}"
             raise invalid_argument("name", f"{modules} each have a job {job.name}: give one name=")
@@ -288,4 +354,6 @@ def _checked(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
     for at, call in enumerate(given):
         if not isinstance(call, JobCall):
             raise invalid_argument(f"calls[{at}]", "give what job.prepare(…) returns")
+        if call.name is not None or call.predecessors:
+            raise invalid_argument(f"calls[{at}]", "named and after are for the members of All(…)")
     return given

@@ -3,20 +3,21 @@
 import inspect
 import json
 import logging
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from datetime import timedelta
-from typing import Any
+from typing import Any, Optional
 
 from schedd._async.runtime import awaited
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import failure_of
 from schedd._jobs.job import Definition
-from schedd._jobs.signature import InvalidPayload, InvalidResult, content_of
+from schedd._jobs.signature import InvalidPayload, content_of
+from schedd._jobs.starts import check_starts
 from schedd._wire import decode
 from schedd._worker.batches import Batch, outcomes_of
 from schedd._worker.handlers import Handler
-from schedd._worker.task import WorkerTask, current_batch
+from schedd._worker.task import WorkerTask, current_batch, current_task
 from schedd.models import Task
 
 logger = logging.getLogger("schedd.worker")
@@ -53,11 +54,17 @@ class JobHandlers:
     def _one(self, run: Callable[..., Any]) -> Handler:
         def call(task: WorkerTask, transaction: object = None) -> Any:
             task.transaction = transaction
-            arguments = self._arguments_of(task)
+            if self._job.digest is not None:
+                return run(self._job.signature.events_in(self._payload_of(task)))
+            arguments = self._job.signature.arguments_in(self._payload_of(task))
             return run(*arguments.args, **arguments.kwargs)
 
+        def check(returned: object) -> object:
+            check_starts(current_task())
+            return self._job.signature.dump_result(returned)
+
         # The result is checked inside the store's transaction, which a wrong one rolls back.
-        checked = self._chain(call, self._job.signature.dump_result, like=run)
+        checked = self._chain(call, check, like=run)
         if self._store is None:
             return self._chain(checked, content_of, like=run, is_whole=True)
         once = dedupe(checked, self._store, scope=self._scope)
@@ -65,19 +72,21 @@ class JobHandlers:
 
     def _batch(self, run: Callable[..., Any], batch: Batch, wait_max: timedelta) -> Handler:
         def read(task: WorkerTask) -> object:
-            (item,) = self._arguments_of(task).arguments.values()
+            (item,) = self._job.signature.arguments_in(self._payload_of(task)).arguments.values()
             return item
 
-        def outcome_of(returned: object) -> object:
+        def outcome_of(task: WorkerTask, returned: object) -> object:
             if isinstance(returned, BaseException):
                 return returned
             try:
+                check_starts(task)
                 return content_of(self._job.signature.dump_result(returned))
-            except InvalidResult as error:
+            except Exception as error:
                 return error
 
         def check(returned: object) -> object:
-            return list(map(outcome_of, outcomes_of(returned, len(current_batch()))))
+            tasks = current_batch()
+            return list(map(outcome_of, tasks, outcomes_of(returned, len(tasks))))
 
         handler = self._chain(run, check, like=run, is_whole=True)
         return Batch(handler, size=batch.size, wait=min(batch.wait, wait_max), read=read)
@@ -85,10 +94,15 @@ class JobHandlers:
     def _failure(self, on_failure: Callable[..., Any]) -> Handler:
         def call(callback: WorkerTask) -> Any:
             task = _failed_task_in(callback)
+            if self._job.digest is not None:
+                events = self._job.signature.events_in(task.payload)
+                return _in_turn(on_failure(failure_of(task), event) for event in events)
             arguments = self._job.signature.arguments_in(task.payload)
             return on_failure(failure_of(task), *arguments.args, **arguments.kwargs)
 
-        return self._chain(call, lambda _: None, like=on_failure, is_whole=True)
+        return self._chain(
+            call, lambda _: check_starts(current_task()), like=on_failure, is_whole=True
+        )
 
     def _chain(
         self,
@@ -113,7 +127,7 @@ class JobHandlers:
 
         return coroutine if inspect.iscoroutinefunction(like) else plain
 
-    def _arguments_of(self, task: WorkerTask) -> inspect.BoundArguments:
+    def _payload_of(self, task: WorkerTask) -> bytes:
         job = self._job
         if job.on_failure is not None and not self._has_warned:
             targets = (one.target.worker for one in task.record.callbacks if one.target)
@@ -121,7 +135,18 @@ class JobHandlers:
                 self._has_warned = True
                 text = "task %s was enqueued without the failure handler of %s, which will not run"
                 logger.warning(text, task.task_id, job.name)
-        return job.signature.arguments_in(task.record.payload)
+        return task.record.payload
+
+
+def _in_turn(calls: Iterator[Any]) -> Optional[Awaitable[None]]:
+    """Makes the calls. If they turn out to be coroutines, returns one that awaits each."""
+
+    async def from_here(first: Awaitable[Any]) -> None:
+        await awaited(first)
+        for call in calls:
+            await awaited(call)
+
+    return next((from_here(call) for call in calls if inspect.iscoroutine(call)), None)
 
 
 def _failed_task_in(callback: WorkerTask) -> Task:

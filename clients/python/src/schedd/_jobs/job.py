@@ -18,6 +18,7 @@ from schedd._inputs import schedule_json, task_json
 from schedd._jobs.calls import JobCall, JobFailed, Receipt
 from schedd._jobs.options import (
     CallOptions,
+    Digest,
     JobOptions,
     TaskOptions,
     When,
@@ -54,6 +55,7 @@ class Definition:
     options: JobOptions
     signature: Signature
     batch: Optional[Batch]
+    digest: Optional[Digest]
     run: Optional[Callable[..., Any]] = None
     is_declaration: bool = True
     on_failure: Optional[Callable[..., Any]] = None
@@ -71,7 +73,12 @@ class Job(Generic[P, R]):
     """What `@app.job` makes of a function. Calling it runs the function here and now."""
 
     def __init__(
-        self, app: App, function: Callable[..., Any], options: JobOptions, batch: Optional[Batch]
+        self,
+        app: App,
+        function: Callable[..., Any],
+        options: JobOptions,
+        batch: Optional[Batch],
+        digest: Optional[Digest],
     ) -> None:
         check_names(JobOptions, options)
         functools.update_wrapper(self, function, updated=())
@@ -84,9 +91,11 @@ class Job(Generic[P, R]):
             raise invalid_argument("name", "is that of a failure handler: choose another")
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
-        signature = Signature(self.name, function, is_batch=batch is not None)
+        signature = Signature(
+            self.name, function, is_batch=batch is not None, is_digest=digest is not None
+        )
         self._app = app
-        self._definition = Definition(self.name, options, signature, batch)
+        self._definition = Definition(self.name, options, signature, batch, digest)
         self._options: dict[str, Any] = {}
         self._fields: dict[str, Any] = {}
         self._apply(_part_of(options, TaskOptions))
@@ -94,6 +103,7 @@ class Job(Generic[P, R]):
             raise invalid_argument("wait", "counts towards the timeout, so it has to be shorter")
         when = _part_of(options, When)
         if when or "arguments" in options:
+            self._refuse_digest("have a schedule")
             schedule_json(schedule_fields(when))
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
@@ -123,9 +133,10 @@ class Job(Generic[P, R]):
         return (await self._app.aenqueue_many([call], request_id=request_id))[0]
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> JobCall[R]:
-        """Checks the arguments, and returns a call for `app.enqueue_many`."""
+        """Checks the arguments, and returns a call for `app.enqueue_many` or a group."""
         signature = self._definition.signature
-        return JobCall(cast(TaskFields, self._task_of(signature.named(args, kwargs))), signature)
+        fields = self._task_of(signature.named(args, kwargs))
+        return JobCall(cast(TaskFields, fields), signature, self._app)
 
     def handle(self, task_id: str) -> Handle[R]:
         """For a task of this job that was enqueued elsewhere."""
@@ -192,7 +203,14 @@ class Job(Generic[P, R]):
         definition.on_failure = function
         return function
 
+    def _refuse_digest(self, what: str) -> None:
+        if self._definition.digest is not None:
+            why = f"is a digest, whose events share a task: it cannot {what}"
+            raise invalid_argument(self.name, why)
+
     def _apply(self, options: Mapping[str, Any]) -> None:
+        for key in options.keys() & {"task_id", "delay", "at", "dedupe"}:
+            self._refuse_digest(f"take the option {key}")
         merged = {**self._options, **options}
         if "labels" in self._options and "labels" in options:
             merged["labels"] = {**self._options["labels"], **options["labels"]}
@@ -205,6 +223,9 @@ class Job(Generic[P, R]):
         payload = definition.signature.payload_of(named)
         if payload:
             fields.update(payload=payload, content_type=JSON)
+        if definition.digest is not None:
+            (event,) = definition.signature.arguments_in(payload).arguments.values()
+            fields.update(definition.digest.fields_of(self.name, event))
         key_of = self._options.get("concurrency_key")
         if callable(key_of):
             arguments = definition.signature.arguments_in(payload)
@@ -218,6 +239,7 @@ class Job(Generic[P, R]):
 
     def _schedule_of(self, when: Mapping[str, Any], named: Mapping[str, object]) -> ScheduleFields:
         check_names(When, when)
+        self._refuse_digest("have a schedule")
         task = self._task_of(named)
         for key in task.keys() - hints_of(TemplateFields).keys():
             raise invalid_argument(key, "is for one task, not for a schedule")

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Literal, Optional, TypedDict, Union
 
 from schedd import models
@@ -33,6 +33,28 @@ class Monthly:
     day: int
     at: str = "00:00"
     short_months: Optional[Literal["last-day", "skip"]] = None
+
+
+@dataclass(frozen=True)
+class Digest:
+    """How the server collects the events of a job."""
+
+    key: Optional[Callable[[Any], object]]
+    wait: timedelta
+    count_max: Optional[int]
+
+    def __post_init__(self) -> None:
+        if self.wait <= timedelta():
+            raise invalid_argument("wait", "must be positive")
+        if self.count_max is not None and not 1 <= self.count_max <= 1000:
+            raise invalid_argument("max", "must be 1 to 1000")
+
+    def fields_of(self, job: str, event: object) -> dict[str, Any]:
+        key = job if self.key is None else self.key(event)
+        if key is None:
+            raise invalid_argument("key", "has returned None: return what tells digests apart")
+        dedupe = models.Dedupe(str(key), on_conflict="COLLECT", max_count=self.count_max or 0)
+        return {"delay": self.wait, "dedupe": dedupe}
 
 
 class When(TypedDict, total=False):

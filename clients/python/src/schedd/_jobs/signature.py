@@ -5,12 +5,13 @@ import inspect
 import json
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, NamedTuple, Union, get_args, get_type_hints
+from typing import Any, NamedTuple, Optional, Union, get_args, get_type_hints
 
 from schedd._content import Content
 from schedd._errors import invalid_argument
 from schedd._jobs.codecs import Codec, Misfit, codec_for, record
 from schedd._outcomes import NonRetryableError
+from schedd.models import TaskResult
 
 JSON = "application/json"
 
@@ -29,19 +30,22 @@ class Codecs(NamedTuple):
 
 
 class Signature:
-    """Arguments travel as one object, by name. An item of a batch travels as it is."""
+    """Arguments travel as one object, by name. An item of a batch or digest travels as it is."""
 
-    def __init__(self, name: str, function: Callable[..., Any], *, is_batch: bool) -> None:
+    def __init__(
+        self, name: str, function: Callable[..., Any], *, is_batch: bool, is_digest: bool = False
+    ) -> None:
         self._name = name
         self._function = function
-        self._is_batch = is_batch
+        self._takes_list = is_batch or is_digest
+        self._returns_list = is_batch
         self._signature = inspect.signature(function)
         self._parameters = self._signature.parameters
         for one in self._parameters.values():
             if one.kind in (one.VAR_POSITIONAL, one.VAR_KEYWORD):
                 raise TypeError(f"job {name}: {one} has no names: take a list or a dict")
-        if is_batch and len(self._parameters) != 1:
-            raise TypeError(f"job {name}: a batch has one parameter, the list of its items")
+        if self._takes_list and len(self._parameters) != 1:
+            raise TypeError(f"job {name}: it needs one parameter, the list of its items")
         # An annotation may name a class that is defined further down.
         with contextlib.suppress(NameError):
             self.check()
@@ -57,8 +61,9 @@ class Signature:
         except NameError as error:
             fix = "a job's annotations are read at run time, so import it outside TYPE_CHECKING"
             raise NameError(f"job {self._name}: {error}; {fix}") from error
-        if self._is_batch:
-            hints = {key: _item_of(hint) for key, hint in hints.items()}
+        if self._takes_list:
+            lists = [key for key in hints if key != "return" or self._returns_list]
+            hints.update({key: _item_of(hints[key]) for key in lists})
         codecs = {}
         for key in (*self._parameters, "return"):
             try:
@@ -66,7 +71,7 @@ class Signature:
             except TypeError as error:
                 raise TypeError(f"job {self._name}: {key}: {error}") from None
         result = codecs.pop("return")
-        if self._is_batch:
+        if self._takes_list:
             return Codecs(next(iter(codecs.values())), result)
         required = [key for key, one in self._parameters.items() if one.default is one.empty]
         return Codecs(record(codecs, required), result)
@@ -79,35 +84,45 @@ class Signature:
         named = dict(zip(names, args))
         for key in named.keys() & kwargs.keys():
             raise invalid_argument(key, "is given twice")
-        if self._is_batch and (kwargs or not args):
+        if self._takes_list and (kwargs or not args):
             raise invalid_argument("arguments", f"the job {self._name} takes one item, by position")
         return {**named, **kwargs}
 
     def payload_of(self, named: Mapping[str, object]) -> bytes:
         """Raises INVALID_ARGUMENT. What is left out gets the default that the worker knows."""
         try:
-            value = next(iter(named.values())) if self._is_batch else named
+            value = next(iter(named.values())) if self._takes_list else named
             data = self._codecs.input.dump(value, "")
         except Misfit as misfit:
             raise invalid_argument(misfit.path or "item", misfit.why) from None
         return _bytes_of(data) if self._parameters else b""
 
-    def arguments_in(self, payload: bytes) -> inspect.BoundArguments:
+    def arguments_in(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Raises InvalidPayload."""
         try:
             data = _json_in(payload)
-            if self._is_batch:
+            if self._takes_list:
                 named = dict.fromkeys(self._parameters, self._codecs.input.load(data, ""))
             else:
                 named = self._codecs.input.load({} if data is None else data, "")
         except Misfit as misfit:
-            raise InvalidPayload(
-                f"the payload does not fit the job {self._name}: {misfit}"
-            ) from None
+            raise InvalidPayload(f"{what} does not fit the job {self._name}: {misfit}") from None
         arguments = self._signature.bind_partial()
         arguments.arguments.update(named)
         arguments.apply_defaults()
         return arguments
+
+    def events_in(self, payload: bytes) -> list[object]:
+        """Of a digest. One that does not fit fails all: after a redrive, none has run twice."""
+        # What is no list was enqueued before the job became a digest.
+        parts = [payload]
+        with contextlib.suppress(Misfit):
+            data = _json_in(payload)
+            parts = list(map(_bytes_of, data)) if isinstance(data, list) else parts
+        events: list[object] = []
+        for at, part in enumerate(parts, 1):
+            events += self.arguments_in(part, f"event {at} of {len(parts)}").arguments.values()
+        return events
 
     def dump_result(self, value: object) -> object:
         """Raises InvalidResult."""
@@ -116,9 +131,11 @@ class Signature:
         except (Misfit, RecursionError) as misfit:
             raise InvalidResult(f"the result does not fit the job {self._name}: {misfit}") from None
 
-    def result_in(self, data: bytes) -> Any:
+    def result_in(self, result: Optional[TaskResult]) -> Any:
         """Raises Misfit."""
-        return self._codecs.result.load(_json_in(data), "")
+        if result is not None and result.truncated:
+            raise Misfit("", "it was truncated at 64 KiB; store it elsewhere")
+        return self._codecs.result.load(_json_in(result.data if result else b""), "")
 
 
 def content_of(data: object) -> Content:

@@ -6,12 +6,19 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import Any, Optional
+from typing import Any, NamedTuple, Optional
 
 from schedd._wire import parse_time
 
 # The other clients and the SQL stores hold no larger token.
 COUNT_MAX = 2**53 - 1
+
+
+class AwaitedCounts(NamedTuple):
+    completed: int
+    failed: int
+    cancelled: int
+    unfinished: int
 
 
 @dataclass(frozen=True)
@@ -61,6 +68,14 @@ class Delivery:
     def report_token(self) -> Optional[str]:
         """For `client.reports`, after a 202 with `task-report-within`."""
         return self.headers.get("task-report-token")
+
+    @property
+    def awaited(self) -> Optional[AwaitedCounts]:
+        """The counts of the children or predecessors that the task has waited for, if any."""
+        if "task-awaited" not in self.headers:
+            return None
+        counts = dict(re.findall(r"(\w+)=([0-9]{1,16})", self.headers["task-awaited"]))
+        return AwaitedCounts(*(int(counts.get(name, 0)) for name in AwaitedCounts._fields))
 
     def time_left(self) -> timedelta:
         """Of the receiver's `work_timeout`. A blocking handler bounds its own waits by it."""

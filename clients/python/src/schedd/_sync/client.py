@@ -10,6 +10,7 @@ from typing import Any, Literal, Optional, Union
 
 from schedd._sync.calls import Calls
 from schedd._sync.dead_letters import DeadLetters, Operations
+from schedd._sync.groups import Groups
 from schedd._sync.queues import Queues
 from schedd._sync.reports import Reports
 from schedd._blocking import Transport
@@ -56,6 +57,7 @@ class Client:
     def _use(self, calls: Calls) -> None:
         self._calls = calls
         self.tasks = Tasks(calls)
+        self.groups = Groups(calls)
         self.schedules = Schedules(calls)
         self.queues = Queues(calls)
         self.dead_letters = DeadLetters(calls)

@@ -3,7 +3,7 @@
 
 import math
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 from typing import Generic, Optional, TypeVar
@@ -17,7 +17,7 @@ from schedd._jobs.calls import Receipt, Shipment, failure_of
 from schedd._jobs.codecs import Misfit
 from schedd._jobs.signature import Signature
 from schedd._results import TaskUpdate
-from schedd.models import Task, TaskResult
+from schedd.models import GroupProgress, Task, TaskState
 
 R_co = TypeVar("R_co", covariant=True)
 
@@ -65,11 +65,8 @@ class Handle(Generic[R_co]):
         task = self._until_ended(ends)
         if task.state != "COMPLETED":
             raise failure_of(task)
-        result = task.result or TaskResult()
         try:
-            if result.truncated:
-                raise Misfit("", "it was truncated at 64 KiB; store it elsewhere")
-            value: R_co = self._signature.result_in(result.data)
+            value: R_co = self._signature.result_in(task.result)
         except Misfit as misfit:
             message = f"task {self.id} has completed, but its result cannot be read: {misfit}"
             raise SchedulerError("INVALID_RESULT", message) from None
@@ -87,6 +84,18 @@ class Handle(Generic[R_co]):
             if error.code != "TASK_NOT_FOUND":
                 raise
             return False
+
+    def progress(self) -> Optional[GroupProgress]:
+        """The counts of the jobs that it has started, or else of those that it runs after."""
+        self._until_created(RELAY_SECONDS)
+        task = self._client.tasks.get(self.id)
+        return task.started or task.awaited
+
+    def children(self, states: Sequence[TaskState] = ()) -> Iterator[Task]:
+        """The members of its group and the jobs that it has started. `parent.name` tells which."""
+        self._until_created(RELAY_SECONDS)
+        for task in self._client.tasks.list(parent_id=self.id, states=states):
+            yield task
 
     def watch(self) -> Iterator[TaskUpdate]:
         """Its `state`, `progress` and new log `lines` at each change, until it has ended."""

@@ -47,6 +47,7 @@ class WorkerTask:
         self.progress: Optional[str] = None
         """The latest text of `report_progress`."""
         self._output = AttemptOutput()
+        self._starts: list[Any] = []
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)
         """Kept with the attempt, as in `task.log.info("read", rows=3)`."""
         self.transaction: Any = None

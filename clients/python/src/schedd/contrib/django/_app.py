@@ -69,6 +69,8 @@ class DjangoApp(App):
             return False
         if shipment is not None and shipment.request_id is not None:
             raise invalid_argument("request_id", "cannot be kept in a transaction: give a task_id")
+        if shipment is not None and shipment.is_group and self._has_outbox:
+            raise invalid_argument("group", "cannot go by the outbox: enqueue a job that starts it")
         # No relay runs in a test.
         if shipment is not None and self._has_outbox and self._test_id is None:
             namespace = self.client._calls.settings.namespace

@@ -1,0 +1,156 @@
+"""`client.groups`: writes groups of any size from iterables, and seals each last (CLIENT-23)."""
+
+from collections.abc import AsyncIterator, Sequence
+from typing import NamedTuple, Optional, Union
+
+from schedd._async.calls import AsyncCalls
+from schedd._async.runtime import each
+from schedd._batch import new_task_json
+from schedd._children import POSITION_MARK, AnyIterable, Child, Part, child_json, unread
+from schedd._errors import SchedulerError, invalid_argument
+from schedd._fields import TaskFields
+from schedd._receiver.delivery import Delivery
+from schedd._retries import Call, segment
+from schedd._wire import Json, decode, encode
+from schedd._worker.task import WorkerTask
+from schedd.models import AwaitedTask, GroupPolicy, Task, TaskState
+
+Attempt = Union[WorkerTask, Delivery]
+Children = AnyIterable[Child]
+
+
+class _Parent(NamedTuple):
+    task_id: str
+    seals: bool
+    lease: Optional[Json] = None
+
+
+class AsyncGroups:
+    """The client's timeout holds for each of the calls that a method makes."""
+
+    def __init__(self, calls: AsyncCalls) -> None:
+        self._calls = calls
+
+    async def create(
+        self,
+        task: TaskFields,
+        children: Children,
+        *,
+        policy: Optional[GroupPolicy] = None,
+        leave_open: bool = False,
+    ) -> str:
+        """Creates a task that runs when its children are over, and returns its id.
+
+        With a `task_id` and `if_exists` KEEP, a second call finishes what the first left open.
+        """
+        body = {"task": new_task_json(task), "policy": encode(GroupPolicy, policy, "policy")}
+        parent = _Parent("", not leave_open)
+        async for part in _parts_of(children):
+            if parent.task_id:
+                await self._send(parent, part)
+                continue
+            body["leaveOpen"] = leave_open or not part.is_last
+            made = await self._write(self._calls.path("tasks:createGroup"), body, part)
+            parent = _Parent(decode(Task, made.get("task")).task_id, parent.seals)
+            if not made.get("existing"):
+                await self._fill_inner(part, made, may_exist=False)
+            elif _is_sealed(made):
+                break
+            else:
+                await self._send(parent, part)
+        return parent.task_id
+
+    async def add(self, task_id: str, children: Children) -> None:
+        """Adds children to a group that was left open."""
+        await self._fill(_Parent(task_id, seals=False), children)
+
+    async def seal(self, task_id: str) -> None:
+        """Says that no more children follow."""
+        await self._fill(_Parent(task_id, seals=True), ())
+
+    async def start(
+        self,
+        attempt: Attempt,
+        children: Children,
+        *,
+        policy: Optional[GroupPolicy] = None,
+    ) -> None:
+        """Starts children of a running task, which then lasts until they are over.
+
+        If it raises, let the attempt fail: its success would seal half a group.
+        """
+        token = attempt.fencing_token
+        if not token:
+            raise invalid_argument("attempt", "has no fencing token")
+        lease = {"leaseToken": str(token), "policy": encode(GroupPolicy, policy, "policy")}
+        await self._fill(_Parent(attempt.task_id, seals=False, lease=lease), children)
+
+    async def awaited(
+        self,
+        attempt: Attempt,
+        *,
+        states: Sequence[TaskState] = (),
+    ) -> AsyncIterator[AwaitedTask]:
+        """The children or predecessors that a running task has waited for, with their results."""
+        report: Json = {"leaseToken": str(attempt.fencing_token)}
+        if isinstance(attempt, Delivery):
+            report = {"reportToken": attempt.report_token}
+        wanted = encode(Sequence[TaskState], states, "states")
+        fields = {"report": report, "states": wanted, "pageSize": 1000}
+        path = self._path(attempt.task_id, "listAwaited")
+        while True:
+            page = await self._calls.call(Call("POST", path, fields))
+            for one in page.get("tasks", ()):
+                yield decode(AwaitedTask, one)
+            if not page.get("nextPageToken"):
+                return
+            fields["pageToken"] = page["nextPageToken"]
+
+    async def _fill(self, parent: _Parent, children: Children) -> None:
+        async for part in _parts_of(children):
+            await self._send(parent, part)
+
+    async def _send(self, parent: _Parent, part: Part) -> None:
+        body = {**(parent.lease or {}), "seal": parent.seals and part.is_last}
+        if part.children or body["seal"]:
+            added = await self._write(self._path(parent.task_id), body, part)
+            may_exist = added.get("addedCount", 0) < len(part.children)
+            await self._fill_inner(part, added, may_exist=may_exist)
+
+    async def _fill_inner(self, part: Part, answer: Json, *, may_exist: bool) -> None:
+        if part.inner is None or part.inner.children is None:
+            return
+        task_id = answer["childIds"][-1]
+        # Another group may have had this position before. Only its children tell, so they are sent.
+        may_skip = may_exist and not part.inner.name.startswith(POSITION_MARK)
+        if not (may_skip and _is_sealed(await self._write(self._path(task_id), {}, Part()))):
+            await self._fill(_Parent(task_id, seals=True), part.inner.children)
+
+    async def _write(self, path: str, body: Json, part: Part) -> Json:
+        try:
+            return await self._calls.write(path, {**body, "children": part.children}, None)
+        except SchedulerError as error:
+            raise part.naming(error) from error.__cause__
+
+    def _path(self, task_id: str, method: str = "addChildren") -> str:
+        return self._calls.path(f"tasks/{segment('task_id', task_id)}:{method}")
+
+
+def _is_sealed(answer: Json) -> bool:
+    counts = decode(Task, answer.get("task")).awaited
+    return counts is not None and counts.sealed
+
+
+async def _parts_of(children: Children) -> AsyncIterator[Part]:
+    """Ends with a part that `is_last`, which may be empty."""
+    part = Part()
+    async for child in each(unread(children)):
+        json = child_json(child)
+        while not part.take(json):
+            yield part
+            part = Part()
+        # Its children may come from the cursor that the next sibling moves on.
+        if child.children is not None:
+            yield Part(part.children, inner=child)
+            part = Part()
+    yield Part(part.children, is_last=True)
