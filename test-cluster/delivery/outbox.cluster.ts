@@ -7,9 +7,11 @@ import { Pool, type PoolClient } from 'pg'
 import {
   createOutboxRelay,
   enqueueTasks,
+  job,
   outboxSchema,
   type SchedulerClient,
   type TaskInput,
+  unchecked,
 } from '#sdk'
 import { startFixture } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
@@ -83,6 +85,21 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.deepEqual([...bytes.payload], [...payload])
     assert.equal(bytes.scheduleTime?.getTime(), at.getTime())
     assert.equal((await client.countTasks()).count, 2)
+  },
+
+  'the events of a digest are collected once, although the relay repeats them': async (outbox) => {
+    const { client, connect } = outbox
+    const notify = job('notify', { input: unchecked<string>(), digest: { wait: delayMs } })
+    await transaction(outbox, await Promise.all(['a', 'a', 'b'].map((one) => notify.toTask(one))))
+    let taskId = ''
+    const batchCreateTasks: SchedulerClient['batchCreateTasks'] = async (...call) => {
+      taskId = (await client.batchCreateTasks(...call))[0]?.taskId ?? ''
+      throw new Error('the relay dies')
+    }
+    const dying = createOutboxRelay({ connect, rowsMax: 2, client: { batchCreateTasks } })
+    await assert.rejects(dying.forward())
+    await createOutboxRelay({ connect, client }).forward()
+    assert.equal(Buffer.from((await client.getTask(taskId)).payload).toString(), '["a","a","b"]')
   },
 
   // If it broke, each death of a relay would double tasks, or leave them behind (OUTBOX-1,
