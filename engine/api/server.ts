@@ -191,6 +191,7 @@ export function handlersOf(node: ApiNode): Api {
   const leveled = withFieldLevels(withCallerTrace(methods, tracer), {
     isUpgraded: () => router.allows('allFields'),
     levels: () => node.metadata.levels,
+    refresh: (timeoutMs) => store.refresh(timeoutMs),
   })
   const checked = withKnownNamespaces(leveled, context)
   const authorized = guard?.withRoles(checked) ?? checked

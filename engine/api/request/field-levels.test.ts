@@ -16,11 +16,18 @@ const since = new Map([
 ])
 
 /** One node of level `heard`, in a cluster that is finalized at `finalized`. */
-function send(path: string, request: object, { heard = 10, finalized = 9 } = {}): Promise<object> {
+function send(
+  path: string,
+  request: object,
+  { heard = 10, finalized = 9, isBehind = false } = {},
+): Promise<object> {
   const node = { id: 1, zone: '', client: 'c:1', peer: 'p:1', admin: 'a:1' }
   const state = { ...emptyTopology, nodes: [node] }
   const levels = { state, health: {}, heard: () => heard, isAlive: () => true, finalized }
-  const cluster = { isUpgraded: () => false, levels: () => levels }
+  const refresh = async (): Promise<void> => {
+    if (isBehind) levels.finalized = commandLevel
+  }
+  const cluster = { isUpgraded: () => false, levels: () => levels, refresh }
   const handler = withFieldLevels({ [path]: async () => ({}) }, cluster, since)[path]
   assert.ok(handler)
   return handler(request as never, { timeoutMs: 1 })
@@ -51,6 +58,11 @@ test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds 
     await assert.rejects(send(path, request, { heard: 9 }), { code: 'NODE_TOO_OLD' })
     assert.deepEqual(await send(path, request, { finalized: 10 }), {})
   }
+})
+
+test('a node that had not heard of the finalization asks the client to try again', async () => {
+  const sent = send('TaskService/CreateTask', { task: keyed }, { isBehind: true })
+  await assert.rejects(sent, { tryAgain: 'yes' })
 })
 
 test('fields that are unset, in force or of another message pass', async () => {

@@ -2,7 +2,12 @@
 // cluster's feature level (`since` in proto/fields.ts): an older node would drop it (TOPOLOGY-13).
 
 import protobuf from 'protobufjs'
-import { assertLevel, type KnownLevels } from '#engine/cluster/metadata/feature-levels'
+import {
+  assertLevel,
+  commandLevel,
+  type KnownLevels,
+} from '#engine/cluster/metadata/feature-levels'
+import { SchedulerError } from '#engine/kernel/errors'
 import { internalRoot, snakeCase } from '#proto'
 import { listFields } from '#proto/fields'
 import { isSet } from './field-mask.ts'
@@ -25,6 +30,8 @@ interface Cluster {
   /** Whether this build's level is in force. Cheap, unlike `levels`. */
   readonly isUpgraded: () => boolean
   readonly levels: () => KnownLevels
+  /** Brings this node's metadata up to date. */
+  readonly refresh: (timeoutMs: number) => Promise<void>
 }
 
 export function withFieldLevels(
@@ -42,9 +49,21 @@ export function withFieldLevels(
       }
       return await handler(request, call)
     }
-    return [path, (request, call) => (cluster.isUpgraded() ? handler : checked)(request, call)]
+    const confirmed: Handler = (request, call) =>
+      checked(request, call).catch((error: unknown) => confirm(cluster, error, call.timeoutMs))
+    return [path, (request, call) => (cluster.isUpgraded() ? handler : confirmed)(request, call)]
   })
   return Object.fromEntries(entries)
+}
+
+/** A node that has just started assumes the oldest level, which must not make a client give up. */
+async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
+  if (!(error instanceof SchedulerError) || error.code !== 'UPGRADE_NOT_FINALIZED') throw error
+  await cluster.refresh(timeoutMs)
+  const { state, finalized } = cluster.levels()
+  if (state.nodes.length > 0 && finalized < commandLevel) throw error
+  const cause = 'this node has not learned the versions of all others yet'
+  throw new SchedulerError('NO_LEADER', `${cause}: try again, and start any that has never run`)
 }
 
 interface Paths {
