@@ -10,6 +10,7 @@ import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
 import { forecast } from './scenarios/forecast.ts'
+import { group } from './scenarios/group.ts'
 import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { jobs } from './scenarios/jobs.ts'
@@ -33,6 +34,7 @@ export const scenarios: readonly Scenario[] = [
   steady,
   workers,
   jobs,
+  group,
   changes,
   cron,
   failover,
@@ -53,6 +55,7 @@ export const compared: readonly ComparedScenario[] = [
   midnight,
   precision,
   steady,
+  group,
 ]
 
 export const microBenches: readonly MicroBench[] = [
