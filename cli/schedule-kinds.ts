@@ -1,7 +1,17 @@
 // Table columns and detail views of schedules, their matching times and their occurrences.
 
 import type { Message } from '#proto/fields'
-import { duration, enumName, errorText, map, newerDetails, state, targetOf, text } from './kinds.ts'
+import {
+  duration,
+  enumName,
+  errorText,
+  map,
+  newerDetails,
+  state,
+  targetOf,
+  text,
+  waitText,
+} from './kinds.ts'
 import {
   type Details,
   type Json,
@@ -290,6 +300,7 @@ function whyOf(task: Message<'Task'>): string {
   const parts = [
     enumName('SKIP_REASON_', task.skipReason),
     missed > 0 ? `for ${missed} missed since ${text(task.firstMissedTime)}` : '',
+    waitText(task),
     errorText(error),
   ]
   return parts.filter(Boolean).join('; ')

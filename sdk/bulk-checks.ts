@@ -74,6 +74,7 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
   queue: text,
   scheduleId: text,
   parentId: text,
+  includeDescendants: flag,
   taskIdPrefix: text,
   triggerSources: listOf(text),
   scheduleTime: range,

@@ -210,3 +210,24 @@ test('children count against quotas, their repetitions do not, and a draining qu
   await assert.rejects(add('c'), /max_tasks/)
   await assert.rejects(group([small('d')], { task: work('other') }), { code: 'QUEUE_DRAINING' })
 })
+
+test('explain and a filter reach the task that has failed two levels down', async (t) => {
+  const { client, clock, group, fail, complete, explain } = await familyRig(t)
+  const [inner = ''] = await group([child('inner', { group: {} })])
+  await client.call('AddChildren', { taskId: inner, children: [child('file')], seal: true })
+  await group([child('stranger')], { task: work('other') })
+  await fail('file')
+  await fail('stranger')
+  const explained = await explain('parent')
+  assert.match(explained, /inner \(FAILED\)\n.*file \(FAILED\)/)
+  assert.deepEqual(explained.match(/task run [^"]+/g), [`task run ${inner}`])
+  const filter = { parentId: 'parent', includeDescendants: true }
+  assert.equal((await client.call('CountTasks', { filter })).count, '2')
+  await client.call('RedriveDeadLetters', { filter })
+  await clock.advance('1m')
+  for (const name of ['file', 'inner', 'parent']) await complete(name)
+  assert.equal(
+    (await client.call('CountTasks', { filter: { states: ['TASK_STATE_FAILED'] } })).count,
+    '2',
+  )
+})

@@ -49,11 +49,8 @@ export const taskBulkCommands = [
         noteInFlight(out, response, 'continues until it is aborted')
         const { parent, awaited, started } = response.task ?? {}
         const hasChildren = started || (awaited && !parent?.after.length)
-        if (!hasChildren) continue
-        if (!hadEnded) out.note('its unfinished children are cancelled too')
-        else if (started?.unfinishedCount || awaited?.unfinishedCount) {
-          out.note(`its children go on; "task cancel --parent ${taskId}" stops them`)
-        }
+        if (hasChildren)
+          out.note(`its unfinished children are cancelled ${hadEnded ? 'now' : 'too'}`)
       }
     },
   }),

@@ -1,6 +1,6 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
-export { keeperOf } from './ancestors.ts'
+export { ancestorsOf, keeperOf } from './ancestors.ts'
 export { hasFailedWaiting } from './barriers.ts'
 export * from './family-records.ts'
 export { cutText, logBytes, newestLines } from './attempt-output.ts'

@@ -42,7 +42,12 @@ const node = 'node4.example.com'
 const requests: Readonly<Record<string, object | string>> = {
   CreateTask: { task: { taskId: 'order-1', delay: '1h', target, payloadJson: { order: 1 } } },
   BatchCreateTasks: { tasks: [{ target, delay: '1h' }] },
-  CreateGroup: { task: { taskId: 'billing-1', target }, children: [child], leaveOpen: true },
+  CreateGroup: {
+    task: { taskId: 'billing-1', target },
+    policy: { toleratedFailures: 10, timeout: '4h' },
+    children: [child, { ...child, name: 'receipt-7', after: [child.name] }],
+    leaveOpen: true,
+  },
   AddChildren: { children: [child], seal: true },
   BatchGetTasks: { taskIds: ['order-1', 'order-2'] },
   ListTasks: 'filter.states=TASK_STATE_FAILED&pageSize=20',

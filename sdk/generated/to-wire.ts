@@ -616,6 +616,7 @@ export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskF
     overdueBy: wireDuration(input.overdueByMs, 'overdueByMs'),
     causeId: input.causeId ?? '',
     parentId: input.parentId ?? '',
+    includeDescendants: input.includeDescendants ?? false,
   }
 }
 

@@ -774,6 +774,8 @@ export interface TaskFilterOptions {
   readonly causeId?: string
   /** The children of this task. */
   readonly parentId?: string
+  /** With `parentId`: their children too, at every depth. Not for events. Default false. */
+  readonly includeDescendants?: boolean
 }
 
 /**

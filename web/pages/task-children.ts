@@ -59,7 +59,13 @@ export function Children({
   const actions = [
     mayRetry &&
       failedCount > 0 &&
-      h(BulkButton, { ...look, route, kind: retry, filter: { parentId: id }, after: reload }),
+      h(BulkButton, {
+        ...look,
+        route,
+        kind: retry,
+        filter: { parentId: id, includeDescendants: true },
+        after: reload,
+      }),
     h('a', { class: 'button', href: linkTo(route, { query: { parent: id } }) }, 'Search'),
   ]
   const none = totalCount > 0 ? 'None on this page. Ended ones may have been deleted.' : 'None.'

@@ -31,7 +31,8 @@ export function filterIn(address: Address): Filter {
     httpStatuses:
       status === '' ? [] : [{ first: Number(status), last: Number(status) || noStatusMax }],
   }
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value?.length))
+  const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value?.length))
+  return fields.parentId ? { ...given, includeDescendants: true } : given
 }
 
 /** The times that a range may mean, by their name in the address. */

@@ -1440,6 +1440,8 @@ type TaskFilter struct {
 	CauseID string `api:"causeId"`
 	// The children of this task.
 	ParentID string `api:"parentId"`
+	// With ParentID: their children too, at every depth. Not for events. Default false.
+	IncludeDescendants bool
 }
 
 // TimeRange is a range of time, half open.

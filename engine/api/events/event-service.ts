@@ -28,6 +28,9 @@ export class EventService {
     const { request } = call
     const namespace = checkNamespaceOrAll(v, request.namespace)
     const filter = filterOf({ v, field: 'task_filter' }, request.taskFilter)
+    if (filter.includesDescendants) {
+      v.add('task_filter.include_descendants', 'is not for events; filter by a label of the tasks')
+    }
     checkTypes(v, request.types)
     const positions = readToken(v, 'resume_token', request.resumeToken)
     v.check()

@@ -14,8 +14,8 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
   ],
   TOO_MANY_CHILDREN: [`would have more than ${limits.childrenMax} children; split the group`],
   STILL_FAILING: [
-    'would fail again at once; redrive the tasks that it waited for, and it goes on by itself, ' +
-      'or let it go on without them by RunTask',
+    'would fail again at once; it goes on by itself when the failed tasks that it waited for ' +
+      'are redriven, and without them, or without cancelled ones, by RunTask',
   ],
   STILL_NEEDED: ['is still needed'],
   TOO_MANY_EDGES: [

@@ -12,7 +12,7 @@ import {
 } from '#machine'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import { deadlineOf, readShard } from '../request/shard-calls.ts'
-import { keyOfChild } from './group-input.ts'
+import { keyOfChild } from './child-id.ts'
 
 /** Records that one page looks at. */
 const scanMax = 5_000

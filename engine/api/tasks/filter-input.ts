@@ -51,6 +51,8 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   if (selector.length > 0) set('labels', selector)
   set('scheduleId', wire.scheduleId || undefined)
   set('parentId', wire.parentId || undefined)
+  if (wire.includeDescendants && !wire.parentId) v.add(at('include_descendants'), 'needs parent_id')
+  set('includesDescendants', wire.includeDescendants || undefined)
   set('idPrefix', wire.taskIdPrefix || undefined)
   checkTargetFilter(within(given, 'target'), wire.target)
   set('target', wire.target || undefined)

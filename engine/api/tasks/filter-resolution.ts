@@ -8,6 +8,7 @@ import { namePatterns } from '#proto'
 import { suffices } from '../access/roles.ts'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { assertInForce, locate, onEveryShard, readShard } from '../request/shard-calls.ts'
+import { familyPrefix } from './child-id.ts'
 
 /** The namespace `-` means all of them. */
 export async function resolveFilter(
@@ -24,6 +25,8 @@ export async function resolveFilter(
   const searchesResponse = filter.errorContains !== undefined && readsResults(call, namespace)
   const seeksHandler = await isHandler(context, namespace, filter, call)
   return {
+    // No index has them, and this keeps the scan to the one family.
+    ...(filter.includesDescendants && { idPrefix: familyPrefix(filter.parentId ?? '') }),
     ...filter,
     ...(parentNumber !== undefined && { parentNumber }),
     ...(searchesResponse && { searchesResponse }),

@@ -1,5 +1,6 @@
 // The part of ExplainTask about groups: which tasks one waits for, and which of them have failed.
 
+import { defined } from '#base/assert'
 import {
   type Barrier,
   barrierOf,
@@ -16,40 +17,68 @@ import {
   waitDeadlineMs,
 } from '#machine'
 import type { CallContext, ShardContext } from '../request/context.ts'
-import { readAwaited } from './awaited-tasks.ts'
+import { type AwaitedPage, readAwaited } from './awaited-tasks.ts'
 import type { ReadTask } from './task-calls.ts'
 import { type Explanation, finding } from './task-explain.ts'
 
 /** Tasks that one sentence names. */
 const namedMax = 5
 
+/** A chain of siblings can be long. */
+const hopsMax = 8
+
+/** Follows the first awaited task that waits in turn, down to the cause. */
 export async function explainWait(
   context: ShardContext,
-  { task, shard }: ReadTask,
+  { task: first, shard }: ReadTask,
   call: CallContext,
 ): Promise<Explanation[]> {
-  const [stage, barrier] = [stageOf(task), barrierOf(task)]
-  if (!stage || !barrier || !(isBlocked(task) || hasFailedWaiting(task))) return []
-  const named = async (count: number, states: readonly VisibleTaskState[]): Promise<string> => {
-    const query = { task, shard, stage, states, limit: namedMax, after: '' }
-    const { tasks, clockMs } = await readAwaited(context, query, call)
-    const names = tasks.map((one) => `${one.extra?.family?.link?.name} (${stateAt(one, clockMs)})`)
+  const findings = leftRunning(first)
+  let task = isAtBarrier(first) ? first : undefined
+  for (let hop = 0; task !== undefined && hop < hopsMax; hop += 1) {
+    const stage = defined(stageOf(task), 'it is at a barrier')
+    const query = { task, shard, stage, limit: namedMax, after: '' }
+    const open = await readAwaited(context, { ...query, states: [...liveStates, 'READY'] }, call)
+    const lost = await readAwaited(context, { ...query, states: unsuccessful }, call)
+    const subject = hop === 0 ? '' : `${nameOf(task)} (${idOf(task.key)}): `
+    for (const one of explainBarrier(task, open, lost)) {
+      findings.push({ ...one, message: subject + one.message })
+    }
+    task = [...lost.tasks, ...open.tasks].find(isAtBarrier)
+  }
+  return findings
+}
+
+const unsuccessful: readonly VisibleTaskState[] = ['FAILED', 'CANCELLED', 'EXPIRED']
+const isAtBarrier = (task: TaskRecord): boolean => isBlocked(task) || hasFailedWaiting(task)
+const nameOf = ({ extra }: TaskRecord): string => extra?.family?.link?.name ?? ''
+
+/** Its attempt has not succeeded, so the task does not wait for them. */
+function leftRunning({ extra }: TaskRecord): Explanation[] {
+  const started = extra?.family?.started
+  if (started?.state !== 'OPEN' || started.unfinished === 0) return []
+  const count = `${started.unfinished} of ${totalOf(started)}`
+  return [finding('STARTED_TASKS', `it has started children, and ${count} are unfinished`, 0)]
+}
+
+function explainBarrier(task: TaskRecord, open: AwaitedPage, lost: AwaitedPage): Explanation[] {
+  const barrier = defined(barrierOf(task), 'it is at a barrier')
+  const named = (count: number, { tasks, clockMs }: AwaitedPage): string => {
+    const names = tasks.map((one) => `${nameOf(one)} (${stateAt(one, clockMs)})`)
     const more = count > namedMax ? ` and ${count - names.length} more` : ''
     return `${count} of ${totalOf(barrier)}: ${names.join(', ')}${more}`
   }
   const findings: Explanation[] = []
   if (barrier.unfinished > 0) {
-    const which = await named(barrier.unfinished, [...liveStates, 'READY'])
     const how = isBlocked(task) ? 'it waits for' : 'a redrive would wait for'
-    const why = stage === 'started' ? 'its attempt has started children, and ' : ''
-    findings.push(finding('AWAITS_TASKS', `${why}${how} ${which}`, 0))
+    const why = stageOf(task) === 'started' ? 'its attempt has started children, and ' : ''
+    findings.push(finding('AWAITS_TASKS', `${why}${how} ${named(barrier.unfinished, open)}`, 0))
   }
-  const lost = barrier.failed + barrier.cancelled
-  if (lost > 0) {
-    const which = await named(lost, ['FAILED', 'CANCELLED', 'EXPIRED'])
-    findings.push(
-      finding('AWAITED_FAILED', `no success for ${which}; ${outlook(task, barrier)}`, 0),
-    )
+  const lostCount = barrier.failed + barrier.cancelled
+  if (lostCount > 0) {
+    // Forcing this one would skip the task between, whose advice follows.
+    const advice = lost.tasks.some(isAtBarrier) ? '' : `; ${outlook(task, barrier)}`
+    findings.push(finding('AWAITED_FAILED', `no success for ${named(lostCount, lost)}${advice}`, 0))
   }
   if (barrier.state === 'OPEN') {
     const message = `its group is not sealed, so more children may come; it has ${totalOf(barrier)}`

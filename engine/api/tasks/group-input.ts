@@ -1,29 +1,21 @@
-// Validates the children and the policy of a group, and gives each child its id.
+// Validates the children and the policy of a group.
 
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { contentBits } from '#engine/kernel/hash'
-import { idOf, limits, type NewChild, siblingKey, type Stage, type WaitPolicy } from '#machine'
+import { limits, type NewChild, type Stage, type WaitPolicy } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import type { Located } from '../request/shard-calls.ts'
 import { checkSpan, type InputContext, required, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
+import { keyOfChild } from './child-id.ts'
 import { referencesOf } from './new-task.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
-import { digestOf } from './task-extras.ts'
 import { definitionOf, momentOf } from './task-input.ts'
 import { taskWarnings } from './task-warnings.ts'
 
 type WireChild = MessageOutputs['Child']
-
-/** The part before the `@` is the root's, which keeps a family on one shard. */
-export function keyOfChild(parentKey: string, stage: Stage, name: string): string {
-  const parentId = idOf(parentKey)
-  const [route] = parentId.split('@')
-  const digest = digestOf(`${parentId}\n${stage}\n${name}`).slice(0, 24)
-  return siblingKey(parentKey, `${route}@c-${digest}`)
-}
 
 export function waitPolicyOf(
   v: Violations,

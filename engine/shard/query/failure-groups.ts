@@ -132,7 +132,7 @@ async function visitState(
 ): Promise<boolean> {
   const { machine } = source
   const { endTime: _, ...others } = filter
-  const matches = matcherOf(state === 'RETRYING' ? others : filter)
+  const matches = matcherOf(state === 'RETRYING' ? others : filter, machine)
   const term = indexTermOf.state(namespace, state)
   const limit = Math.min(scanMax, readSizeMax)
   let before = numberCeiling

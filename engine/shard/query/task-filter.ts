@@ -2,9 +2,11 @@
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import {
+  ancestorsOf,
   hasEnded,
   idOf,
   isBlocked,
+  type Machine,
   type Stage,
   type TaskRecord,
   type VisibleTaskState,
@@ -40,6 +42,7 @@ export interface TaskFilter {
   /** With `parentId`: leaves out the children of an earlier task with that id. */
   readonly parentNumber?: number
   readonly stage?: Stage
+  readonly includesDescendants?: boolean
   readonly triggerSources?: readonly string[]
   readonly scheduleTime?: TimeBounds
   readonly createTime?: TimeBounds
@@ -72,11 +75,18 @@ export interface Moment {
   readonly nowMs: number
 }
 
-/** Cheap checks come first; the spec is decoded only if the filter needs it. */
-export function matcherOf(filter: TaskFilter): (task: TaskRecord, moment: Moment) => boolean {
+/** Cheap checks come first; the spec is decoded only if needed. Descendants need the machine. */
+export function matcherOf(
+  filter: TaskFilter,
+  machine?: Machine,
+): (task: TaskRecord, moment: Moment) => boolean {
+  const tasks = { read: (key: string) => machine?.readTask(key) }
+  const isBelow = (task: TaskRecord): boolean =>
+    filter.includesDescendants === true &&
+    ancestorsOf(tasks, task).some((one) => matchesParent(filter, one))
   return (task, moment) =>
     matchesRecord(filter, task, moment) &&
-    matchesParent(filter, task) &&
+    (matchesParent(filter, task) || isBelow(task)) &&
     matchesAttempts(filter, task) &&
     matchesSpec(filter, task)
 }

@@ -43,6 +43,9 @@ export function planOf(
   filter: TaskFilter,
   nowMs: number,
 ): readonly AccessPath[] {
+  if (filter.includesDescendants === true) {
+    return byDeadLetters(namespace, filter) ?? [{ type: 'keys' }]
+  }
   if (filter.parentId !== undefined) return [byParent(namespace, filter.parentId, filter)]
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return [{ type: 'keys' }]
   const byTerm = (kind: 'connection' | 'concurrencyKey', name?: string): Plan =>

@@ -92,7 +92,7 @@ export class TaskPage {
   constructor(machine: Machine, query: Omit<TaskQuery, 'after'>) {
     this.machine = machine
     this.query = query
-    this.matches = matcherOf(query.filter)
+    this.matches = matcherOf(query.filter, machine)
   }
 
   get isFull(): boolean {

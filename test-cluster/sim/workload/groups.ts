@@ -1,7 +1,7 @@
 // Families, each with a script from its creation to its end. A script that does not finish is a
 // wait without end; checkers/families.ts judges the rest.
 
-import { keyOfChild } from '#engine/api/tasks/group-input'
+import { keyOfChild } from '#engine/api/tasks/child-id'
 import { hasEnded, idOf, limits, type Stage, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { FamilyChecker, hasSucceeded, type Member } from '../checkers/families.ts'

@@ -1550,6 +1550,8 @@ class TaskFilter(TypedDict, total=False):
     """The `cause_id` of a FailureGroup."""
     parent_id: str
     """The children of this task."""
+    include_descendants: bool
+    """With `parent_id`: their children too, at every depth. Not for events. Default false."""
 
 
 class ScheduleFilter(TypedDict, total=False):
