@@ -349,7 +349,12 @@ export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
     { header: 'REASON', cell: (letter) => enumName('DEAD_LETTER_REASON_', letter.reason) },
     { header: 'SINCE', cell: (letter, show) => show.time(letter.deadLetterTime) },
     { header: 'ATTEMPTS', cell: (letter) => text(letter.task?.attemptCount ?? 0) },
-    { header: 'ERROR', cell: (letter) => errorText(letter.task?.lastError ?? {}) },
+    {
+      header: 'ERROR',
+      // The id of a group's member is a hash.
+      cell: ({ task }) =>
+        [text(task?.parent?.name), errorText(task?.lastError ?? {})].filter(Boolean).join(': '),
+    },
     { header: 'KEPT UNTIL', wide: true, cell: (letter, show) => show.time(letter.expireTime) },
     { header: 'TARGET', wide: true, cell: (letter) => targetOf(letter.task ?? {}) },
   ],
