@@ -133,3 +133,42 @@ async function checkTask(
   assert.deepEqual([tokens.size, numbers.size], [count, count], what)
   assert.ok(!taskId.startsWith('nats'), `${what}: JetStream drops the second one`)
 }
+
+test('members of a group, its parent with their counts, and a digest reach a broker', async (t) => {
+  const broker = await brokerFor(t, startRedisBroker)
+  if (broker === undefined) return
+  const { client } = await startFixture(t, { cluster: { nodes: 1 } })
+  const basic = { username: 'guest', password: 'guest' }
+  await client.credentials.create({ credentialId: 'guest', basic, allowedHosts: ['127.0.0.1'] })
+  const addresses = [`127.0.0.1:${broker.port}`]
+  await client.connections.create({
+    connectionId: 'redis',
+    kind: 'REDIS',
+    addresses,
+    credential: 'guest',
+  })
+  const task = (payload: string): TaskInput => ({
+    message: { connection: 'redis', ...destinations.redis },
+    payload,
+  })
+  const children = [
+    { name: 'a', task: task('a') },
+    { name: 'b', task: task('b'), after: ['a'] },
+  ]
+  await client.groups.create({ task: task('parent'), children })
+  await ended(client, 3)
+  const dedupe = { key: 'k', onConflict: 'COLLECT', maxCount: 2 } as const
+  for (const event of ['1', '2'])
+    await client.createTask({ ...task(event), dedupe, delayMs: 3_600_000 })
+  await ended(client, 4)
+  const told = (await broker.read()).map(({ body, headers }) => [
+    String(body),
+    headers['task-awaited']?.split(',')[0],
+  ])
+  assert.deepEqual(told, [
+    ['a', undefined],
+    ['b', 'completed=1'],
+    ['parent', 'completed=2'],
+    ['[1,2]', undefined],
+  ])
+})
