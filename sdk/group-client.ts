@@ -59,6 +59,8 @@ export interface HeldAttempt {
 interface Parent {
   readonly request: MessageInputs['AddChildrenRequest']
   readonly seals: boolean
+  /** It or a group around it is named by its position. */
+  readonly isByPosition?: boolean
   readonly options: NamespaceOptions
   readonly trace: TraceContext | undefined
 }
@@ -74,6 +76,8 @@ interface Part {
 /** Begins a name that tells a child's position, and not what it works on. */
 export const positionMark = '#'
 const partBytesMax = 1024 * 1024
+/** Beyond these, only the names of groups are remembered, so that a stream needs little memory. */
+const rememberedNamesMax = 10_000
 
 /** A deadline holds for each of the calls that a method makes. */
 export class GroupClient {
@@ -187,11 +191,12 @@ export class GroupClient {
     if (inner?.children === undefined) return
     const request = { namespace: outer.request.namespace ?? '', taskId: childIds.at(-1) ?? '' }
     // Another group may have had this position before. Only its children tell, so they are sent.
-    if (mayExist && !inner.name.startsWith(positionMark)) {
+    const isByPosition = outer.isByPosition || inner.name.startsWith(positionMark)
+    if (mayExist && !isByPosition) {
       const { task } = await this.calls.call('AddChildren', request, outer.options)
       if (task?.awaited?.sealed) return
     }
-    await this.sendAll({ ...outer, request, seals: true }, inner.children)
+    await this.sendAll({ ...outer, request, seals: true, isByPosition }, inner.children)
   }
 }
 
@@ -208,16 +213,27 @@ export function unread<T>(items: AnyIterable<T>, field: string): AnyIterable<T> 
   return items
 }
 
+/** In another call, the server would take a second child of this name for a retry of the first. */
+export function claimName(names: Set<string>, { name, children }: ChildInput): void {
+  if (names.has(name)) {
+    const field = `children[${JSON.stringify(name)}].name`
+    throw invalidArgument(field, 'is that of an earlier child; choose another')
+  }
+  if (children !== undefined || names.size < rememberedNamesMax) names.add(name)
+}
+
 /** Ends with a part that `isLast`, which may be empty. */
 async function* partsOf(
   inputs: AnyIterable<ChildInput>,
   trace: TraceContext | undefined,
 ): AsyncGenerator<Part, void, undefined> {
   const children: Part['children'] = []
+  const names = new Set<string>()
   let bytes = 0
   let position = 0
   for await (const input of unread(inputs, 'children')) {
     const child = childToWire(input, `children[${position}]`, trace)
+    claimName(names, input)
     position += 1
     const size = roughBytesOf(child.task) + Buffer.byteLength(child.name + child.after.join())
     const isFull = children.length === apiLimits.batchCountMax || bytes + size > partBytesMax
@@ -256,7 +272,10 @@ async function naming<T>({ children }: Part, call: Promise<T>): Promise<T> {
     const violations = error.violations.map((one) => ({ ...one, field: byName(one.field) }))
     const { code, message, tryAgain, metadata } = error
     const details = { tryAgain, metadata, violations, answered: error.answered }
-    throw new SchedulerError(code, byName(message), details)
+    const [, at] = /^children\[(\d+)\]\.after/.exec(message) ?? []
+    const isMissing = metadata['rule'] === 'NO_PREDECESSOR'
+    const names = isMissing ? ` (after: ${JSON.stringify(children[Number(at)]?.after)})` : ''
+    throw new SchedulerError(code, byName(message) + names, details)
   }
 }
 

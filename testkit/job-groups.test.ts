@@ -162,3 +162,49 @@ test('a digest waits, and fails whole: onFailure gets each event', async (t) => 
   await clock.advance('2s')
   assert.deepEqual([seen, failed], [[events], events])
 })
+
+test('refusal: a name comes twice in one try', async (t) => {
+  const { echo, echoes, join, inHandler } = await working(t)
+  const groups = echoes('a', 'b').map((one) => all([one]).next(join.with(undefined, { name: 'r' })))
+  const reminders = [1, 2].map((ms) => echo.with('a', { name: 'r', in: ms }))
+  const message = /children\["r"\]\.name/
+  for (const members of [groups, reminders]) {
+    const twice = inHandler(async ({ start }) => {
+      for (const member of members) await start(member)
+    })
+    await assert.rejects(twice, { errorType: 'InvalidGroup', message })
+  }
+  await assert.rejects(all(groups).next(join.with()).enqueue(), { message })
+})
+
+test('refusal: a named group has moved to another unnamed one', async (t) => {
+  const { echoes, join, inHandler } = await working(t)
+  const moved = inHandler(async ({ start, attemptNumber }) => {
+    const inner = all(echoes(`${attemptNumber}`)).next(join.with(undefined, { name: 'r' }))
+    await start(all([inner]).next(join.with()))
+    if (attemptNumber === 1) throw new Error('crash')
+  })
+  await assert.rejects(moved, { errorType: 'InvalidGroup' })
+})
+
+test('refusal: a start is retried only if it can become valid', async (t) => {
+  const { join, inHandler } = await working(t)
+  const never = inHandler(({ start }) =>
+    start(all([]).next(join.with(undefined, { after: ['a'] }))),
+  )
+  await assert.rejects(never, { errorType: 'InvalidGroup' })
+  const early = { name: 'a', task: { webhook: url, queue: 'missing' } }
+  const later = inHandler(({ start }) => start(early).catch(() => start(early)))
+  await assert.rejects(later, { attemptCount: 2, message: /no queue missing/ })
+})
+
+test('refusal: a mistyped after is shown', async (t) => {
+  const { echo, join } = await working(t)
+  const group = all([echo.with('a', { after: ['odrers'] })]).next(join.with())
+  await assert.rejects(group.enqueue(), /"odrers"/)
+})
+
+test('refusal: an empty digest key names its job', async () => {
+  const notify = job('notify', { digest: { key: () => '', wait: '5m' }, runDigest() {} })
+  await assert.rejects(notify.toTask(undefined), /digest\.key: .*notify/)
+})

@@ -130,7 +130,7 @@ async function childOf(member: GroupMember, position: string): Promise<ChildInpu
   }
   if (member?.task !== undefined) return member
   const mend = 'give job.with(input), all(…).next(job.with(input)) or { name, task }'
-  throw invalidArgument('members', `${position} is no member: ${mend}`)
+  throw invalidArgument(`members[${position}]`, `is no member: ${mend}`)
 }
 
 const checkAll = shape<AllOptions>({ tolerate: elsewhere, timeout: elsewhere })

@@ -190,6 +190,9 @@ export class Job<
       if (options[option] !== undefined) this.refuseDigest(`take the option ${option}`)
     }
     const key = digest.key ? digest.key(value) : this.name
+    if (typeof key !== 'string' || key === '') {
+      throw invalidArgument('digest.key', `of the job ${this.name} must return a non-empty string`)
+    }
     return {
       payload: json || 'null',
       contentType: 'application/json',

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../errors.ts'
-import type { GroupPolicy } from '../group-client.ts'
+import { type ChildInput, claimName, type GroupPolicy } from '../group-client.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { all, contentOf, type GroupMember, Members } from './group.ts'
 import { InvalidGroup } from './payloads.ts'
@@ -15,6 +15,7 @@ export class Starter {
   readonly #task: WorkerTask
   readonly #context: WorkerContext
   readonly #starts: Promise<void>[] = []
+  readonly #names = new Set<string>()
   #policy: GroupPolicy | undefined
   #isOver = false
 
@@ -49,10 +50,28 @@ export class Starter {
     const { fencingToken, signal } = this.#context
     const options = { namespace, signal, policy }
     try {
-      await this.#client.groups.start({ taskId, fencingToken }, children, options)
+      await this.#client.groups.start({ taskId, fencingToken }, this.#claiming(children), options)
     } catch (cause) {
-      const breaksRule = cause instanceof SchedulerError && 'rule' in cause.metadata
-      throw breaksRule ? new InvalidGroup(cause.message, { cause }) : cause
+      // The attempt fails anyway. A handler that repeats this start must not make that final.
+      this.#names.clear()
+      const isFinal = cause instanceof SchedulerError && isNeverValid(cause)
+      throw isFinal ? new InvalidGroup(cause.message, { cause }) : cause
     }
   }
+
+  async *#claiming(children: AsyncIterable<ChildInput>): AsyncIterable<ChildInput> {
+    for await (const child of children) {
+      claimName(this.#names, child)
+      yield child
+    }
+  }
+}
+
+const groupField = /^(children\[|members\[|policy\b)/
+/** An operator can create the queue, secret or connection, or allow a larger payload. */
+const mendableField = /\]\.task\.(queue|target|callbacks|payload)\b/
+
+function isNeverValid({ metadata, violations }: SchedulerError): boolean {
+  if ('rule' in metadata) return true
+  return violations.some(({ field }) => groupField.test(field) && !mendableField.test(field))
 }

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
@@ -33,11 +35,9 @@ type Member struct {
 	err error
 }
 
-// Members run side by side.
+// Members run side by side. [All] and [Stream] make them.
 type Members struct {
-	// Each is read as it is sent, so a million need no more memory. An error leaves the group open.
-	// If it is used again, it has to yield all of them again.
-	Each iter.Seq2[Member, error]
+	each iter.Seq2[Member, error]
 	// Tolerate is how many may fail, expire or be cancelled, or [TolerateAll].
 	Tolerate int
 	// Timeout bounds the wait for them. Default 30 days.
@@ -49,12 +49,29 @@ const TolerateAll = -1
 
 // All returns a fixed list of members.
 func All(members ...Member) Members {
-	return Members{Each: func(yield func(Member, error) bool) {
+	return Members{each: func(yield func(Member, error) bool) {
 		for _, member := range members {
 			if !yield(member, nil) {
 				return
 			}
 		}
+	}}
+}
+
+// Stream returns members that are read as they are sent, so a million need no more memory. An error
+// leaves the group open. They can be sent once, since a cursor that has moved on would seal half a
+// group: for another try, call Stream with an iterator that yields all of them again.
+func Stream(each iter.Seq2[Member, error]) Members {
+	if each == nil {
+		return Members{}
+	}
+	var isBegun atomic.Bool
+	return Members{each: func(yield func(Member, error) bool) {
+		if isBegun.Swap(true) {
+			yield(Member{}, invalid("members", "were read before: call Stream with a new iterator"))
+			return
+		}
+		each(yield)
 	}}
 }
 
@@ -122,6 +139,28 @@ type parent struct {
 	seals  bool
 	token  int64
 	policy object
+	// isByPosition: it or a group around it is named by its position.
+	isByPosition bool
+	// names is set if several sets of members share them.
+	names *siblingNames
+}
+
+// siblingNames are those of one try. In another request, the server would take a second child of
+// one name for a retry of the first.
+type siblingNames struct {
+	seen  sync.Map
+	count atomic.Int64
+}
+
+func (n *siblingNames) claim(member Member) error {
+	_, isTaken := n.seen.Load(member.Name)
+	if n.count.Add(1) <= rememberedNamesMax || member.before != nil {
+		_, isTaken = n.seen.LoadOrStore(member.Name, nil)
+	}
+	if isTaken {
+		return invalid(fmt.Sprintf("children[%q].name", member.Name), "is that of an earlier child; choose another")
+	}
+	return nil
 }
 
 // groupPart has the children of one request.
@@ -147,6 +186,8 @@ const (
 	positionMark      = "#"
 	groupPartCountMax = 1000
 	groupPartBytesMax = 1 << 20
+	// Beyond these, only the names of groups are remembered, so that a stream needs little memory.
+	rememberedNamesMax = 10_000
 )
 
 var errSealedBefore = errors.New("the group has all its members")
@@ -154,7 +195,7 @@ var errSealedBefore = errors.New("the group has all its members")
 func (g Groups) create(ctx context.Context, task Task, members Members, seals bool) (string, error) {
 	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
 	to := parent{seals: seals}
-	err := members.split(positionMark, func(part groupPart) error {
+	err := members.split(positionMark, &siblingNames{}, func(part groupPart) error {
 		if to.id != "" {
 			return g.send(ctx, to, part)
 		}
@@ -164,7 +205,7 @@ func (g Groups) create(ctx context.Context, task Task, members Members, seals bo
 		case err != nil:
 			return err
 		case !made.Existing:
-			return g.fillInner(ctx, part, made, false)
+			return g.fillInner(ctx, to, part, made, false)
 		case made.isSealed():
 			return errSealedBefore
 		}
@@ -177,7 +218,8 @@ func (g Groups) create(ctx context.Context, task Task, members Members, seals bo
 }
 
 func (g Groups) fill(ctx context.Context, to parent, members Members, prefix string) error {
-	return members.split(prefix, func(part groupPart) error { return g.send(ctx, to, part) })
+	names := cmp.Or(to.names, &siblingNames{})
+	return members.split(prefix, names, func(part groupPart) error { return g.send(ctx, to, part) })
 }
 
 func (g Groups) send(ctx context.Context, to parent, part groupPart) error {
@@ -188,16 +230,17 @@ func (g Groups) send(ctx context.Context, to parent, part groupPart) error {
 	if err != nil {
 		return err
 	}
-	return g.fillInner(ctx, part, added, added.AddedCount < len(part.children))
+	return g.fillInner(ctx, to, part, added, added.AddedCount < len(part.children))
 }
 
-func (g Groups) fillInner(ctx context.Context, part groupPart, answer groupAnswer, mayExist bool) error {
+func (g Groups) fillInner(ctx context.Context, outer parent, part groupPart, answer groupAnswer, mayExist bool) error {
 	if part.inner == nil {
 		return nil
 	}
 	to := parent{id: answer.ChildIDs[len(part.children)-1], seals: true}
 	// Another group may have had this position before. Only its children tell, so they are sent.
-	if mayExist && !strings.HasPrefix(part.inner.Name, positionMark) {
+	to.isByPosition = outer.isByPosition || strings.HasPrefix(part.inner.Name, positionMark)
+	if mayExist && !to.isByPosition {
 		if found, err := g.add(ctx, to, groupPart{}); err != nil || found.isSealed() {
 			return err
 		}
@@ -214,6 +257,11 @@ func (g Groups) write(ctx context.Context, r *request, part groupPart) (answer g
 	r.fields["children"] = part.children
 	err = g.client.call(ctx, r, &answer)
 	if refusal := (*Error)(nil); errors.As(err, &refusal) {
+		var at uint
+		found, _ := fmt.Sscanf(refusal.Message, "children[%d]", &at)
+		if refusal.Metadata["rule"] == "NO_PREDECESSOR" && found == 1 && at < uint(len(part.children)) {
+			refusal.Message += fmt.Sprintf(" (after: %q)", part.children[at]["after"])
+		}
 		refusal.Message = part.byName(refusal.Message)
 		for i, violation := range refusal.Violations {
 			refusal.Violations[i].Field = part.byName(violation.Field)
@@ -239,13 +287,13 @@ func (p groupPart) byName(said string) string {
 }
 
 // split ends with a part that isLast, which may be empty. Without a prefix, no position is a name.
-func (m Members) split(prefix string, send func(groupPart) error) error {
-	if m.Each == nil {
-		return invalid("Members.Each", "is nil: give All() for none")
+func (m Members) split(prefix string, names *siblingNames, send func(groupPart) error) error {
+	if m.each == nil {
+		return invalid("Members", "are missing: make them with All or Stream")
 	}
 	var part groupPart
 	position := 0
-	for member, err := range m.Each {
+	for member, err := range m.each {
 		if err = cmp.Or(err, member.err); err != nil {
 			return err
 		}
@@ -253,6 +301,9 @@ func (m Members) split(prefix string, send func(groupPart) error) error {
 			return invalid("Member.Name", "is required here: a position may have been that of another")
 		}
 		member.Name = cmp.Or(member.Name, prefix+strconv.Itoa(position))
+		if err := names.claim(member); err != nil {
+			return err
+		}
 		position++
 		child := member.child()
 		encoded, _ := protojson.Marshal(child) // The request fails in the same way.

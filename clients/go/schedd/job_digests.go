@@ -70,6 +70,9 @@ func (d *Definition[In, Out]) asEvent(input In, task Task) (Task, error) {
 	if d.digest.Key != nil {
 		task.Dedupe.Key = d.digest.Key(input)
 	}
+	if task.Dedupe.Key == "" {
+		return Task{}, invalid("Digest.Key", "of the job "+d.name+" must return a non-empty string")
+	}
 	if len(task.Payload) == 0 {
 		task.Payload = []byte("null")
 	}

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"regexp"
+	"slices"
 	"sync"
 )
 
@@ -46,6 +48,7 @@ func (d *Definition[In, Out]) EnqueueAfter(ctx context.Context, client *Client, 
 type starts struct {
 	sync.Mutex
 	first  Members
+	names  siblingNames
 	errors []error
 	isOver bool
 }
@@ -80,16 +83,32 @@ func (j *Job) Start(ctx context.Context, members Members) (err error) {
 		err = unmendable("InvalidGroup", errors.New("all that a job starts has one Tolerate and one Timeout: "+
 			"give each Start the same, or make each a group with Next"))
 	default:
-		to := parent{id: j.Task.ID, token: j.FencingToken, policy: members.policy()}
+		to := parent{id: j.Task.ID, token: j.FencingToken, policy: members.policy(), names: &s.names}
 		err = j.worker.client.Groups.fill(ctx, to, members, prefix)
 	}
-	if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.Metadata["rule"] != "" {
+	if err != nil {
+		// The attempt fails anyway. A handler that repeats this Start must not make that final.
+		s.names.seen.Clear()
+	}
+	if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValid(refusal) {
 		err = unmendable("InvalidGroup", err)
 	}
 	s.Lock()
 	defer s.Unlock()
 	s.errors[turn] = err
 	return err
+}
+
+var (
+	groupField = regexp.MustCompile(`^(children\[|(policy|Members?|Next)\b)`)
+	// An operator can create the queue, secret or connection, or allow a larger payload.
+	mendableField = regexp.MustCompile(`\]\.task\.(queue|target|callbacks|payload)\b`)
+)
+
+func isNeverValid(refusal *Error) bool {
+	return refusal.Metadata["rule"] != "" || slices.ContainsFunc(refusal.Violations, func(one Violation) bool {
+		return groupField.MatchString(one.Field) && !mendableField.MatchString(one.Field)
+	})
 }
 
 // finish is called when the handler has returned.

@@ -38,7 +38,7 @@ func TestJobs(t *testing.T) {
 	}{
 		{"dunning", dunning}, {"monthly", monthly}, {"misfits", misfits}, {"logs", logs}, {"batches", batches},
 		{"stops", stopsOfABatch}, {"plain", plainBatch}, {"once", once}, {"deploy", deploy},
-		{"unaware", unawareProducer}, {"start", ignoredStart}, {"digest", failedDigest},
+		{"unaware", unawareProducer}, {"start", ignoredStart}, {"digest", failedDigest}, {"refused", refusedGroups},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}

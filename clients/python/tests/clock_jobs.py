@@ -1,6 +1,7 @@
 """Jobs on a test cluster, which SCHEDD_TESTING_BIN names."""
 
 import asyncio
+import contextlib
 import logging
 import os
 import queue
@@ -93,6 +94,53 @@ class JobsTest(unittest.TestCase):
 
         self.cluster.run(self.app)
         self.assertEqual(asyncio.run(produce()), 6_000_000)
+
+    def test_refusals_of_groups_and_digests(self) -> None:
+        @self.app.job
+        def piece(n: int) -> None: ...
+
+        def group(n: int) -> Any:
+            return All([piece.prepare(n)]).next(piece.prepare(0).named("r"))
+
+        @self.app.job(retry=Retry(after=["1m"]))
+        def starter(kind: str) -> None:
+            tries.append(kind)
+            early = Child("a", {"worker": "piece", "queue": "missing"})
+            members = {
+                "twice": group(2),
+                "moved": All([group(len(tries))]).next(piece.prepare(0)),
+                "never": All([]).next(piece.prepare(0).after("r")),
+                "typo": piece.prepare(0).after("odrers"),
+                "early": early,
+            }
+            with contextlib.suppress(SchedulerError):
+                self.app.start_jobs(early if kind == "early" else group(1))
+            self.app.start_jobs(members[kind])
+            raise RuntimeError("crash")
+
+        @self.app.digest_job(key=lambda _: "", wait="5m")
+        def likes(events: list[int]) -> None: ...
+
+        tries: list[str] = []
+        self.cluster.run(self.app)
+        for kind, expected in {
+            "twice": '^1 InvalidGroup .*"r"',
+            "moved": "^2 InvalidGroup",
+            "never": "^1 InvalidGroup",
+            "typo": '"odrers"',
+            "early": "^2 .*no queue",
+        }.items():
+            with self.subTest(kind):
+                handle = starter.enqueue(kind)
+                self.cluster.advance(timedelta(minutes=5))
+                with self.assertRaises(JobFailed) as raised:
+                    handle.result(WAIT)
+                failure = raised.exception
+                self.assertRegex(f"{tries.count(kind)} {failure.error_type} {failure}", expected)
+        with self.subTest("producer"), self.assertRaisesRegex(SchedulerError, '"r"'):
+            All([group(1), group(2)]).next(piece.prepare(0)).enqueue()
+        with self.assertRaisesRegex(SchedulerError, "key: of the digest .*likes"):
+            likes.enqueue(1)
 
     def test_each_job_of_a_batch_answers_for_its_own_starts(self) -> None:
         part = self.app.job(name="part")(lambda: None)

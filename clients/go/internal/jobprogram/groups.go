@@ -86,7 +86,8 @@ func enqueueGroup[In, Out any](ctx context.Context, client *schedd.Client, job *
 			yield(schedd.Member{}, errors.New("broken"))
 		}
 	}
-	members := schedd.Members{Each: each, Tolerate: c.Tolerate, Timeout: c.TimeoutMs * time.Millisecond}
+	members := schedd.Stream(each)
+	members.Tolerate, members.Timeout = c.Tolerate, c.TimeoutMs*time.Millisecond
 	handle, err := list.EnqueueAfter(ctx, client, members, none{}, schedd.EnqueueOptions{ID: c.TaskID, IfExists: schedd.IfExistsKeep})
 	if err != nil {
 		return nil, err

@@ -21,6 +21,8 @@ AnyIterable = Union[Iterable[T], AsyncIterable[T]]
 POSITION_MARK = "#"
 PART_COUNT_MAX = 1000
 PART_BYTES_MAX = 1024 * 1024
+# Beyond these, only the names of groups are remembered, so that a stream needs little memory.
+REMEMBERED_NAMES_MAX = 10_000
 
 
 @dataclass(frozen=True)
@@ -64,7 +66,23 @@ class Part:
             return re.sub(r"(?<=children\[)\d+", lambda at: names.get(at[0], at[0]), said)
 
         violations = [replace(one, field=by_name(one.field)) for one in error.violations]
-        return replace(error, message=by_name(error.message), violations=violations)
+        message = by_name(error.message)
+        place = re.match(r"children\[(\d+)\]\.after", error.message)
+        if place and error.metadata.get("rule") == "NO_PREDECESSOR":
+            after = self.children[int(place[1])]["after"]
+            message += f" (after: {json.dumps(after, ensure_ascii=False)})"
+        return replace(error, message=message, violations=violations)
+
+
+def claim_name(names: dict[str, object], child: Child) -> None:
+    """In another call, the server would take a second child of this name for a retry."""
+    is_kept = child.children is not None or len(names) < REMEMBERED_NAMES_MAX
+    claim = object()
+    # In one step, since the threads of a handler share the names.
+    holder = names.setdefault(child.name, claim) if is_kept else names.get(child.name, claim)
+    if holder is not claim:
+        why = "is that of an earlier child; choose another"
+        raise invalid_argument(f'children["{child.name}"].name', why)
 
 
 def child_json(child: Child) -> Json:

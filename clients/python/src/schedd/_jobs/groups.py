@@ -8,7 +8,7 @@ from typing import Generic, Literal, Optional, TypeVar, Union
 from schedd import _blocking
 from schedd._async import runtime
 from schedd._async.handles import AsyncHandle
-from schedd._children import POSITION_MARK, AnyIterable, Child, unread
+from schedd._children import POSITION_MARK, AnyIterable, Child, claim_name, unread
 from schedd._durations import Duration, duration_of
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import JobCall, R_co, Shipment
@@ -108,16 +108,23 @@ class Children:
     of: All
     prefix: str = ""
     """Tells apart the positions of several sets under one parent."""
+    names: Optional[dict[str, object]] = None
+    """Those that all these sets have used."""
 
     def __iter__(self) -> Iterator[Child]:
         for position, member in enumerate(_blocking.each(unread(self.of._members))):
-            yield self._child_of(member, position)
+            yield self._claimed(self._child_of(member, position))
 
     async def __aiter__(self) -> AsyncIterator[Child]:
         position = 0
         async for member in runtime.each(unread(self.of._members)):
-            yield self._child_of(member, position)
+            yield self._claimed(self._child_of(member, position))
             position += 1
+
+    def _claimed(self, child: Child) -> Child:
+        if self.names is not None:
+            claim_name(self.names, child)
+        return child
 
     def _child_of(self, member: object, position: int) -> Child:
         if isinstance(member, Child):

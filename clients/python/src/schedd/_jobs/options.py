@@ -51,8 +51,9 @@ class Digest:
 
     def fields_of(self, job: str, event: object) -> dict[str, Any]:
         key = job if self.key is None else self.key(event)
-        if key is None:
-            raise invalid_argument("key", "has returned None: return what tells digests apart")
+        if key is None or not str(key):
+            why = f"of the digest {job} has returned {key!r}: return what tells digests apart"
+            raise invalid_argument("key", why)
         dedupe = models.Dedupe(str(key), on_conflict="COLLECT", max_count=self.count_max or 0)
         return {"delay": self.wait, "dedupe": dedupe}
 

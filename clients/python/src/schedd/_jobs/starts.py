@@ -1,5 +1,6 @@
 """The children that an attempt starts. It succeeds only if all its starts have (CLIENT-24)."""
 
+import re
 import threading
 from typing import Optional, Union
 
@@ -22,7 +23,8 @@ class Start:
         self.error: Optional[Exception] = RuntimeError("start_jobs has not finished: wait for it")
         with _lock:
             starts = task._starts
-            self.children = Children(members, f"{len(starts)}." if starts else "")
+            self._names: dict[str, object] = starts[0]._names if starts else {}
+            self.children = Children(members, f"{len(starts)}." if starts else "", self._names)
             starts.append(self)
         if self.policy != starts[0].policy:
             fix = "give each start the same, or make each a group with next"
@@ -34,7 +36,10 @@ class Start:
         pass
 
     def __exit__(self, _: object, error: Optional[BaseException], __: object) -> None:
-        if isinstance(error, SchedulerError) and "rule" in error.metadata:
+        if error is not None:
+            # The attempt fails anyway. A handler that repeats this start must not make that final.
+            self._names.clear()
+        if isinstance(error, SchedulerError) and _is_never_valid(error):
             self.error = InvalidGroup(error.message)
             raise self.error from error
         if error is None or isinstance(error, Exception):
@@ -42,6 +47,16 @@ class Start:
 
 
 _lock = threading.Lock()
+_GROUP_FIELD = re.compile(r"children\[|members\[|policy\b|if_exists$")
+# An operator can create the queue, secret or connection, or allow a larger payload.
+_MENDABLE_FIELD = re.compile(r"\]\.task\.(queue|target|callbacks|payload)\b")
+
+
+def _is_never_valid(error: SchedulerError) -> bool:
+    return "rule" in error.metadata or any(
+        _GROUP_FIELD.match(one.field) and not _MENDABLE_FIELD.search(one.field)
+        for one in error.violations
+    )
 
 
 def check_starts(task: WorkerTask) -> None:

@@ -7,7 +7,7 @@ from typing import NamedTuple, Optional, Union
 from schedd._sync.calls import Calls
 from schedd._blocking import each
 from schedd._batch import new_task_json
-from schedd._children import POSITION_MARK, AnyIterable, Child, Part, child_json, unread
+from schedd._children import POSITION_MARK, AnyIterable, Child, Part, child_json, claim_name, unread
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
 from schedd._receiver.delivery import Delivery
@@ -24,6 +24,8 @@ class _Parent(NamedTuple):
     task_id: str
     seals: bool
     lease: Optional[Json] = None
+    is_by_position: bool = False
+    """It or a group around it is named by its position."""
 
 
 class Groups:
@@ -54,7 +56,7 @@ class Groups:
             made = self._write(self._calls.path("tasks:createGroup"), body, part)
             parent = _Parent(decode(Task, made.get("task")).task_id, parent.seals)
             if not made.get("existing"):
-                self._fill_inner(part, made, may_exist=False)
+                self._fill_inner(parent, part, made, may_exist=False)
             elif _is_sealed(made):
                 break
             else:
@@ -116,16 +118,25 @@ class Groups:
         if part.children or body["seal"]:
             added = self._write(self._path(parent.task_id), body, part)
             may_exist = added.get("addedCount", 0) < len(part.children)
-            self._fill_inner(part, added, may_exist=may_exist)
+            self._fill_inner(parent, part, added, may_exist=may_exist)
 
-    def _fill_inner(self, part: Part, answer: Json, *, may_exist: bool) -> None:
+    def _fill_inner(
+        self,
+        outer: _Parent,
+        part: Part,
+        answer: Json,
+        *,
+        may_exist: bool,
+    ) -> None:
         if part.inner is None or part.inner.children is None:
             return
         task_id = answer["childIds"][-1]
         # Another group may have had this position before. Only its children tell, so they are sent.
-        may_skip = may_exist and not part.inner.name.startswith(POSITION_MARK)
+        is_by_position = outer.is_by_position or part.inner.name.startswith(POSITION_MARK)
+        may_skip = may_exist and not is_by_position
         if not (may_skip and _is_sealed(self._write(self._path(task_id), {}, Part()))):
-            self._fill(_Parent(task_id, seals=True), part.inner.children)
+            parent = _Parent(task_id, seals=True, is_by_position=is_by_position)
+            self._fill(parent, part.inner.children)
 
     def _write(self, path: str, body: Json, part: Part) -> Json:
         try:
@@ -145,8 +156,10 @@ def _is_sealed(answer: Json) -> bool:
 def _parts_of(children: Children) -> Iterator[Part]:
     """Ends with a part that `is_last`, which may be empty."""
     part = Part()
+    names: dict[str, object] = {}
     for child in each(unread(children)):
         json = child_json(child)
+        claim_name(names, child)
         while not part.take(json):
             yield part
             part = Part()
