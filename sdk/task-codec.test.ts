@@ -227,6 +227,7 @@ test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of mess
     window: { seconds: 1, nanos: 500_000_000 },
     onConflict: 'DEDUPE_CONFLICT_DEBOUNCE',
     maxWait: null,
+    maxCount: 0,
   })
   assert.deepEqual(wire.jitter, {
     max: { seconds: 0, nanos: 250_000_000 },

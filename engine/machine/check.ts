@@ -33,6 +33,8 @@ function checkTask(state: State, task: TaskRecord): void {
   assert(hasLease === isLeased, 'a lease goes with an attempt under way (LEASE-7)', () => key)
   assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only a waiting task is due', () => key)
   assert(hasEnded(task) === (task.endReason !== 'NONE'), 'TASK-1: an end has a reason', () => key)
+  const hasSucceeded = task.attempts.at(-1)?.outcome === 'SUCCEEDED'
+  assert(task.state !== 'COMPLETED' || hasSucceeded, 'only a success completes a task', () => key)
   assert(task.number < state.nextNumber, 'numbers are given once', () => key)
   if (lease !== undefined) {
     assert(lease.token <= state.appliedIndex, 'LEASE-2: a token is an applied index', () => key)

@@ -25,7 +25,8 @@ test('only FAILED leaves its end (TASK-1); leases lead to results, only the untr
     for (const to of states) {
       const isStep = isLegal(from, to)
       if (ended.includes(from)) assert.equal(isStep, from === 'FAILED' && to === 'PENDING')
-      if (to === 'COMPLETED') assert.equal(isStep, leased.includes(from))
+      // A task that started children is PENDING between its success and its end.
+      if (to === 'COMPLETED') assert.equal(isStep, leased.includes(from) || from === 'PENDING')
       if (to === 'FAILED') assert.equal(isStep, !ended.includes(from))
       if (to === 'EXPIRED') assert.equal(isStep, from === 'PENDING')
       if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
