@@ -36,10 +36,14 @@ export const testingLibrary: Library = {
   from: { '#sdk': '@schedd/client' },
 }
 
-export const libraries: readonly Library[] = [
-  { manifest: 'sdk/package.json', readme: 'sdk/README.md', folder: 'client', data: schemaFiles },
-  testingLibrary,
-]
+export const clientLibrary: Library = {
+  manifest: 'sdk/package.json',
+  readme: 'sdk/README.md',
+  folder: 'client',
+  data: schemaFiles,
+}
+
+export const libraries: readonly Library[] = [clientLibrary, testingLibrary]
 
 interface Manifest {
   readonly name: string
@@ -123,6 +127,6 @@ function copyModules(
   }
 }
 
-function writeJson(file: string, value: object): void {
+export function writeJson(file: string, value: object): void {
   write(file, `${JSON.stringify(value, null, 2)}\n`)
 }

@@ -1,6 +1,5 @@
 // Builds dist/: plain JavaScript that an operator installs, and the libraries as npm packages of
-// their own. Owns: the layout of dist/ and its package.json.  Does not: publish; bundle
-// dependencies.
+// their own. Owns: the layout of dist/ and its package.json.  Does not: publish.
 
 import { execFileSync } from 'node:child_process'
 import {
@@ -13,7 +12,15 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { entriesOf, libraries, manifestOf, writeCommonJs, writeLibrary } from './build-libraries.ts'
+import { bundleDependencies } from './build-bundled.ts'
+import {
+  clientLibrary,
+  entriesOf,
+  libraries,
+  manifestOf,
+  writeCommonJs,
+  writeLibrary,
+} from './build-libraries.ts'
 import { smokeSteps } from './build-smoke.ts'
 import { writeTestNode } from './build-test-node.ts'
 import { dist, write } from './package-files.ts'
@@ -41,6 +48,7 @@ export function buildSteps(): Step[] {
     ...libraries.map((library) =>
       step(manifestOf(library).name, () => writeLibrary(library, compiledImports())),
     ),
+    step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
     step('bundle the node of test clusters', writeTestNode),
     ...smokeSteps(dist),
   ]

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls'
-import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
+import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 import { invalidArgument } from './errors.ts'
 
 export interface SecurityOptions {
@@ -13,9 +13,12 @@ export interface SecurityOptions {
    * Without TLS the key is sent in the clear.
    */
   readonly apiKey?: string | (() => string) | undefined
-  /** Instead of `tls`. */
-  readonly credentials?: ChannelCredentials | undefined
+  /** Instead of `tls`: `ChannelCredentials` of `@grpc/grpc-js` 1.13 or later. */
+  readonly credentials?: AnyChannelCredentials | undefined
 }
+
+/** To TypeScript, the whole classes of two versions of grpc-js differ. */
+type AnyChannelCredentials = Pick<ChannelCredentials, '_isSecure'>
 
 /** All values are PEM contents, not file names. */
 export interface TlsOptions {
@@ -47,7 +50,7 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
   const always = typeof apiKey === 'function' ? undefined : shows(apiKey)
   const metadata = (): Metadata => always ?? shows((apiKey as () => string)())
   if (given !== undefined || tls === undefined) {
-    const channel = { credentials: given ?? credentials.createInsecure(), options: {} }
+    const channel = { credentials: adopted(given ?? credentials.createInsecure()), options: {} }
     return { metadata, channelTo: () => channel }
   }
   const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
@@ -69,6 +72,42 @@ export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions)
     },
   }
 }
+
+// oxlint-disable no-underscore-dangle -- grpc-js names the methods of its credentials so.
+
+/** The package has its own copy of grpc-js, which refuses the application's by `instanceof`. */
+function adopted(given: AnyChannelCredentials): ChannelCredentials {
+  if (given instanceof ChannelCredentials) return given
+  const foreign = given as ChannelCredentials
+  if (typeof foreign._createSecureConnector === 'function') return new CredentialsAdapter(foreign)
+  throw invalidArgument(
+    'credentials',
+    'must be ChannelCredentials of @grpc/grpc-js 1.13 or later: upgrade it, or use the option tls',
+  )
+}
+
+class CredentialsAdapter extends ChannelCredentials {
+  private readonly foreign: ChannelCredentials
+
+  constructor(foreign: ChannelCredentials) {
+    super()
+    this.foreign = foreign
+  }
+
+  override _isSecure(): boolean {
+    return this.foreign._isSecure()
+  }
+
+  override _equals(other: ChannelCredentials): boolean {
+    return other === this
+  }
+
+  override _createSecureConnector(...args: Parameters<NewConnector>): ReturnType<NewConnector> {
+    return this.foreign._createSecureConnector(...args)
+  }
+}
+
+type NewConnector = ChannelCredentials['_createSecureConnector']
 
 /** A key from a file ends with a line break. The error of gRPC would quote the key. */
 function sendable(key: string): string {

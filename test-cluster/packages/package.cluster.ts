@@ -29,7 +29,7 @@ import { debianProgram } from '../servers/debian-packages.ts'
 import { installed } from '../servers/installed.ts'
 import { MissingTool, orSkip } from '../servers/missing-tool.ts'
 import { pythonFor } from '../servers/python.ts'
-import { allPackages, root, withBuild } from './built.ts'
+import { allPackages, withBuild } from './built.ts'
 
 const run = promisify(execFile)
 const isRoot = process.getuid?.() === 0
@@ -169,10 +169,6 @@ async function installsClient(machine: Machine): Promise<void> {
   const client = join(application, 'node_modules/@schedd/client')
   mkdirSync(client, { recursive: true })
   await run('tar', ['-xzf', packed, '--strip-components=1', '-C', client])
-  for (const name of dependenciesOf(client)) {
-    mkdirSync(dirname(join(client, 'node_modules', name)), { recursive: true })
-    symlinkSync(join(root, 'node_modules', name), join(client, 'node_modules', name))
-  }
   const script = `
     const { SchedulerClient } = await import('@schedd/client')
     const { createReceiver } = await import('@schedd/client/receiver')
