@@ -1,5 +1,6 @@
 // If a test in here breaks, a task or a run leaves more garbage than it did: longer pauses,
 // less throughput. Code that V8 does not optimise allocates the same in every run.
+// Run: quick, own process
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
