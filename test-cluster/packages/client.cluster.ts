@@ -1,6 +1,6 @@
 // If this breaks, the installed client has grown, npm finds fault with its bundled dependencies, or
 // it refuses the credentials that an application makes with its own copy of grpc-js.
-// Covers: sdk/package.json sdk/security scripts/build
+// Covers: sdk/ scripts/build
 
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
