@@ -37,7 +37,10 @@ export class FamilyChecker {
     const { violated, api } = this.sim
     const { key, body, token, sentMs } = arrival
     const member = this.members.get(body)
-    if (member?.key !== key) return violated(`${key} arrived as "${body}", which nobody made`)
+    if (member?.key !== key) {
+      violated(`${key} arrived as "${body}", which nobody made`)
+      return undefined
+    }
     member.arrivals.push(arrival)
     if (sentMs + aheadMsMax < member.dueMs) violated(`${body} began before its time`)
     if (member.isOpen) violated(`${body} began before its seal`)
