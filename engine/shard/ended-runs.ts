@@ -2,13 +2,22 @@
 
 import { type MachineEvent, taskStates } from '#machine'
 
-/** Schedules tracked at most; an evicted one returns with its next run. */
-const schedulesMax = 10_000
+/**
+ * Schedules tracked at most; an evicted one returns with its next run. A leader must hold all that
+ * run at one time, or the same ones would be evicted every time. Nobody asks a follower.
+ */
+export const endedRunsMax = { leader: 2_000_000, follower: 10_000 } as const
 
 export class EndedRuns {
   private readonly counts = new Map<string, number>()
+  /** Counts that were too low for a check, and have not grown since. */
+  private readonly resting = new Map<string, number>()
 
-  note(events: readonly MachineEvent[]): void {
+  note(events: readonly MachineEvent[], role: keyof typeof endedRunsMax): void {
+    if (this.counts.size + this.resting.size > endedRunsMax[role]) {
+      this.counts.clear()
+      this.resting.clear()
+    }
     for (const { key, state } of events) {
       if (state === undefined || !taskStates[state].isTerminal) continue
       const schedule = scheduleKeyOf(key)
@@ -18,16 +27,27 @@ export class EndedRuns {
 
   add(scheduleKey: string, count: number): void {
     if (count <= 0) return
-    if (this.counts.size >= schedulesMax && !this.counts.has(scheduleKey)) this.counts.clear()
-    this.counts.set(scheduleKey, (this.counts.get(scheduleKey) ?? 0) + count)
+    const before = this.counts.get(scheduleKey) ?? this.resting.get(scheduleKey) ?? 0
+    this.resting.delete(scheduleKey)
+    this.counts.set(scheduleKey, before + count)
   }
 
-  entries(): readonly (readonly [scheduleKey: string, count: number])[] {
-    return [...this.counts]
+  /** The schedules that have waited longest for a check. */
+  oldest(limit: number): string[] {
+    return this.counts.keys().take(limit).toArray()
+  }
+
+  /** Whether `count` runs have ended. If not, the schedule is not listed until another one has. */
+  hasReached(scheduleKey: string, count: number): boolean {
+    const ended = this.counts.get(scheduleKey) ?? 0
+    if (ended >= count) return true
+    if (this.counts.delete(scheduleKey)) this.resting.set(scheduleKey, ended)
+    return false
   }
 
   forget(scheduleKey: string): void {
     this.counts.delete(scheduleKey)
+    this.resting.delete(scheduleKey)
   }
 }
 

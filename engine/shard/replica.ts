@@ -258,7 +258,7 @@ export class ShardReplica implements StateMachine {
       this.eventLog.append(entry.index, events)
       this.flushScheduler.peak.note(this.current.measurements(), this.clock.monotonicMs())
       this.flushPolicy.applied(this.current, entry.payload.length, events)
-      this.endedRuns.note(events)
+      this.endedRuns.note(events, term === this.ledTerm ? 'leader' : 'follower')
       this.listener.happened?.(events)
       this.rates.note(events, (key) => this.current.readTask(key))
       this.term = entry.term

@@ -10,6 +10,7 @@ import { RetentionCounts } from '#engine/catalog/retention-counts'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Router } from '#engine/cluster/router'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { endedRunsMax } from '#engine/shard/ended-runs'
 import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
@@ -153,14 +154,15 @@ test('full dead letters stop their queue, if it says so, and none goes', async (
   assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
 })
 
-test('a schedule keeps its newest runs, and the outcomes of its runs', async (t) => {
+/** A schedule that keeps `maxCount` runs. `runFor` lets it run, and `runs` lists what is left. */
+async function startSchedule(t: TestContext, maxCount: number) {
   const fixture = await ScheduleFixture.start(t)
   const schedule = {
     scheduleId: 's',
     spec: { cron: ['* * * * *'] },
     overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
     taskTemplate: { target: { webhook } },
-    retention: { maxCount: '3' },
+    retention: { maxCount: String(maxCount) },
   }
   await fixture.schedules('CreateSchedule', { schedule })
   const runs = (): string[] => {
@@ -168,15 +170,40 @@ test('a schedule keeps its newest runs, and the outcomes of its runs', async (t)
     return made.filter((id) => machine.readTask(`default/${id}`) !== undefined)
   }
   const made: string[] = []
-  for (let i = 0; i < 6; i += 1) {
-    await fixture.pass(minuteMs)
-    const stamp = new Date(Math.floor(fixture.nowMs / minuteMs) * minuteMs).toISOString()
-    made.push(`s@${stamp.replace(/[-:]/g, '')}`)
-    await fixture.run(made.at(-1) ?? '', 'SUCCEEDED')
+  const runFor = async (minutes: number): Promise<void> => {
+    for (let i = 0; i < minutes; i += 1) {
+      await fixture.pass(minuteMs)
+      const stamp = new Date(Math.floor(fixture.nowMs / minuteMs) * minuteMs).toISOString()
+      made.push(`s@${stamp.replace(/[-:]/g, '')}`)
+      await fixture.run(made.at(-1) ?? '', 'SUCCEEDED')
+    }
   }
+  return { fixture, made, runs, runFor }
+}
+
+test('a schedule keeps its newest runs, however many others have run since', async (t) => {
+  const { fixture, made, runs, runFor } = await startSchedule(t, 3)
+  await runFor(6)
   assert.deepEqual(runs(), made)
+  const { endedRuns, appliedTerm } = fixture.shard.replica
+  fixture.shard.replica.ledTerm = appliedTerm
+  for (let i = 0; i < endedRunsMax.follower; i += 1) endedRuns.add(`default/other-${i}`, 1)
+  await apply(fixture.shard, ...endedTask('last', 'default'))
   fixture.shard.clock.pass(minuteMs)
   await fixture.shard.replica.flush()
   await fixture.trim()
   assert.deepEqual(runs(), made.slice(-3))
+})
+
+test('runs that are too few for a recount add up over the rounds', async (t) => {
+  const { fixture, made, runs, runFor } = await startSchedule(t, 101)
+  await runFor(101)
+  await fixture.trim()
+  await runFor(1)
+  await fixture.trim()
+  assert.deepEqual(runs(), made)
+  assert.deepEqual(fixture.shard.replica.endedRuns.oldest(1), [], 'not read in every round')
+  await runFor(1)
+  await fixture.trim()
+  assert.deepEqual(runs(), made.slice(-101))
 })

@@ -33,8 +33,9 @@ export const retainedLimits = {
   rememberedMax: 1_000,
   /** A schedule is recounted, at one row per run, after this percentage of its limit has ended. */
   schedulePercent: 1,
-  /** Schedules whose limit is read in one turn of the event loop. */
+  /** Schedules whose limit is read in one turn of the event loop, and for one answer. */
   schedulesPerTurn: 50,
+  schedulesMax: 5_000,
 } as const
 
 /** Requests and answers are sent between nodes, so their field names are fixed. */
@@ -104,12 +105,13 @@ export class RetainedScan {
       if (found.length >= retainedLimits.crowdsMax) return found
     }
     if (isInPeak) return found
-    for (const [at, [key, count]] of this.runs.entries().entries()) {
-      if ((at + 1) % retainedLimits.schedulesPerTurn === 0) await nextTurn(clock)
+    const { schedulesMax, schedulesPerTurn, schedulePercent } = retainedLimits
+    for (const [at, key] of this.runs.oldest(schedulesMax).entries()) {
+      if ((at + 1) % schedulesPerTurn === 0) await nextTurn(clock)
       const scope: RetentionScope = { type: 'schedule', ...splitKey(key) }
       const max = this.maxOf(machine, scope)
       if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)
-      else if (count * 100 >= max * retainedLimits.schedulePercent) found.push(scope)
+      else if (this.runs.hasReached(key, (max * schedulePercent) / 100)) found.push(scope)
       if (found.length >= retainedLimits.crowdsMax) return found
     }
     return found
