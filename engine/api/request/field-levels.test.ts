@@ -15,7 +15,7 @@ const since = new Map([
   ['Queue.maxTasks', 10],
 ])
 
-/** One node of level `heard`, in a cluster that is finalized at `finalized`. */
+/** One node of level `heard` (0: not heard yet), in a cluster that is finalized at `finalized`. */
 function send(
   path: string,
   request: object,
@@ -23,7 +23,13 @@ function send(
 ): Promise<object> {
   const node = { id: 1, zone: '', client: 'c:1', peer: 'p:1', admin: 'a:1' }
   const state = { ...emptyTopology, nodes: [node] }
-  const levels = { state, health: {}, heard: () => heard, isAlive: () => true, finalized }
+  const levels = {
+    state,
+    health: {},
+    heard: () => heard || undefined,
+    isAlive: () => true,
+    finalized,
+  }
   const refresh = async (): Promise<void> => {
     if (isBehind) levels.finalized = commandLevel
   }
@@ -63,6 +69,13 @@ test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds 
 test('a node that had not heard of the finalization asks the client to try again', async () => {
   const sent = send('TaskService/CreateTask', { task: keyed }, { isBehind: true })
   await assert.rejects(sent, { tryAgain: 'yes' })
+})
+
+test('so does one that has not heard its peers yet, but not one that knows an older peer', async () => {
+  const sent = (heard: number) =>
+    send('TaskService/CreateTask', { task: keyed }, { heard, finalized: commandLevel })
+  await assert.rejects(sent(0), { tryAgain: 'yes' })
+  await assert.rejects(sent(9), { code: 'NODE_TOO_OLD' })
 })
 
 test('fields that are unset, in force or of another message pass', async () => {

@@ -56,12 +56,15 @@ export function withFieldLevels(
   return Object.fromEntries(entries)
 }
 
+const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE_TOO_OLD'])
+
 /** A node that has just started assumes the oldest level, which must not make a client give up. */
 async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
-  if (!(error instanceof SchedulerError) || error.code !== 'UPGRADE_NOT_FINALIZED') throw error
+  if (!(error instanceof SchedulerError) || !levelErrors.has(error.code)) throw error
   await cluster.refresh(timeoutMs)
-  const { state, finalized } = cluster.levels()
-  if (state.nodes.length > 0 && finalized < commandLevel) throw error
+  const { state, finalized, heard } = cluster.levels()
+  const levelOf = (node: number): number => Math.min(heard(node) ?? finalized, finalized)
+  if (state.nodes.some(({ id }) => levelOf(id) < commandLevel)) throw error
   const cause = 'this node has not learned the versions of all others yet'
   throw new SchedulerError('NO_LEADER', `${cause}: try again, and start any that has never run`)
 }
