@@ -56,7 +56,8 @@ async function once(
 ): Promise<ComparedRun> {
   const subject = await contestant.open(options.batch)
   // Servers of peers do not notice that nobody is there any more.
-  const giveUp = (): void => void subject.close().finally(() => process.exit(130))
+  let leaving: Promise<void> | undefined
+  const giveUp = (): void => void (leaving = subject.close().finally(() => process.exit(130)))
   process.once('SIGTERM', giveUp).once('SIGINT', giveUp)
   try {
     const result = await scenario.run(subject, options)
@@ -72,7 +73,7 @@ async function once(
     return { contestant, figures: [], faults: [`it did not finish: ${String(error)}`] }
   } finally {
     process.off('SIGTERM', giveUp).off('SIGINT', giveUp)
-    await subject.close()
+    await (leaving ?? subject.close())
   }
 }
 

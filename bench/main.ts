@@ -128,7 +128,7 @@ function reportRatios(
 ): Measured {
   const ratios = repetitions.map(({ figures }, pair) =>
     figures.flatMap((figure, at): Figure[] => {
-      if (figure.unit !== 'tasks/s' && !/^CPU (nodes|of it)/.test(figure.name)) return []
+      if (!figure.unit.endsWith('/s') && !/^CPU (nodes|of it)/.test(figure.name)) return []
       const without = baselines[pair]?.figures[at]?.value ?? Number.NaN
       return [{ name: figure.name, value: (100 * figure.value) / without, unit: '%' }]
     }),

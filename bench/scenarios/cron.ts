@@ -11,7 +11,7 @@ const schedulesDefault = 10_000
 const sampleSchedulesMin = 500
 const samplePart = 0.05
 /** The others may take so much longer than the sample says. */
-const slack = 2
+const slack = 1.5
 const callers = 64
 const minuteMs = 60_000
 /** All schedules have to be there, and on disk, this long before they fire. */
