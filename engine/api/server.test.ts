@@ -1,10 +1,11 @@
-// If this breaks: a method is not wired into the server, or is wired around access control.
+// If this breaks: a method is not wired into the server, or is wired around access control or
+// the burst pace.
 // Run: core
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Client, credentials, Metadata, type ServiceDefinition, status } from '@grpc/grpc-js'
 import { pause } from '#base/clock'
 import { parseConfig, startNode } from '#engine'
@@ -14,6 +15,7 @@ import { apiCodec, apiLimits, serviceDefinition } from '#proto'
 import { serviceNames } from './server.ts'
 
 const rootKey = 'k'.repeat(32)
+const headers = { 'content-type': 'application/json', authorization: `Bearer ${rootKey}` }
 const same = (bytes: Buffer): Buffer => bytes
 
 /** Sends `bytes` as the request. On the wire, every kind of call can be made as a stream. */
@@ -33,7 +35,7 @@ function statusOf(
   }).finally(() => call.cancel())
 }
 
-test('every method needs a key, and answers an empty or a huge request properly', async (t) => {
+async function start(t: TestContext) {
   const directory = temporaryDirectory(t)
   const rootKeyFile = join(directory, 'root.key')
   writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
@@ -46,6 +48,11 @@ test('every method needs a key, and answers an empty or a huge request properly'
   }
   const running = await startNode(parseConfig(settings, 'schedd.yaml'))
   const client = new Client(address, credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 })
+  return { running, client, url: `http://${admin}/v1/namespaces/default/tasks` }
+}
+
+test('every method needs a key, and answers an empty or a huge request properly', async (t) => {
+  const { running, client, url } = await start(t)
   const methods = serviceNames.flatMap((name) =>
     Object.values(serviceDefinition(name) as unknown as ServiceDefinition),
   )
@@ -70,9 +77,7 @@ test('every method needs a key, and answers an empty or a huge request properly'
       const answer = await statusOf(client, `/sched.v1.${path}`, rootKey, bytes)
       if (answer !== 'INVALID_ARGUMENT') wrong.push(`${path}, huge: ${answer}`)
     }
-    const headers = { 'content-type': 'application/json', authorization: `Bearer ${rootKey}` }
     const body = `{"task":{"payloadJson":${'['.repeat(10_000)}${']'.repeat(10_000)}}}`
-    const url = `http://${admin}/v1/namespaces/default/tasks`
     const refused = await fetch(url, { method: 'POST', headers, body })
     assert.match(await refused.text(), /task\.payloadJson: is nested more than/)
   } finally {
@@ -81,4 +86,26 @@ test('every method needs a key, and answers an empty or a huge request properly'
     await running.ended
   }
   assert.deepEqual(wrong, [])
+})
+
+test('NODE-7: a write counts as a call over REST as over gRPC, and a read does not', async (t) => {
+  const { running, client, url } = await start(t)
+  const { node } = running
+  const taskId = 'a'
+  const target = { worker: {} }
+  try {
+    while (!node.isReady) await pause(node.clock, 20)
+    const body = JSON.stringify({ task: { taskId, target } })
+    assert.match(await (await fetch(url, { method: 'POST', headers, body })).text(), /TASK_STATE/)
+    assert.equal(node.router.callCount, 1)
+    const bytes = apiCodec('CancelTaskRequest').encode({ taskId })
+    assert.equal(await statusOf(client, '/sched.v1.TaskService/CancelTask', rootKey, bytes), 'OK')
+    assert.equal(node.router.callCount, 2)
+    assert.match(await (await fetch(`${url}/${taskId}`, { headers })).text(), /TASK_STATE_CANCEL/)
+    assert.equal(node.router.callCount, 2)
+  } finally {
+    client.close()
+    running.stop()
+    await running.ended
+  }
 })

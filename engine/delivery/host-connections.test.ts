@@ -115,6 +115,22 @@ test('neither a trickle nor quick errors raise it, and it does not outlast its u
   assert.equal(run(2, steady), 64)
 })
 
+test('timeouts shrink it, and endless throttling leaves one connection', () => {
+  const { run } = scene({ ...auto, max: 100 })
+  assert.equal(run(2_000, steady), 100)
+  assert.ok(run(6_000, () => [1_000, 'TIMED_OUT']) < 100)
+  run(3_000, () => [10, 'THROTTLED'])
+  assert.equal(run(2, steady), 1)
+})
+
+test('a lowered ceiling holds at once', () => {
+  const setting = { ...auto, max: 100 }
+  const { run } = scene(setting)
+  assert.equal(run(2_000, steady), 100)
+  setting.max = 10
+  assert.equal(run(2, steady), 10)
+})
+
 test('it names the limit that binds', () => {
   const fixed = { max: 500, isAdaptive: false }
   const scenes = [scene(undefined), scene(fixed), scene(auto), scene(fixed, { concurrency: 400 })]

@@ -7,6 +7,7 @@ import { archiveMutants } from './archive-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
+import { connectionLimitMutants } from './connection-limit-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...catalogMutants,
   ...clusterMutants,
   ...codecMutants,
+  ...connectionLimitMutants,
   ...creationIndexMutants,
   ...deliveryMutants,
   ...groupMutants,

@@ -24,15 +24,27 @@ export type Reply<M extends MethodName> = MessageOutputs[`${M}Response`]
 const timing = { tickMs: 400, electionTicks: 4, heartbeatTicks: 1 }
 const callTimeoutMs = 5_000
 
+export interface Settings {
+  /** Default: every node has every shard. */
+  readonly replicationFactor?: number
+  /** That section of the nodes' configuration. */
+  readonly webhook?: object
+}
+
 export class VirtualCluster {
   readonly machines: VirtualMachine[] = []
   /** What went wrong in a node: the run ends at the first. */
   readonly violations: string[] = []
   readonly queue = new EventQueue()
 
-  constructor(nodeCount: number, executor: MachineContext['executor'], shards = 1) {
+  constructor(
+    nodeCount: number,
+    executor: MachineContext['executor'],
+    shards = 1,
+    settings: Settings = {},
+  ) {
     const { queue } = this
-    const context = this.contextOf(executor, shards)
+    const context = this.contextOf(executor, shards, settings)
     for (let id = 1; id <= nodeCount; id += 1) {
       const prng = createPrng(id)
       const disk = new VirtualDisk(prng, { writeMs: 0.1, syncMs: 1 })
@@ -102,7 +114,11 @@ export class VirtualCluster {
     return reply
   }
 
-  private contextOf(executor: MachineContext['executor'], shards: number): MachineContext {
+  private contextOf(
+    executor: MachineContext['executor'],
+    shards: number,
+    { replicationFactor, webhook = {} }: Settings,
+  ): MachineContext {
     const { queue, machines, violations } = this
     const prng = createPrng(0)
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
@@ -124,8 +140,14 @@ export class VirtualCluster {
         const nodes = machines.map(({ id: n }) => {
           return { id: n, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
         })
-        const cluster = { name: 'pairs', nodes, shards, replicationFactor: nodes.length }
-        return parseConfig({ node: { id, dataDirectory: `/data-${id}` }, cluster, timing }, 'pairs')
+        const cluster = {
+          name: 'pairs',
+          nodes,
+          shards,
+          replicationFactor: replicationFactor ?? nodes.length,
+        }
+        const node = { id, dataDirectory: `/data-${id}` }
+        return parseConfig({ node, cluster, timing, webhook }, 'pairs')
       },
       touched: () => {},
       watchLog: (_, store) => store,

@@ -19,6 +19,7 @@ import {
   type TestServer,
   until,
 } from '../testing/test-servers.ts'
+import { attemptOfFields, startFieldsOf } from './thread-messages.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
 const noSecrets: SecretSource = { signingKeys: () => undefined, credential: () => undefined }
@@ -236,4 +237,12 @@ test('a thread that stops reports everything, and takes nothing more', async (t)
   thread.start(attemptOn(server.url), (one) => told.push(one.outcome))
   await until(() => told.length === 4)
   assert.equal(told.at(-1), 'NOT_SENT')
+})
+
+test("the message to the thread has the host's limit of connections (DELIVERY-3)", () => {
+  for (const connectionsMax of [5, undefined]) {
+    const attempt = attemptOn('http://receiver/', { connectionsMax })
+    const fields = startFieldsOf(attempt, { run: 1, trust: 0 })
+    assert.equal(attemptOfFields(fields, undefined).connectionsMax, connectionsMax)
+  }
 })

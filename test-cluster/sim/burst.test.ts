@@ -1,0 +1,107 @@
+// If this breaks, a node's parts are right alone but not wired for a burst: a scrub starts in it,
+// the wrong calls pace it, or a host's limit of connections does not reach its attempts.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { defined } from '#base/assert'
+import type { Clock } from '#base/clock'
+import type { Attempt, Executor } from '#engine/delivery/attempt'
+import { peakLimits } from '#engine/shard/peak'
+import { type Settings, VirtualCluster } from '../pairs/cluster.ts'
+import { reportOf } from './receivers.ts'
+import { duration, timestamp } from './workload/wire.ts'
+
+const host = 'http://receiver'
+const target = { webhook: { url: `${host}/hook` } }
+const due = 15
+
+/** As many shards as nodes, and a receiver that takes 100 ms. Calls go to `node`. */
+function sceneOf(nodeCount: number, settings: Settings = {}) {
+  const attempts: Attempt[] = []
+  const executorOf = (clock: Clock): Executor => ({
+    inFlight: 0,
+    room: 1_000,
+    stop: async () => {},
+    start: (attempt, done) => {
+      const startedAtMs = clock.wallMs()
+      attempts.push(attempt)
+      clock.after(100, () => done(reportOf('answers', { startedAtMs, endedAtMs: clock.wallMs() })))
+      return { cut: () => {} }
+    },
+  })
+  const cluster = new VirtualCluster(nodeCount, executorOf, nodeCount, settings)
+  const node = () => defined(cluster.machines[0]?.process?.node, 'the first node runs')
+  const create = async (count: number, atSecond: number): Promise<string[]> => {
+    const scheduleTime = timestamp(atSecond * 1_000)
+    const ids = Array.from({ length: count }, (_, i) => `${atSecond}-${i}`)
+    const tasks = ids.map((taskId) => ({ taskId, target, scheduleTime }))
+    await cluster.call('TaskService/BatchCreateTasks', { tasks })
+    return ids
+  }
+  const live = async (story: () => Promise<void>): Promise<void> => {
+    await cluster.live(() => cluster.call('TaskService/ListTasks', {}).then(story))
+    assert.deepEqual(cluster.violations, [])
+  }
+  return { attempts, cluster, node, create, live }
+}
+
+test('a scrub that falls due in a peak starts after it', async () => {
+  const { cluster, node, create, live } = sceneOf(1)
+  await live(async () => {
+    let scrubCount = 0
+    // The simulated store has no files to scrub.
+    node().store.scrub = () => new Promise(() => void (scrubCount += 1))
+    await create(peakLimits.lateCount + 100, due)
+    await cluster.until(due - 4)
+    node().scrubber.hasten()
+    await cluster.until(due + 2)
+    assert.deepEqual([node().shards.isInPeak(), scrubCount], [true, 0])
+    await cluster.until(due + 4)
+    assert.deepEqual([node().shards.isInPeak(), scrubCount], [false, 1])
+  })
+})
+
+test('NODE-7: a write paces the node that only forwards it; reads and polls do not', async () => {
+  const batchSize = 16
+  const settings = { replicationFactor: 1, webhook: { batchSize } }
+  const { attempts, cluster, node, create, live } = sceneOf(2, settings)
+  await live(async () => {
+    const [local] = node().shards.locals.values()
+    const isHere = (id: string) => local?.replica.machine.readTask(`default/${id}`) !== undefined
+    // The attempts of one grant have the same token.
+    const largestGrant = (): number => {
+      const here = attempts.splice(0).filter(({ taskId }) => isHere(taskId))
+      const grants = [...Map.groupBy(here, ({ token }) => token).values()]
+      return Math.max(...grants.map(({ length }) => length))
+    }
+    await create(4 * batchSize, due)
+    const ids = await create(4 * batchSize, due + 3)
+
+    await cluster.until(due - 0.5)
+    await cluster.call('TaskService/GetTask', { taskId: ids.find(isHere) })
+    await cluster.call('TaskService/ListTasks', {})
+    const poll = { workerId: 'w', queues: ['default'], wait: duration(100) }
+    await cluster.call('WorkerService/LeaseTasks', poll)
+    await cluster.until(due + 2.5)
+    assert.ok(largestGrant() > batchSize)
+
+    await cluster.call('TaskService/CancelTask', { taskId: ids.find((id) => !isHere(id)) })
+    await cluster.until(due + 4)
+    assert.equal(largestGrant(), batchSize)
+  })
+})
+
+test("attempts carry their host's limit of connections, fixed or adaptive", async () => {
+  const { attempts, cluster, create, live } = sceneOf(1, { webhook: { connectionsPerOrigin: 4 } })
+  const limitsUnder = async (connections: object | undefined, count: number, atSecond: number) => {
+    await cluster.call('TargetService/SetHostLimit', { host, connections })
+    await create(count, atSecond)
+    await cluster.until(atSecond + 2)
+    return [...new Set(attempts.splice(0).map(({ connectionsMax }) => connectionsMax))]
+  }
+  await live(async () => {
+    assert.deepEqual(await limitsUnder({ maxPerNode: 6 }, 1, due), [6])
+    assert.deepEqual(await limitsUnder({ maxPerNode: 6, adaptive: true }, 60, due + 3), [4, 6])
+    assert.deepEqual(await limitsUnder(undefined, 1, due + 6), [undefined])
+  })
+})
