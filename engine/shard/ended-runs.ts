@@ -34,7 +34,9 @@ export class EndedRuns {
 
   /** The schedules that have waited longest for a check. */
   oldest(limit: number): string[] {
-    return this.counts.keys().take(limit).toArray()
+    const found: string[] = []
+    for (const key of this.counts.keys()) if (found.push(key) >= limit) break
+    return found
   }
 
   /** Whether `count` runs have ended. If not, the schedule is not listed until another one has. */
