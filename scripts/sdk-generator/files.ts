@@ -41,7 +41,7 @@ export function generatedFiles(root: protobuf.Root): Map<string, string> {
     [
       'checks',
       'Checks of the names and types of fields, for callers without a compiler.',
-      reached(root, 'input', 'isChecked').map(checks),
+      called(reached(root, 'input', 'isChecked').flatMap(checks)),
     ],
     [
       'to-wire',
@@ -120,7 +120,29 @@ function choiceType({ name, comment, values }: Choice): string {
   return `${doc(comment)}export type ${name} =\n${members.join('\n')}`
 }
 
-function checks(shape: Shape): string {
+/** The types whose checks hand-written code calls. */
+const checkedTypes = [
+  'TaskInput',
+  'ScheduleTimes',
+  'ScheduleInput',
+  'ScheduleSettings',
+  'QueueSettings',
+]
+
+/** Those checks, and the ones that they call. A check stands before its callers. */
+function called(declarations: readonly string[]): string[] {
+  const wanted = new Set(checkedTypes.map((type) => `check${type}`))
+  const kept: string[] = []
+  for (const code of declarations.toReversed()) {
+    const [name = '', ...callees] = code.match(/\bcheck[A-Z]\w*/g) ?? []
+    if (!wanted.has(name)) continue
+    kept.unshift(code)
+    for (const callee of callees) wanted.add(callee)
+  }
+  return kept
+}
+
+function checks(shape: Shape): string[] {
   const check = (type: string, members: Member[]): string => {
     const fields = members.map((member) => `${member.name}: ${values.checkOf(member)}`)
     const own = `shape<${type}>({\n${fields.join()}})`
@@ -128,11 +150,9 @@ function checks(shape: Shape): string {
   }
   const members = allMembers(shape, 'input')
   const whole = check(shape.input, members)
-  if (shape.changes === undefined) return whole
-  return `${whole}\n\n${check(
-    shape.changes,
-    members.filter((one) => !one.fixed),
-  )}`
+  if (shape.changes === undefined) return [whole]
+  const changeable = members.filter((one) => !one.fixed)
+  return [whole, check(shape.changes, changeable)]
 }
 
 /** One object literal, so that all messages of a kind have one shape for the encoder. */

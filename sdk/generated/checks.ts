@@ -18,7 +18,6 @@ import type {
   CalendarUse,
   CallbackInput,
   Catchup,
-  CompletionPolicyInput,
   DeadLetterSettings,
   DedupeInput,
   FairnessInput,
@@ -28,8 +27,6 @@ import type {
   Limit,
   MessageInput,
   NatsDestinationInput,
-  PausePolicyInput,
-  QueueInput,
   QueueSettings,
   RabbitmqDestinationInput,
   RedisStreamDestinationInput,
@@ -38,15 +35,10 @@ import type {
   RetryRule,
   ScheduleCallbackInput,
   ScheduleInput,
-  ScheduleJitterInput,
-  ScheduleRetentionInput,
   ScheduleSettings,
   ScheduleTimes,
   SqsDestinationInput,
-  TargetInput,
-  TaskChanges,
   TaskInput,
-  TemplateInput,
   TraceContextInput,
   Webhook,
   WorkerInput,
@@ -102,12 +94,6 @@ export const checkMessageInput: Check = shape<MessageInput>({
 
 export const checkWorkerInput: Check = shape<WorkerInput>({
   handler: text,
-})
-
-export const checkTargetInput: Check = shape<TargetInput>({
-  webhook: checkWebhook,
-  message: checkMessageInput,
-  worker: checkWorkerInput,
 })
 
 export const checkRetryRule: Check = shape<RetryRule>({
@@ -191,29 +177,6 @@ export const checkTaskInput: Check = shape<TaskInput>({
   ifExists: oneOf('FAIL', 'KEEP', 'REPLACE'),
 })
 
-export const checkTaskChanges: Check = shape<TaskChanges>({
-  at: elsewhere,
-  delayMs: elsewhere,
-  webhook: checkWebhook,
-  message: checkMessageInput,
-  worker: checkWorkerInput,
-  payload: elsewhere,
-  contentType: text,
-  queue: text,
-  concurrencyKey: text,
-  fairness: checkFairnessInput,
-  priority: whole,
-  labels: texts,
-  metadata: texts,
-  retry: checkRetryInput,
-  startDeadlineMs: elsewhere,
-  attemptTimeoutMs: elsewhere,
-  deliveryGuarantee: oneOf('AT_LEAST_ONCE', 'AT_MOST_ONCE'),
-  retentionMs: elsewhere,
-  jitter: checkJitterInput,
-  callbacks: listOf(checkCallbackInput),
-})
-
 export const checkInterval: Check = shape<Interval>({
   everyMs: elsewhere,
   anchor: oneOf('EPOCH', 'START', 'COMPLETION'),
@@ -241,50 +204,11 @@ export const checkScheduleTimes: Check = shape<ScheduleTimes>({
   shortMonths: oneOf('SKIP', 'LAST_DAY'),
 })
 
-export const checkTemplateInput: Check = shape<TemplateInput>({
-  queue: text,
-  webhook: checkWebhook,
-  message: checkMessageInput,
-  worker: checkWorkerInput,
-  payload: elsewhere,
-  contentType: text,
-  priority: whole,
-  labels: texts,
-  metadata: texts,
-  retry: checkRetryInput,
-  startDeadlineMs: elsewhere,
-  attemptTimeoutMs: elsewhere,
-  deliveryGuarantee: oneOf('AT_LEAST_ONCE', 'AT_MOST_ONCE'),
-  callbacks: listOf(checkCallbackInput),
-  concurrencyKey: text,
-  fairness: checkFairnessInput,
-})
-
 export const checkCatchup: Check = shape<Catchup>({
   mode: oneOf('SKIP', 'ONCE', 'ALL'),
   windowMs: elsewhere,
   maxRuns: whole,
   graceMs: elsewhere,
-})
-
-export const checkScheduleJitterInput: Check = shape<ScheduleJitterInput>({
-  jitterMs: elsewhere,
-  jitterMode: oneOf('STABLE', 'RANDOM'),
-})
-
-export const checkPausePolicyInput: Check = shape<PausePolicyInput>({
-  pauseAfterFailures: whole,
-  resumeAfterMs: elsewhere,
-})
-
-export const checkCompletionPolicyInput: Check = shape<CompletionPolicyInput>({
-  deleteAfterMs: elsewhere,
-})
-
-export const checkScheduleRetentionInput: Check = shape<ScheduleRetentionInput>({
-  retentionMs: elsewhere,
-  retentionMaxCount: whole,
-  retentionMsByState: elsewhere,
 })
 
 export const checkScheduleCallbackInput: Check = shape<ScheduleCallbackInput>({
@@ -398,25 +322,6 @@ export const checkDeadLetterSettings: Check = shape<DeadLetterSettings>({
   maxCount: whole,
   onFull: oneOf('DROP_OLDEST', 'STOP_DISPATCH'),
   disabled: flag,
-})
-
-export const checkQueueInput: Check = shape<QueueInput>({
-  namespace: text,
-  queueId: text,
-  description: text,
-  labels: texts,
-  limit: checkLimit,
-  keyLimit: checkLimit,
-  retry: checkRetryInput,
-  attemptTimeoutMs: elsewhere,
-  startDeadlineMs: elsewhere,
-  jitter: checkJitterInput,
-  retention: checkRetention,
-  deadLetters: checkDeadLetterSettings,
-  slowStartMs: elsewhere,
-  maxTasks: whole,
-  priorityAgingMs: elsewhere,
-  overdueAfterMs: elsewhere,
 })
 
 export const checkQueueSettings: Check = shape<QueueSettings>({
