@@ -43,7 +43,7 @@ export class Holds {
     if (scopes.has(clusterScope)) return clusterScope
     const namespace = siblingKey(taskKey, '')
     if (scopes.has(namespace)) return namespace
-    const scope = `${namespace}${queue}`
+    const scope = siblingKey(taskKey, queue)
     if (scopes.has(scope)) return scope
     if (concurrencyKey === undefined) return undefined
     const ofKey = childKey(scope, concurrencyKey)

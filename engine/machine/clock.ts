@@ -54,7 +54,7 @@ function actOn(state: State, row: DueRow): boolean {
     loseLease(state, row.key)
     return true
   }
-  if (row.kind === 'CLAIM') {
+  if (row.kind === 'RESERVATION') {
     const reservation = state.reservations.read(row.key)
     if (reservation === undefined || !isSameRow(timerOfReservation(reservation), row)) return false
     removeReservation(state, reservation)
@@ -85,7 +85,7 @@ export function differsFromRecord(state: State, row: DueRow): boolean {
     if (schedule === undefined) return state.schedules.isChanged(row.key)
     return !isSameRow(timerOfSchedule(schedule), row)
   }
-  if (row.kind === 'CLAIM') {
+  if (row.kind === 'RESERVATION') {
     const reservation = state.reservations.readMemory(row.key)
     if (reservation === undefined) return state.reservations.isChanged(row.key)
     return !isSameRow(timerOfReservation(reservation), row)

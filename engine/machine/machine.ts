@@ -33,7 +33,7 @@ export const timerKinds = [
   'LEASE',
   'RETENTION',
   'SCHEDULE',
-  'CLAIM',
+  'RESERVATION',
   'WAIT',
   'SWEEP',
 ] as const

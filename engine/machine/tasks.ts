@@ -250,7 +250,7 @@ export function timerOfSchedule(schedule: ScheduleRecord): DueRow | undefined {
 /** A reservation that lasts until its task ends has no timer. */
 export function timerOfReservation(reservation: ReservationRecord): DueRow | undefined {
   const { untilMs: dueMs, number, key } = reservation
-  return dueMs === 0 ? undefined : { dueMs, number, kind: 'CLAIM', priority: 0, key }
+  return dueMs === 0 ? undefined : { dueMs, number, kind: 'RESERVATION', priority: 0, key }
 }
 
 export function storedPartOf(task: TaskRecord): StoredTaskPart {

@@ -76,6 +76,6 @@ export function addLoaded(state: State, rows: readonly DueRow[]): void {
 function isContradicted(state: State, row: DueRow): boolean {
   const { kind, key } = row
   const { tasks, schedules, reservations } = state
-  const overlay = kind === 'SCHEDULE' ? schedules : kind === 'CLAIM' ? reservations : tasks
+  const overlay = kind === 'SCHEDULE' ? schedules : kind === 'RESERVATION' ? reservations : tasks
   return overlay.isChanged(key) && differsFromRecord(state, row)
 }

@@ -17,7 +17,7 @@ import { richStatusOf } from '../request/status.ts'
 import { errorAnswer } from '../rest/rest-error.ts'
 import { tryChange } from '../service/leader-job.ts'
 import type { ApiNode } from './api-node.ts'
-import { bundleOf } from './join-bundle.ts'
+import { bundleOf, type JoinBundle } from './join-bundle.ts'
 
 export const joinPath = '/join'
 export const claimHeader = 'schedd-claim'
@@ -41,7 +41,11 @@ export async function serveJoin(
   }
 }
 
-async function answer(node: ApiNode, request: IncomingMessage, peer: string): Promise<object> {
+async function answer(
+  node: ApiNode,
+  request: IncomingMessage,
+  peer: string,
+): Promise<JoinBundle | { readonly authority: string }> {
   const { tls, access } = node.config
   const read = (file: string): string => node.environment.readKeyFile(file)
   if (tls?.authorityKeyFile === undefined || access === undefined) {

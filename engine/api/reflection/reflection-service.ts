@@ -47,6 +47,12 @@ interface Request {
   readonly allExtensionNumbersOfType: string
 }
 
+type Answer =
+  | { readonly files: { readonly descriptors: Buffer[] } }
+  | { readonly extensionNumbers: { readonly baseTypeName: string } }
+  | { readonly services: { readonly service: { readonly name: string }[] } }
+  | { readonly failure: { readonly code: status; readonly message: string } }
+
 type ApiFile = ApiFiles[number]
 
 let messages: protobuf.Root | undefined
@@ -80,7 +86,7 @@ export const reflectionDefinition: ServiceDefinition = Object.fromEntries(
 /** Lists `services`, by their full names. */
 export function reflectionHandler(services: readonly string[]): StreamHandler {
   return async (stream) => {
-    const call = stream as unknown as ServerDuplexStream<Request, object>
+    const call = stream as unknown as ServerDuplexStream<Request, Answer>
     files ??= readApiFiles()
     const session = { services, files, sent: new Set<string>() }
     const reply = (request: Request): void => {
@@ -101,10 +107,10 @@ interface Session {
   readonly sent: Set<string>
 }
 
-function answer(request: Request, session: Session): object {
+function answer(request: Request, session: Session): Answer {
   const containing = (symbol: string): ApiFile | undefined =>
     session.files.find(({ symbols }) => symbols.includes(symbol))
-  const withFile = (file: ApiFile | undefined, what: string): object =>
+  const withFile = (file: ApiFile | undefined, what: string): Answer =>
     file === undefined ? notFound(what) : { files: { descriptors: withImports(file, session) } }
   switch (request.question ?? '') {
     case 'listServices':
@@ -124,7 +130,7 @@ function answer(request: Request, session: Session): object {
   }
 }
 
-function notFound(what: string): object {
+function notFound(what: string): Answer {
   return { failure: { code: status.NOT_FOUND, message: `the API has no such ${what}` } }
 }
 

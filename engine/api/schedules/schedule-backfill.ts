@@ -82,7 +82,11 @@ const consequences: Readonly<Partial<Record<Overlap, string>>> = {
   TERMINATE_OTHER: '; each ends the one before it (overlap policy TERMINATE_OTHER)',
 }
 
-function rangeOf(v: Violations, request: RequestOf<'BackfillSchedule'>, nowMs: number): object {
+function rangeOf(
+  v: Violations,
+  request: RequestOf<'BackfillSchedule'>,
+  nowMs: number,
+): Partial<Details> {
   const fromMs = timestampMs(request.startTime)
   const untilMs = timestampMs(request.endTime)
   if (fromMs === undefined) v.add('start_time', 'is required')

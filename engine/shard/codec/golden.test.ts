@@ -449,11 +449,12 @@ const firstCases: readonly Case[] = [
     value: { ...scheduleSpec, localDays: true },
     read: decodeScheduleSpec,
   },
-  ...(['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM', 'WAIT', 'SWEEP'] as const).map((kind) =>
-    bytesOnly(
-      `due.${kind}`,
-      encodeDueValue({ dueMs: 1, number: 2, kind, priority: 9, key: 'default/a' }),
-    ),
+  ...(['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'RESERVATION', 'WAIT', 'SWEEP'] as const).map(
+    (kind) =>
+      bytesOnly(
+        `due.${kind}`,
+        encodeDueValue({ dueMs: 1, number: 2, kind, priority: 9, key: 'default/a' }),
+      ),
   ),
   ...workers.dueInLine.map(([name, row]) => bytesOnly(`due.FIRE.${name}`, encodeDueValue(row))),
   ...metadataCommands.map(([name, bytes]) => bytesOnly(`directory.${name}`, bytes)),

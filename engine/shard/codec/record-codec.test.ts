@@ -135,7 +135,7 @@ test('a row of the due index is read as it was written: time and number from its
   const plain = {
     dueMs: fc.nat(2 ** 31 - 1),
     number: fc.nat(2 ** 31 - 1),
-    kind: fc.constantFrom<TimerKind>('FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM'),
+    kind: fc.constantFrom<TimerKind>('FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'RESERVATION'),
     priority: fc.nat(9),
     key: name,
   }
