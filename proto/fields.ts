@@ -49,7 +49,7 @@ export const fieldRows: FieldTable = {
     taskId: { byHand: '--id' },
     ifExists: {
       since: 10, flag: '--if-exists <what>',
-      help: 'if --id is taken: fail (default), keep, replace',
+      help: 'if it exists already: fail (default), keep, replace',
       noForm: 'the form says that the id is taken, and its user decides',
     },
     target: {},

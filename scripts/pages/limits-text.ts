@@ -195,7 +195,7 @@ A repeated write is recognised while its request id is remembered. After that it
 | created a schedule, now deleted | Until {creationMemoryMs} after the deletion. |
 | deletes a task | For {requestIdMemoryMs}. |
 | deletes a schedule | For {api/schedules/schedule-service#deletionMemoryMs}. |
-| replaces or debounces a task by its dedupe key | For {requestIdMemoryMs}. |
+| replaces or debounces a task by its dedupe key, or adds to a digest | For {requestIdMemoryMs}. |
 | gets an existing task by its dedupe key | For {creationMemoryMs}. |
 | starts an operation | While the operation is kept. |
 | changes a queue or another resource | While it is among the newest of the cluster. |
