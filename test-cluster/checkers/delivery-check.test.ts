@@ -77,6 +77,11 @@ test('a repetition needs the death of the executor, between the two arrivals', (
   assert.match(judge([lost, done], 1, 1_200).join(), /was not killed meanwhile/)
   assert.match(judge([lost, done], 2, 899).join(), /was not killed meanwhile/)
   assert.match(judge([lost, done], 2, 1_501).join(), /was not killed meanwhile/)
+  const readLate = [{ ...lost, startTime: new Date(800) }, done]
+  assert.deepEqual(judge(readLate, 2, 800), [])
+  assert.match(judge(readLate, 2, 799).join(), /was not killed meanwhile/)
+  const pause = { nodeId: 2, atMs: 800, untilMs: 990 }
+  assert.match(unexplainedRepetitions(twice, readLate, [pause]).join(), /was not killed meanwhile/)
   assert.match(judge([done], 2, 1_200).join(), /attempt 1 arrived and is not on record/)
   const succeeded = { ...lost, outcome: 'SUCCEEDED' }
   assert.match(judge([succeeded, done], 2, 1_200).join(), /on record as a success/)

@@ -14,15 +14,18 @@ export interface AttemptOnRecord {
   readonly executor: string
   readonly leaseToken: string
   readonly outcome: string | undefined
+  readonly startTime?: Date | undefined
 }
 
 export interface Kill {
   readonly nodeId: number
   /** By the clock of the receiver: after the process was gone. */
   readonly atMs: number
+  /** Set if the process only stood still, and went on at this time. */
+  readonly untilMs?: number
 }
 
-/** What a process sent before its death may be read by the receiver this much after it. */
+/** An arrival this soon after a kill or a pause was sent before it. */
 const readLagMs = 100
 
 export interface DeliveryReport {
@@ -112,21 +115,29 @@ export function unexplainedRepetitions(
     const next = arrivals[i + 1]
     if (next === undefined) continue
     const kill = kills.find(
-      ({ nodeId, atMs }) =>
-        record.executor === `node/${nodeId}` &&
-        arrival.wallMs <= atMs + readLagMs &&
-        atMs <= next.wallMs,
+      (one) =>
+        record.executor === `node/${one.nodeId}` &&
+        wasSentBefore(one, arrival, record) &&
+        one.atMs <= next.wallMs,
     )
     if (kill === undefined) {
+      const killTimes = [...new Set(kills.map(({ atMs }) => atMs))]
       faults.push(
         `${taskId}: attempt ${attempt} (${record.outcome}, ${record.executor}) was repeated, ` +
-          'and its executor was not killed meanwhile',
+          `and its executor was not killed meanwhile (began ${record.startTime?.getTime()}, ` +
+          `came ${arrival.wallMs} and ${next.wallMs}, kills ${killTimes.join()})`,
       )
     } else if (record.outcome === 'SUCCEEDED') {
       faults.push(`${taskId}: attempt ${attempt} is on record as a success and was repeated`)
     }
   }
   return faults
+}
+
+/** A busy receiver may take any time to read what a dead process has left in its sockets. */
+function wasSentBefore(kill: Kill, arrival: Arrival, { startTime }: AttemptOnRecord): boolean {
+  if (arrival.wallMs <= kill.atMs + readLagMs) return true
+  return kill.untilMs === undefined && startTime !== undefined && startTime.getTime() <= kill.atMs
 }
 
 /** A list for an error: how many, and the first few. */
