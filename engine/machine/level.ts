@@ -34,7 +34,8 @@ const rulesSince = {
   doubtsOutlastMoves: 10,
 } as const
 
-export const latestLevel: number = Math.max(...Object.values(rulesSince))
+/** The highest level whose rules this build knows. */
+export const latestLevel = 11
 
 export function follows(state: State, rule: keyof typeof rulesSince): boolean {
   return state.level >= rulesSince[rule]

@@ -235,7 +235,7 @@ export class ShardSet {
       keys,
       archive: options.archiver.ofGroup(group),
       agingMsOf: this.agingMsOf,
-      allowsLatestLevel: () => options.allows('latestRules'),
+      clusterLevel: options.level,
       schedules: this.schedules,
       allowsOwedRuns: () => options.allows('owedRuns'),
       warn: options.warn,

@@ -54,8 +54,8 @@ export interface LeaderSchedulerOptions {
   readonly archive?: ShardArchive
   /** How long a task of a queue waits until its priority counts one higher. */
   readonly agingMsOf: (namespace: string, queue: string) => number
-  /** Whether every node knows the machine's newest rules. Absent: no. */
-  readonly allowsLatestLevel?: () => boolean
+  /** The feature level in force. If it is absent, the shard's level is never raised. */
+  readonly clusterLevel?: () => number
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

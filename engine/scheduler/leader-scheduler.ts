@@ -177,7 +177,7 @@ export class LeaderScheduler {
   }
 
   private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
-    const { replica, hosts, stealing, work, allowsLatestLevel } = this.options
+    const { replica, hosts, stealing, work, clusterLevel } = this.options
     const asOfMs = Math.max(nowMs, replica.machine.clockMs)
     const grants = this.planGrants(asOfMs, startedMs)
     const occurrences = this.planOccurrences(asOfMs, startedMs)
@@ -189,7 +189,7 @@ export class LeaderScheduler {
     return joined([
       grants,
       occurrences,
-      planLevel(replica.machine, allowsLatestLevel),
+      planLevel(replica.machine, clusterLevel),
       elsewhere,
       work?.plan(asOfMs),
       this.waitTimeouts?.plan(asOfMs),

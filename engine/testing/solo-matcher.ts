@@ -92,7 +92,7 @@ export async function startSoloMatcher(
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
-    allowsLatestLevel: () => true,
+    clusterLevel: () => Number.POSITIVE_INFINITY,
     agingMsOf: () => 60_000,
     // It is pumped when a test has something done.
     wakeAt: () => {},

@@ -78,6 +78,11 @@ test('so does one that has not heard its peers yet, but not one that knows an ol
   await assert.rejects(sent(9), { code: 'NODE_TOO_OLD' })
 })
 
+test('so does one that has just started in the middle of a later upgrade', async () => {
+  const sent = send('TaskService/CreateTask', { task: keyed }, { heard: 0, finalized: 10 })
+  await assert.rejects(sent, { tryAgain: 'yes' })
+})
+
 test('fields that are unset, in force or of another message pass', async () => {
   await send('TaskService/CreateTask', { task: { concurrencyKey: '', priority: 1 } })
   await send('QueueService/CreateQueue', { queue: { maxTasks: '0' } })

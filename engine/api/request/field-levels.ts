@@ -4,6 +4,7 @@
 import protobuf from 'protobufjs'
 import {
   assertLevel,
+  clusterLevelOf,
   commandLevel,
   type KnownLevels,
 } from '#engine/cluster/metadata/feature-levels'
@@ -61,10 +62,13 @@ const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE
 /** A node that has just started assumes the oldest level, which must not make a client give up. */
 async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
   if (!(error instanceof SchedulerError) || !levelErrors.has(error.code)) throw error
+  const assumed = clusterLevelOf(cluster.levels())
   await cluster.refresh(timeoutMs)
   const { state, finalized, heard } = cluster.levels()
   const levelOf = (node: number): number => Math.min(heard(node) ?? finalized, finalized)
-  if (state.nodes.some(({ id }) => levelOf(id) < commandLevel)) throw error
+  const possible = Math.min(...state.nodes.map(({ id }) => levelOf(id)))
+  // In the middle of an upgrade, too, the level in force may be above the one that was assumed.
+  if (possible < commandLevel && possible <= assumed) throw error
   const cause = 'this node has not learned the versions of all others yet'
   throw new SchedulerError('NO_LEADER', `${cause}: try again, and start any that has never run`)
 }

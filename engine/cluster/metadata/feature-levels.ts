@@ -9,13 +9,12 @@
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { latestLevel } from '#machine'
 import type { NodeHealth } from './journal.ts'
 import type { MetadataCommand } from './metadata-machine.ts'
 import { drainOf, invitationOf, type Topology } from './topology.ts'
 
 /** This build's level. The first new command or field after a release raises it. */
-export const commandLevel = 10
+export const commandLevel = 11
 /** The level of 0.1.0, which every node has. */
 export const oldestLevel = 6
 
@@ -39,8 +38,6 @@ const shardsSince = {
   owedRuns: 10,
   /** Tasks have children, and filters name a parent. */
   groups: 10,
-  /** The machine follows its newest rules (machine/level.ts). */
-  latestRules: latestLevel,
   /** Requests may set all fields of this build (api/request/field-levels.ts). */
   allFields: commandLevel,
 } as const

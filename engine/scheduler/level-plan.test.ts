@@ -1,0 +1,19 @@
+// If this breaks, a shard follows rules that a node may not know, or lacks those that are in force.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { latestLevel, type Machine } from '#machine'
+import { planLevel } from './level-plan.ts'
+import { planOf } from './work-plan.ts'
+
+const raiseTo = (level: number): unknown => planOf([{ type: 'RaiseLevel', level }]).commands
+
+test('APPLY-2: a shard is raised to the level in force, and no further', () => {
+  const plan = (level: number, inForce: number): unknown =>
+    planLevel({ level } as Machine, () => inForce)?.commands
+  assert.equal(plan(0, 9), undefined)
+  assert.deepEqual(plan(0, 10), raiseTo(10))
+  assert.equal(plan(10, 10), undefined)
+  assert.deepEqual(plan(10, 11), raiseTo(11))
+  assert.deepEqual(plan(0, latestLevel + 1), raiseTo(latestLevel))
+})
