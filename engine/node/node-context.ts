@@ -14,6 +14,7 @@ import type { PeerRegistry } from '#engine/cluster/peer-registry'
 import type { Router } from '#engine/cluster/router'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
+import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { StateFormat } from '#engine/shard/codec/record-codec'
@@ -42,6 +43,7 @@ export interface NodeContext {
   readonly quorumBoundedClock: Clock
   readonly peers: PeerRegistry
   readonly wakeups: WakeupScheduler
+  readonly background: BackgroundScheduler
   readonly scrubber: Scrubber
   readonly archiver: Archiver
   readonly executor: Executor

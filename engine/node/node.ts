@@ -2,7 +2,7 @@
 
 import { defined } from '#base/assert'
 import type { GroupId, NodeId } from '#base/brand'
-import type { Clock, Timer } from '#base/clock'
+import type { Clock } from '#base/clock'
 import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
@@ -33,6 +33,7 @@ import { Router } from '#engine/cluster/router'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
 import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
 import type { StateFormat } from '#engine/shard/codec/record-codec'
@@ -56,7 +57,6 @@ import { type NodeParts, ShardSet } from './shard-set.ts'
 import { connectPeers } from './transport-wiring.ts'
 import { WakeupScheduler } from './wakeup-scheduler.ts'
 
-const maintenanceMs = 100
 const refreshTimeoutMs = 3_000
 
 export class SchedNode implements NodeParts {
@@ -84,6 +84,7 @@ export class SchedNode implements NodeParts {
   readonly environment: NodeEnvironment
   readonly transport: PeerNetwork
   readonly wakeups: WakeupScheduler
+  readonly background: BackgroundScheduler
   readonly scrubber: Scrubber
   readonly archiver: Archiver
   private readonly reportRestore: () => void
@@ -99,7 +100,6 @@ export class SchedNode implements NodeParts {
   private readonly checkIn: SendCheckIn
   startedMetadata: MetadataGroup | undefined
   private wasBootstrapped = false
-  private maintenance: Timer | undefined
   private ready = false
   private failed = false
   stopping = false
@@ -135,6 +135,7 @@ export class SchedNode implements NodeParts {
     const seed = environment.random(0, 2 ** 31)
     this.raftConfig = { ...defaultRaftConfig, self, seed, electionTicks, heartbeatTicks }
     this.wakeups = new WakeupScheduler(clock, onFatal)
+    this.background = new BackgroundScheduler(clock, onFatal)
     this.scrubber = new Scrubber({ store, clock, onDamage: onFatal })
     this.reportRecovery = recoveryReporter(this)
     this.reportRestore = restoreReporter(this)
@@ -342,7 +343,8 @@ export class SchedNode implements NodeParts {
       this.emit({ type: 'recovered', groups: this.recovered.size, entries })
       await this.follow(this.topology)
       this.host.start()
-      this.maintainLater()
+      this.background.add({ name: 'node', run: () => this.maintain() })
+      this.background.start()
     } catch (error) {
       await this.transport.close()
       throw error
@@ -393,13 +395,6 @@ export class SchedNode implements NodeParts {
     )
   }
 
-  private maintainLater(): void {
-    this.maintenance = this.clock.after(maintenanceMs, () => {
-      this.maintain()
-      if (!this.failed && !this.stopping) this.maintainLater()
-    })
-  }
-
   private maintain(): void {
     if (this.failed || this.stopping) return
     // The code that hit the failure may have caught it and carried on (STORAGE-8).
@@ -434,6 +429,7 @@ export class SchedNode implements NodeParts {
   readonly onFatal = (error: unknown): void => {
     if (this.failed) return
     this.failed = true
+    this.background.stop()
     this.emit({ type: 'fatal', error })
   }
 
@@ -441,9 +437,9 @@ export class SchedNode implements NodeParts {
   async stop(): Promise<void> {
     if (this.stopping) return
     this.stopping = true
+    this.background.stop()
     if (!this.failed) await shutDownGracefully(this, () => !this.failed)
     if (!this.failed) await this.archiver.stop()
-    this.maintenance?.cancel()
     this.wakeups.stop()
     await this.startedMetadata?.stopJobs()
     this.scrubber.stop()

@@ -1,0 +1,46 @@
+// Detects peaks, and decides how long each kind of work waits for one. A node is in a peak while
+// many attempts of the shards that it leads start late. A backlog alone is no peak, because a pause
+// may hold it while the node is idle.
+//   PEAK-1. A peak postpones each kind of work for between one and two minutes, and the next peak
+//       can postpone it only after a calm. The limit differs from kind to kind, so under a load
+//       that never ends they resume one after another, and never all at once.
+
+import { crc32 } from 'node:zlib'
+
+export const peakLimits = {
+  /** This many late attempts within `windowMs` begin a peak, or prolong it by `windowMs`. */
+  lateCount: 200,
+  windowMs: 2_000,
+  /** Each kind of work has its own limit between these two. */
+  postponeMsMin: 60_000,
+  postponeMsMax: 120_000,
+  /** Two peaks with less time between them count as one. */
+  calmMs: 10_000,
+} as const
+
+/** All times are on the monotonic clock. */
+export class Peak {
+  #lateCount = 0
+  #countedFromMs = Number.NEGATIVE_INFINITY
+  #fromMs = Number.NEGATIVE_INFINITY
+  #untilMs = Number.NEGATIVE_INFINITY
+
+  noteLateStarts(count: number, nowMs: number): void {
+    const { lateCount, windowMs, calmMs } = peakLimits
+    if (nowMs - this.#countedFromMs > windowMs) this.#lateCount = 0
+    if (this.#lateCount === 0) this.#countedFromMs = nowMs
+    this.#lateCount += count
+    if (this.#lateCount < lateCount) return
+    this.#lateCount = 0
+    if (nowMs - this.#untilMs >= calmMs) this.#fromMs = nowMs
+    this.#untilMs = nowMs + windowMs
+  }
+
+  /** Returns whether the kind of work with this name has to wait now (PEAK-1). */
+  postpones(name: string, nowMs: number): boolean {
+    if (nowMs >= this.#untilMs) return false
+    const { postponeMsMin, postponeMsMax } = peakLimits
+    const beyondMinMs = nowMs - this.#fromMs - postponeMsMin
+    return beyondMinMs < 0 || beyondMinMs < crc32(name) % (postponeMsMax - postponeMsMin)
+  }
+}
