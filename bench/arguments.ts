@@ -19,7 +19,9 @@ export interface BenchArguments {
   readonly directory: string
   /** Ids of the peers in a comparison; empty: there is none. */
   readonly peers: readonly string[]
-  /** The release that is asked the same queries. */
+  readonly cold: boolean
+  readonly kill: boolean
+  /** The earlier version that runs beside this one. */
   readonly against: Release | undefined
   /** For the JavaScript engine of the nodes. */
   readonly nodeArguments: readonly string[]
@@ -34,6 +36,8 @@ export const peerIds = [
   'pg-boss',
 ] as const
 
+const comparableWithVersions = ['midnight', 'burst', 'cron', 'ingest', 'single', 'queries']
+
 export const usage = `npm run bench -- [name…] [options]
 
   --nodes 3|1        nodes of the cluster (default 3)
@@ -42,7 +46,10 @@ export const usage = `npm run bench -- [name…] [options]
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
   --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
-  --against VERSION  queries: fills a cluster of this release too, and asks both in turn
+  --against VERSION  runs this earlier version at the same time, and prints the ratios; for
+                     ${comparableWithVersions.join(', ')}
+  --cold             midnight: the nodes have delivered nothing since they started
+  --kill             midnight: kills a node for good when half of the tasks have arrived
   --no-batch         single: every createTask travels alone
   --archive          with continuous, encrypted backup to a local S3 server
   --paired           with --archive: alternates with runs without it, and prints the ratios
@@ -68,10 +75,24 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   }
   if (values.paired && !values.archive) throw new UsageError('--paired: goes with --archive')
   const peers = values.peers ? peerIds : values.peer
+  const names = positionals.map((name) => (name === 'herd' ? 'burst' : name)) // released name
+  for (const flag of ['cold', 'kill'] as const) {
+    if (values[flag] && names.join() !== 'midnight') {
+      throw new UsageError(`--${flag}: is for "midnight" alone`)
+    }
+  }
+  if (values.kill && (nodes < 3 || peers.length > 0)) {
+    throw new UsageError('--kill: needs at least 3 nodes, and no peers')
+  }
+  if (values.against !== undefined && peers.length > 0) {
+    throw new UsageError('--against: cannot be combined with peers')
+  }
   return {
     peers,
-    against: values.against === undefined ? undefined : releaseOf(values.against, positionals),
-    names: positionals.map((name) => (name === 'herd' ? 'burst' : name)), // released name
+    cold: values.cold,
+    kill: values.kill,
+    against: values.against === undefined ? undefined : releaseOf(values.against, names),
+    names,
     nodes,
     tasks: values.tasks === undefined ? undefined : positive('--tasks', values.tasks),
     rate: values.rate === undefined ? undefined : positive('--rate', values.rate),
@@ -100,6 +121,8 @@ function parsed(args: readonly string[]) {
         peers: { type: 'boolean', default: false },
         peer: { type: 'string', multiple: true, default: [] },
         against: { type: 'string' },
+        cold: { type: 'boolean', default: false },
+        kill: { type: 'boolean', default: false },
         batch: { type: 'boolean', default: true },
         archive: { type: 'boolean', default: false },
         paired: { type: 'boolean', default: false },
@@ -115,10 +138,13 @@ function parsed(args: readonly string[]) {
 }
 
 function releaseOf(version: string, names: readonly string[]): Release {
-  if (names.join() !== 'queries') throw new UsageError('--against: is for "queries" alone')
-  const release = recordedVersions.find((each) => each.version === version)
+  if (names.length === 0 || names.some((name) => !comparableWithVersions.includes(name))) {
+    throw new UsageError(`--against: name one or more of ${comparableWithVersions.join(', ')}`)
+  }
+  const versions = [...recordedVersions, { version: '0.6.0', commit: 'cc34c0ef' }]
+  const release = versions.find((each) => each.version === version)
   if (release !== undefined) return release
-  const known = recordedVersions.map((each) => each.version).join(', ')
+  const known = versions.map((each) => each.version).join(', ')
   throw new UsageError(`--against: there is no recorded version ${version}; there are ${known}`)
 }
 

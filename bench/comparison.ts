@@ -3,10 +3,12 @@
 // Owns: the order, the table.  Does not: know a peer (peers/), measure (scenarios/).
 
 import { MissingTool } from '../test-cluster/servers/missing-tool.ts'
+import { Barrier } from './barrier.ts'
+import { type CallBucket, printTimeline } from './call-timeline.ts'
 import { costFigures } from './cost-figures.ts'
 import { type Figure, type Spread, spreadOf } from './distribution.ts'
 import { totalMs } from './process-usage.ts'
-import { shown } from './report.ts'
+import { printColumns, shown } from './report.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from './scenario.ts'
 import type { Subject } from './subject.ts'
 
@@ -22,6 +24,7 @@ export interface Contestant {
 export interface ComparedRun {
   readonly contestant: Contestant
   readonly figures: readonly Figure[]
+  readonly timeline?: readonly CallBucket[] | undefined
   readonly faults: readonly string[]
 }
 
@@ -29,13 +32,14 @@ export interface ComparedRun {
 export async function compare(
   scenario: ComparedScenario,
   contestants: readonly Contestant[],
-  options: Omit<ScenarioOptions, 'run'> & { readonly repeat: number },
+  options: Omit<ScenarioOptions, 'run' | 'barrier'> & { readonly repeat: number },
 ): Promise<ComparedRun[]> {
   const able = new Set(contestants)
   const runs: ComparedRun[] = []
   for (let turn = 0; turn < options.repeat; turn += 1) {
     for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {
-      const ran = once(scenario, contestant, { ...options, run: String(turn) })
+      const barrier = new Barrier(1)
+      const ran = once(scenario, contestant, { ...options, barrier, run: String(turn) })
       const run = await ran.catch((error: unknown) => {
         if (!(error instanceof MissingTool)) throw error
         console.log(`  ${contestant.name} is left out: ${error.message}`)
@@ -65,6 +69,7 @@ async function once(
     return {
       contestant,
       figures: [...result.figures, ...figuresOf(result), figure('memory', memory / 2 ** 20, 'MiB')],
+      timeline: result.timeline,
       faults: result.faults,
     }
   } catch (error) {
@@ -106,6 +111,9 @@ function printProgress(scenario: ComparedScenario, { contestant, figures, faults
 export function printComparison(scenario: ComparedScenario, runs: readonly ComparedRun[]): void {
   console.log(`\n${scenario.name}: ${scenario.summary}`)
   printColumns(comparisonTable(scenario, runs))
+  for (const { contestant, timeline } of runs) {
+    if (timeline !== undefined) printTimeline(contestant.name, timeline)
+  }
 }
 
 /** Two lines of headings, then one for each contestant; medians. */
@@ -139,14 +147,4 @@ export function comparisonTable(
   const heads = ['', '', `${reference.name.split(',')[0]} is`, ...names]
   const measures = ['', '', 'better by', ...names.map((name) => units.get(name) ?? '')]
   return [heads, measures, ...lines]
-}
-
-function printColumns(rows: readonly (readonly string[])[]): void {
-  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)))
-  for (const row of rows) {
-    const cells = row.map((cell, i) =>
-      i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0),
-    )
-    console.log(`  ${cells.join('  ')}`.trimEnd())
-  }
 }

@@ -10,6 +10,18 @@ export function costFigures(costs: Costs, atRest: Costs, tasks: number): Figure[
   return [...(tasks === 0 ? [] : perTask(costs, atRest, tasks)), ...surroundings(costs)]
 }
 
+const sharedFigures = new Set([
+  'CPU generator',
+  'written to disk, by everyone',
+  'flushes of the disk, by everyone',
+  'CPU used by others',
+])
+
+/** False for a figure that includes the work of a second cluster that runs at the same time. */
+export function isPerCluster({ name }: Figure): boolean {
+  return !sharedFigures.has(name)
+}
+
 function perTask(costs: Costs, atRest: Costs, tasks: number): Figure[] {
   const cpu = (name: string, ms: number): Figure => ({
     name: `CPU ${name}`,

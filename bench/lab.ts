@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { SchedulerClient, type SchedulerClientOptions, type TaskInput } from '#sdk'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
-import { ProcessCluster } from '#cli/local-cluster'
+import { type ClusterNode, ProcessCluster } from '#cli/local-cluster'
 import { configure } from '../test-cluster/backup/operator.ts'
 import { minioBucket, s3ConfigOf, startMinio } from '../test-cluster/servers/minio.ts'
 import type { ServerProcess } from '../test-cluster/servers/server-process.ts'
 import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
-import { readMetrics, sumOf } from './node-metrics.ts'
-import { ownBytes, peakBytes, pssBytes } from './process-usage.ts'
+import { hasAppliedCommits, type NodeMetrics, readMetrics, sumOf } from './node-metrics.ts'
+import { ownBytes, peakBytes, pssBytes, totalMs, usageOf } from './process-usage.ts'
 import { payload, register } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
@@ -40,13 +40,17 @@ const deadlineMs = 60_000
 const attemptTimeoutMs = 30_000
 /** After "ready" leaders still move to where they belong. */
 const settleMs = 3_000
-const pollMs = 50
+/** Reading the metrics costs the nodes CPU time, which counts as theirs. */
+const pollMs = 250
 const startsMax = 3
 
 export class Lab implements Subject {
   readonly cluster: ProcessCluster
   readonly sink: Sink
   readonly client: SchedulerClient
+  /** How long the nodes took to become ready when they first started. */
+  startMs = 0
+  private isProfiled = false
   private readonly directory: string
   /** Of tasks that were added one by one, by their names. */
   private readonly ownIds = new Map<string, string>()
@@ -93,7 +97,10 @@ export class Lab implements Subject {
     const lab = new Lab(cluster, await Sink.start(), { directory, autoBatch })
     try {
       if (options.archive) lab.s3 = await archiveToS3(cluster)
+      lab.isProfiled = profiling.length > 0 || nodeArguments.length > 0
+      const beganMs = performance.now()
       await cluster.start()
+      lab.startMs = performance.now() - beganMs
       // The first backup, and the threads that encrypt it, are not to be measured.
       if (options.archive)
         await Promise.any(cluster.processes.map((one) => one.event('backupCompleted')))
@@ -167,7 +174,9 @@ export class Lab implements Subject {
       cron: dailyAt(at),
       task: { webhook: url, payload },
     }))
-    await Promise.all(inputs.map((input) => this.client.createSchedule(input)))
+    for (const { error } of await this.client.schedules.batchCreate(inputs)) {
+      if (error !== undefined) throw error
+    }
   }
 
   async restart(): Promise<void> {
@@ -200,22 +209,37 @@ export class Lab implements Subject {
     return meter
   }
 
-  /** A metric, summed over the nodes. */
-  async metric(name: string): Promise<number> {
-    const nodes = await Promise.all(this.cluster.nodes.map((node) => readMetrics(node.admin)))
-    return sumOf(nodes, name)
+  get runningNodes(): ClusterNode[] {
+    return this.cluster.nodes.filter(({ id }) => this.cluster.process(id).running)
   }
 
-  /** Waits until nothing runs and everything that changed is in the state stores. */
-  async quiet(timeoutMs = 30_000): Promise<void> {
+  metrics(): Promise<NodeMetrics[]> {
+    return Promise.all(this.runningNodes.map((node) => readMetrics(node.admin)))
+  }
+
+  /** A metric, summed over the nodes. */
+  async metric(name: string): Promise<number> {
+    return sumOf(await this.metrics(), name)
+  }
+
+  /** Waits until nothing runs, and every replica has applied and flushed all changes. */
+  async quiet(timeoutMs = 60_000): Promise<void> {
     const untilMs = performance.now() + timeoutMs
+    let before: NodeMetrics[] | undefined
     while (performance.now() < untilMs) {
+      const now = await this.metrics()
       const names = ['leases', 'tasks_ready', 'records_unflushed']
-      const open = await Promise.all(names.map((name) => this.metric(name)))
-      if (open.every((count) => count === 0)) return
+      const hasWork = names.some((name) => sumOf(now, name) > 0)
+      if (!hasWork && hasAppliedCommits(now, before ?? now)) return
+      before = now
       await pause(pollMs)
     }
     throw new Error(`the nodes did not come to rest within ${timeoutMs} ms`)
+  }
+
+  /** The CPU time that each node has used so far, in all its threads. */
+  cpuMs(): number[] {
+    return this.pids.map((pid) => totalMs(usageOf(pid)))
   }
 
   pss(): number[] {
@@ -245,6 +269,8 @@ export class Lab implements Subject {
   async close(): Promise<void> {
     for (const meter of this.meters) meter.stop()
     for (const client of this.clients) client.close()
+    // The data is thrown away, so only nodes that may write a profile need an orderly end.
+    if (!this.isProfiled) await this.cluster.killAll()
     await this.cluster.close(20_000)
     await this.s3?.stop()
     await this.sink.stop()

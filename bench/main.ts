@@ -3,27 +3,33 @@
 // command line.
 // Owns: the order of things.  Does not: measure.
 
+import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { unpackReleased } from '../test-cluster/released/released-program.ts'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
+import { Barrier } from './barrier.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
+import { printTimeline } from './call-timeline.ts'
 import { compared, microBenches, scenarios } from './catalog.ts'
 import { compare, printComparison } from './comparison.ts'
 import { contestants } from './contestants.ts'
-import { costFigures } from './cost-figures.ts'
+import { costFigures, isPerCluster } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
-import { Lab } from './lab.ts'
+import { Lab, type LabOptions } from './lab.ts'
 import { machineFacts } from './machine-load.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
 import { type FigureRow, printMachine, printProfile, printRows, rowsOf } from './report.ts'
 import type { Scenario, ScenarioResult } from './scenario.ts'
+import { dividePairs, printPairs } from './side-by-side.ts'
 
 interface Repetition {
   readonly result: ScenarioResult
   readonly figures: readonly Figure[]
   readonly profile: ProfileSummary | undefined
+  /** The run of the earlier version that happened at the same time. */
+  readonly earlier?: Repetition | undefined
 }
 
 interface Measured {
@@ -67,8 +73,11 @@ async function main(): Promise<number> {
   }
   for (const scenario of scenarios.filter(({ name }) => wanted.includes(name))) {
     const { repetitions, baselines } = await repeatAll(scenario, options)
-    isInvalid ||= [...repetitions, ...baselines].some(({ result }) => result.faults.length > 0)
-    measured.push(reportScenario(scenario, repetitions, options))
+    const earlier = repetitions.flatMap((one) => one.earlier ?? [])
+    const all = [...repetitions, ...baselines, ...earlier]
+    isInvalid ||= all.some(({ result }) => result.faults.length > 0)
+    if (earlier.length > 0) measured.push(...reportPairs(scenario, repetitions, earlier, options))
+    else measured.push(reportScenario(scenario, repetitions, options))
     if (options.paired) {
       const plain = { ...scenario, name: `${scenario.name} without the archive` }
       measured.push(reportScenario(plain, baselines, options))
@@ -144,32 +153,54 @@ async function repeat(
   options: BenchArguments,
   position: number,
 ): Promise<Repetition> {
-  const { nodes, directory, tasks, rate, batch, archive, nodeArguments } = options
+  const { nodes, directory, tasks, rate, batch, archive, nodeArguments, cold, kill } = options
   const profileDirectory =
     options.profile && join(options.profile, `${scenario.name}-${process.pid}-${position}`)
   if (profileDirectory !== undefined) mkdirSync(profileDirectory, { recursive: true })
-  const lab = await Lab.open({ nodes, directory, profileDirectory, nodeArguments, batch, archive })
-  let earlier: Lab | undefined
-  let result: ScenarioResult
-  let pss: readonly number[]
+  const sides: LabOptions[] = [
+    { nodes, directory, profileDirectory, nodeArguments, batch, archive },
+  ]
+  if (options.against !== undefined) {
+    sides.push({ nodes, directory, batch, program: await unpackReleased(options.against) })
+  }
+  const opening = sides.map((side) => Lab.open(side))
+  let outcomes: Outcome[]
   try {
-    const program = options.against && (await unpackReleased(options.against))
-    earlier = program === undefined ? undefined : await Lab.open({ nodes, directory, program })
-    result = await scenario.run(lab, { tasks, rate, batch, run: String(position), earlier })
-    pss = lab.pss()
+    const labs = await Promise.all(opening)
+    const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
+    const subjects = labs.filter((lab) => lab !== earlier)
+    const barrier = new Barrier(subjects.length)
+    const given = { tasks, rate, batch, cold, kill, barrier, earlier, run: String(position) }
+    const runs = subjects.map(async (lab) => ({
+      result: await scenario.run(lab, given),
+      pss: lab.pss(),
+    }))
+    // If one run fails, the other must end too before its cluster is taken away.
+    await Promise.all(runs.map((run) => run.catch((error: unknown) => barrier.abort(error))))
+    outcomes = await Promise.all(runs)
   } finally {
-    await Promise.all([lab.close(), earlier?.close()])
+    const opened = (await Promise.allSettled(opening)).filter((one) => one.status === 'fulfilled')
+    await Promise.all(opened.map(({ value }) => value.close()))
   }
+  const [current, earlier] = outcomes.map((one, at) => summarise(one, sides[at]?.profileDirectory))
+  assert(current !== undefined)
+  return { ...current, earlier }
+}
+
+interface Outcome {
+  readonly result: ScenarioResult
+  /** The memory of each node at the end of the run. */
+  readonly pss: readonly number[]
+}
+
+function summarise({ result, pss }: Outcome, profileDirectory: string | undefined): Repetition {
   const { costs, costsAtRest, exactness } = result
-  const largest: Figure = {
-    name: 'memory of the largest node (PSS)',
-    value: Math.max(...pss) / 2 ** 20,
-    unit: 'MiB',
-  }
+  const totalBytes = pss.reduce((sum, bytes) => sum + bytes, 0)
   const figures = [
     ...result.figures,
     ...costFigures(costs, costsAtRest, result.tasks),
-    largest,
+    { name: 'memory of the largest node (PSS)', value: Math.max(...pss) / 2 ** 20, unit: 'MiB' },
+    { name: 'memory of all processes (PSS)', value: totalBytes / 2 ** 20, unit: 'MiB' },
     { name: 'lost', value: exactness.lost, unit: '' },
     { name: 'duplicates', value: exactness.duplicates, unit: '' },
   ]
@@ -189,15 +220,48 @@ function reportScenario(
 ): Measured {
   const durability = durabilityOf(options.nodes)
   const rows = rowsOf(repetitions.map(({ figures }) => figures))
-  const mode = scenario.name === 'single' && !options.batch ? ', without batching' : ''
-  const where = `[${options.nodes} nodes, ${durability}]`
-  const title = `${scenario.name}: ${scenario.summary}${mode} ${where}`
-  printRows(title, rows, repetitions.length)
-  for (const [i, { result, profile }] of repetitions.entries()) {
-    for (const fault of result.faults) console.log(`  INVALID, repetition ${i + 1}: ${fault}`)
-    if (profile !== undefined) printProfile(`${scenario.name}, repetition ${i + 1}`, profile)
-  }
+  printRows(formatTitle(scenario, options), rows, repetitions.length)
+  printDetails(scenario.name, repetitions)
   return { name: scenario.name, durability, rows, repetitions }
+}
+
+function reportPairs(
+  scenario: Scenario,
+  current: readonly Repetition[],
+  earlier: readonly Repetition[],
+  options: BenchArguments,
+): Measured[] {
+  const { name } = scenario
+  const version = options.against?.version ?? ''
+  const ours = current.map(({ figures }) => figures.filter(isPerCluster))
+  const theirs = earlier.map(({ figures }) => figures.filter(isPerCluster))
+  console.log(`\n${formatTitle(scenario, options)}`)
+  printPairs(ours, theirs, version)
+  printDetails(name, current)
+  printDetails(`${name} of ${version}`, earlier)
+  const ratios = dividePairs(ours, theirs)
+  return [
+    { name, rows: rowsOf(ours), repetitions: current },
+    { name: `${name} of ${version}`, rows: rowsOf(theirs), repetitions: earlier },
+    { name: `${name} ÷ ${version}`, rows: rowsOf(ratios), repetitions: ratios },
+  ]
+}
+
+function formatTitle({ name, summary }: Scenario, options: BenchArguments): string {
+  const parts = [summary]
+  if (name === 'single' && !options.batch) parts.push('without batching')
+  if (options.cold) parts.push('on cold nodes')
+  if (options.kill) parts.push('one node killed')
+  return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${durabilityOf(options.nodes)}]`
+}
+
+function printDetails(name: string, repetitions: readonly Repetition[]): void {
+  for (const [i, { result, profile }] of repetitions.entries()) {
+    const title = `${name}, repetition ${i + 1}`
+    if (result.timeline !== undefined) printTimeline(title, result.timeline)
+    for (const fault of result.faults) console.log(`  INVALID, ${title}: ${fault}`)
+    if (profile !== undefined) printProfile(title, profile)
+  }
 }
 
 /** What was measured; `+` if files differ from it. */

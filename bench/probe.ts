@@ -1,7 +1,9 @@
 // Single calls at a fixed pace beside a load. Waiting is counted from when a call should have been
 // made.
 
+import { randomUUID } from 'node:crypto'
 import { request } from 'undici'
+import type { TimedCall } from './call-timeline.ts'
 import { type Lab, pause } from './lab.ts'
 import { payload } from './registration.ts'
 import type { Subject } from './subject.ts'
@@ -15,15 +17,17 @@ interface Pace {
 }
 
 const hourMs = 3_600_000
+const retryPauseMs = 50
 
 export class Probe {
-  readonly ackMs: number[] = []
-  readonly cancelMs: number[] = []
+  readonly creations: TimedCall[] = []
+  readonly cancellations: TimedCall[] = []
   readonly errors: string[] = []
   private readonly caller: Caller
   private readonly prefix: string
   private readonly pace: Pace
   private stopped = false
+  private isSuspended = false
 
   constructor(caller: Caller, prefix: string, pace: Pace) {
     this.pace = pace
@@ -38,9 +42,19 @@ export class Probe {
       const plannedMs = startMs + (i * 1_000) / this.pace.perSecond
       const waitMs = plannedMs - performance.now()
       if (waitMs > 0) await pause(waitMs)
-      open.push(this.create(i, plannedMs))
+      if (!this.isSuspended) open.push(this.create(i, plannedMs))
     }
     await Promise.all(open)
+  }
+
+  /** Leaves out the calls that fall due while `work` runs. */
+  async suspend<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.isSuspended = true
+    try {
+      return await work()
+    } finally {
+      this.isSuspended = false
+    }
   }
 
   stop(): void {
@@ -51,26 +65,55 @@ export class Probe {
     const taskId = `${this.prefix}${i}`
     try {
       await this.caller.add({ taskId, at: Date.now() + hourMs })
-      this.ackMs.push(performance.now() - plannedMs)
+      this.creations.push(timeCall(plannedMs))
       if (i % this.pace.cancelEvery !== 0) return
       const fromMs = performance.now()
       await this.caller.cancel(taskId)
-      this.cancelMs.push(performance.now() - fromMs)
+      this.cancellations.push(timeCall(fromMs))
     } catch (error) {
       this.errors.push(String(error))
     }
   }
 }
 
-/** Asks the nodes in turn, as a load balancer does: most calls reach one that must forward them. */
-export function restCaller({ cluster: { nodes }, hookUrl }: Lab): Caller {
+function timeCall(fromMs: number): TimedCall {
+  const latencyMs = performance.now() - fromMs
+  return { atMs: Date.now() - latencyMs, latencyMs }
+}
+
+export function listLatencies(calls: readonly TimedCall[]): number[] {
+  return calls.map(({ latencyMs }) => latencyMs)
+}
+
+/**
+ * Asks the running nodes in turn, as a load balancer does, so most calls must be forwarded. For up
+ * to `retryForMs`, a call that finds a node unavailable is repeated with the same request id.
+ */
+export function restCaller(lab: Lab, retryForMs = 0): Caller {
+  const { hookUrl } = lab
   let turn = 0
-  const post = async (path: string, json: object): Promise<void> => {
+  const send = async (path: string, body: string): Promise<{ status: number; text: string }> => {
+    const nodes = lab.runningNodes
     const url = `http://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
     const headers = { 'content-type': 'application/json' }
-    const answer = await request(url, { method: 'POST', headers, body: JSON.stringify(json) })
-    const text = await answer.body.text()
-    if (answer.statusCode !== 200) throw new Error(`${path}: ${answer.statusCode} ${text}`)
+    try {
+      const answer = await request(url, { method: 'POST', headers, body })
+      return { status: answer.statusCode, text: await answer.body.text() }
+    } catch (error) {
+      // A load balancer answers so when its connection breaks.
+      return { status: 502, text: String(error) }
+    }
+  }
+  const post = async (path: string, json: object): Promise<void> => {
+    const untilMs = performance.now() + retryForMs
+    const body = JSON.stringify(retryForMs > 0 ? { ...json, requestId: randomUUID() } : json)
+    for (;;) {
+      const { status, text } = await send(path, body)
+      if (status === 200) return
+      if (status < 502 || performance.now() >= untilMs)
+        throw new Error(`${path}: ${status} ${text}`)
+      await pause(retryPauseMs)
+    }
   }
   const content = {
     target: { webhook: { url: hookUrl } },

@@ -70,3 +70,13 @@ export function printProfile(title: string, summary: ProfileSummary): void {
     for (const { name, us } of list) console.log(`  ${us.toFixed(2).padStart(7)}  ${name}`)
   }
 }
+
+export function printColumns(rows: readonly (readonly string[])[]): void {
+  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)))
+  for (const row of rows) {
+    const cells = row.map((cell, i) =>
+      i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0),
+    )
+    console.log(`  ${cells.join('  ')}`.trimEnd())
+  }
+}

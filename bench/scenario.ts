@@ -1,5 +1,7 @@
 // What a scenario is given and what it gives back.
 
+import type { Barrier } from './barrier.ts'
+import type { CallBucket } from './call-timeline.ts'
 import type { Costs } from './cost-meter.ts'
 import type { Figure } from './distribution.ts'
 import type { Exactness } from './id-bitmap.ts'
@@ -15,12 +17,22 @@ export interface ScenarioOptions {
   readonly batch: boolean
   /** Different in each repetition: part of all ids. */
   readonly run: string
-  /** A second cluster, of an earlier release (`--against`). */
+  /** Skips the warm-up after the restart. */
+  readonly cold: boolean
+  /** Kills a node in the middle of the peak. */
+  readonly kill: boolean
+  /**
+   * With `--against`, the scenario runs twice at the same time. Both runs meet here before they
+   * measure, and again before their checks, which would disturb the one that is still measuring.
+   */
+  readonly barrier: Barrier
+  /** The cluster of the earlier version, for a scenario that `drivesBothVersions`. */
   readonly earlier?: Lab | undefined
 }
 
 export interface ScenarioResult {
   readonly figures: readonly Figure[]
+  readonly timeline?: readonly CallBucket[]
   /** Over what the costs are divided; 0: they are not. */
   readonly tasks: number
   /** Until the last answer or arrival, and until everything was in the state stores as well. */
@@ -36,6 +48,8 @@ export interface Scenario {
   readonly summary: string
   /** Runs only when it is named. */
   readonly isLong?: boolean
+  /** With `--against` it runs only once, and is given both clusters. */
+  readonly drivesBothVersions?: boolean
   run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult>
 }
 

@@ -4,7 +4,7 @@ import { delivered } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
-import { Probe } from '../probe.ts'
+import { listLatencies, Probe } from '../probe.ts'
 import { register } from '../registration.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
@@ -38,7 +38,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     perMs = await smallBurst(subject, `warm-${options.run}-${turn}-`)
   }).finally(() => warmProbe.stop())
   await warming
-  const { prefix, dueMs, errors } = await registerAhead(subject, { run: options.run, count, perMs })
+  const { prefix, dueMs, errors } = await registerAhead(subject, options, { count, perMs })
   const probe = new Probe(subject, `probe-${options.run}-`, probePace)
   await pause(dueMs - Date.now() - 1_000)
 
@@ -52,6 +52,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   await subject.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
+  await options.barrier.wait()
   const { stats, exactness, faults } = await delivered(subject.sink, { prefix, count })
   const ofLeaders = await leadership()
   if (subject instanceof Lab) {
@@ -68,9 +69,9 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
       { name: 'dispatch delay p99', value: p99, unit: 'ms' },
       { name: 'dispatch delay max', value: max, unit: 'ms' },
       { name: 'connections', value: stats.connections, unit: '' },
-      { name: 'probes', value: probe.ackMs.length, unit: '' },
-      ...latencyFigures('probe ack', probe.ackMs),
-      ...latencyFigures('cancel ack', probe.cancelMs),
+      { name: 'probes', value: probe.creations.length, unit: '' },
+      ...latencyFigures('probe ack', listLatencies(probe.creations)),
+      ...latencyFigures('cancel ack', listLatencies(probe.cancellations)),
       ...ofLeaders,
     ],
     tasks: count,
@@ -101,7 +102,8 @@ async function smallBurst(subject: Subject, prefix: string): Promise<number> {
  */
 async function registerAhead(
   subject: Subject,
-  plan: { readonly run: string; readonly count: number; readonly perMs: number },
+  options: ScenarioOptions,
+  plan: { readonly count: number; readonly perMs: number },
 ): Promise<{
   readonly prefix: string
   readonly dueMs: number
@@ -109,16 +111,17 @@ async function registerAhead(
 }> {
   for (let attempt = 0; attempt < triesMax; attempt += 1) {
     await subject.sink.clear()
-    const prefix = `burst-${plan.run}-${attempt}-`
+    const prefix = `burst-${options.run}-${attempt}-`
     const neededMs = (1.5 * 2 ** attempt * plan.count) / plan.perMs
-    const dueMs = Math.ceil(Date.now() + neededMs + quietBeforeMs)
+    const dueMs = await options.barrier.agreeOnMax(Math.ceil(Date.now() + neededMs + quietBeforeMs))
     const { errors } = await register({
       addMany: (tasks) => subject.addMany(tasks),
       prefix,
       count: plan.count,
       dueMs: () => dueMs,
     })
-    if (dueMs - Date.now() >= spareMs) return { prefix, dueMs, errors }
+    const readyMs = await options.barrier.agreeOnMax(Date.now())
+    if (dueMs - readyMs >= spareMs) return { prefix, dueMs, errors }
     await subject.sink.arrived(plan.count, drainMsFor(plan.count))
   }
   throw new Error(`the burst could not be registered before it was due, in ${triesMax} tries`)

@@ -31,9 +31,11 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   // The sample never fires.
   const sampleCount = Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
   await create(lab, { prefix: 'warm-', count: sampleCount, fromMs: 0 })
+  await options.barrier.wait()
   const sample = await create(lab, { prefix: 'sample-', count: sampleCount, fromMs: 0 })
   const neededMs = (slack * sample.elapsedMs * count) / sampleCount + quietBeforeMs
-  const fromMs = Math.ceil((Date.now() + neededMs) / minuteMs) * minuteMs
+  const readyMs = await options.barrier.agreeOnMax(Date.now() + neededMs)
+  const fromMs = Math.ceil(readyMs / minuteMs) * minuteMs
   const made = await create(lab, { prefix, count, fromMs })
   await lab.quiet()
   if (Date.now() > fromMs - 1_000) {
@@ -49,6 +51,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await lab.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
+  await options.barrier.wait()
   const ids = { prefix, count, suffixes: [fromMs, fromMs + minuteMs].map(runSuffix) }
   const { stats, exactness, faults } = await delivered(lab.sink, ids)
   const { p50, p99, max } = stats.dispatchDelayMs

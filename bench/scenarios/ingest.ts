@@ -35,12 +35,14 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   await subject.quiet()
 
   const prefix = `ingest-${options.run}-`
+  await options.barrier.wait()
   const meter = await subject.startMeter()
   const done = await register({ ...common, prefix, count })
   const costs = await meter.lap()
   await subject.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
+  await options.barrier.wait()
   const exactness = await subject.storedExactness(prefix, count)
   const rate = (done.acknowledged * 1_000) / done.elapsedMs
   return {

@@ -1,12 +1,15 @@
 // Tasks and daily schedules fall due in one second, to slow receivers, while clients keep calling.
 // Real ones were registered hours before. A restart stands in for that time: it empties the caches.
 
+import { bucketCalls } from '../call-timeline.ts'
+import type { CostMeter, Costs } from '../cost-meter.ts'
 import { delivered } from '../delivered.ts'
-import { type Figure, latencyFigures } from '../distribution.ts'
+import { type Figure, latencyFigures, percentilesOf } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
-import { Probe, restCaller } from '../probe.ts'
+import { awaitPostponedWork } from '../postponed-work.ts'
+import { listLatencies, Probe, restCaller } from '../probe.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
@@ -23,8 +26,15 @@ const answerMs = 100
 const probePace = { perSecond: 25, cancelEvery: 1 }
 /** A scene of this share tells how long the registration takes, and another warms the code up. */
 const sampleShare = 0.05
-/** Beyond the estimated time of registration, restart and warm-up. */
-const spareMs = 20_000
+/** A smaller sample would time round trips and not the rate, and the run would wait too long. */
+const sampleCountMin = 5_000
+/**
+ * Added to the estimated time of registration, restart and warm-up. The nodes use what is left of
+ * it to read ahead, as they do before a real midnight.
+ */
+const spareMsFor = (count: number): number => 12_000 + count / 25
+const peerRestartMs = 2_000
+const retryForMs = 60_000
 const quietBeforeMs = 3_000
 const hourMs = 3_600_000
 const drainMsFor = (count: number): number => 120_000 + count
@@ -46,76 +56,125 @@ interface Scene {
 }
 
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
-  const scene = await prepare(subject, options.tasks ?? countDefault)
-  const probe = probeOf(subject, 'probe-')
-  await pause(scene.dueMs - Date.now() - 1_000)
-  const leadership = await watchLeadership(subject)
+  const scene = await prepare(subject, options)
+  const readyBeforeMs = scene.dueMs - Date.now()
+  console.log(`  midnight is ready, and due in ${Math.round(readyBeforeMs / 1_000)} s`)
+  const probe = createProbe(subject, 'probe-', options)
+  await pause(readyBeforeMs - 1_000)
+  const leadership = options.kill ? undefined : await watchLeadership(subject)
   const meter = await subject.startMeter()
   const probing = probe.run()
-  await subject.sink.arrived(scene.count, drainMsFor(scene.count)).finally(() => probe.stop())
-  const costs = await meter.lap()
-  // What was put off is done now, and callers must not pay for that either.
-  const later = probeOf(subject, 'later-')
-  const probingLater = later.run()
-  await pause(scene.count / 20)
-  later.stop()
-  await Promise.all([probing, probingLater])
-  await subject.quiet(drainMsFor(scene.count))
-  const costsAtRest = await meter.lap()
+  const timeoutMs = drainMsFor(scene.count)
+  let costs: Costs
+  try {
+    if (options.kill && subject instanceof Lab) costs = await drainWithKill(subject, scene, meter)
+    else costs = await subject.sink.arrived(scene.count, timeoutMs).then(() => meter.lap())
+    await awaitPostponedWork(subject, probe, timeoutMs)
+  } finally {
+    probe.stop()
+    await probing
+  }
+  const restMs = Date.now()
+  const costsAtRest = options.kill ? costs : await meter.lap()
   meter.stop()
+  await options.barrier.wait()
   const { stats, exactness } = await arrivalsOf(subject, scene)
   const { p50, p99, max } = stats.dispatchDelayMs
+  const peak = { fromMs: scene.dueMs, untilMs: stats.firstWallMs + stats.spanMs }
   const figures: Figure[] = [
     { name: 'drain', value: ((stats.count - 1) * 1_000) / stats.spanMs, unit: 'deliveries/s' },
     { name: 'first delivery after', value: stats.firstWallMs - scene.dueMs, unit: 'ms' },
     { name: 'dispatch delay p50', value: p50, unit: 'ms' },
     { name: 'dispatch delay p99', value: p99, unit: 'ms', bar: { atMost: 30_000 } },
     { name: 'dispatch delay max', value: max, unit: 'ms' },
-    ...latencyFigures('creation', probe.ackMs),
-    ...latencyFigures('cancel', probe.cancelMs),
-    ...latencyFigures('calls afterwards', [...later.ackMs, ...later.cancelMs]),
-    ...(await leadership()),
+    ...summariseCalls(probe, peak.untilMs),
+    { name: 'ready before the due time', value: readyBeforeMs, unit: 'ms' },
+    { name: 'at rest after the last delivery', value: restMs - peak.untilMs, unit: 'ms' },
+    { name: 'early', value: stats.early, unit: '' },
+    ...((await leadership?.()) ?? []),
   ]
   if (subject instanceof Lab) {
     const value = subject.peakMemoryBytes() / 2 ** 20
     figures.push({ name: 'peak memory of a node', value, unit: 'MiB' })
   }
   const early = stats.early > 0 ? [`${stats.early} deliveries were early`] : []
-  const faults = [...faultsOf(exactness), ...early, ...probe.errors, ...later.errors]
-  return { figures, tasks: scene.count, costs, costsAtRest, exactness, faults }
+  const faults = [...faultsOf(exactness), ...early, ...probe.errors]
+  const timeline = bucketCalls([...probe.creations, ...probe.cancellations], peak)
+  const tasks = options.kill ? 0 : scene.count
+  return { figures, timeline, tasks, costs, costsAtRest, exactness, faults }
 }
 
-function probeOf(subject: Subject, prefix: string): Probe {
-  return new Probe(subject instanceof Lab ? restCaller(subject) : subject, prefix, probePace)
+/** Returns the costs until the kill, since those of a dead process can no longer be read. */
+async function drainWithKill(lab: Lab, scene: Scene, meter: CostMeter): Promise<Costs> {
+  const untilMs = Date.now() + drainMsFor(scene.count)
+  await lab.sink.arrived(Math.ceil(scene.count / 2), untilMs - Date.now())
+  const costs = await meter.lap()
+  meter.stop()
+  await lab.cluster.process(1).kill()
+  // Attempts that were under way are repeated, so the number of arrivals alone does not tell
+  // whether every task has come.
+  let awaited = scene.count
+  for (;;) {
+    await lab.sink.arrived(awaited, untilMs - Date.now())
+    const { stats, exactness } = await arrivalsOf(lab, scene)
+    if (exactness.lost === 0 || Date.now() >= untilMs) return costs
+    awaited = stats.count + exactness.lost
+  }
 }
 
-async function prepare(subject: Subject, count: number): Promise<Scene> {
+function summariseCalls({ creations, cancellations }: Probe, lastDeliveryMs: number): Figure[] {
+  const kinds = { creation: creations, cancel: cancellations }
+  const figures = Object.entries(kinds).flatMap(([kind, calls]) => {
+    const during = listLatencies(calls.filter(({ atMs }) => atMs <= lastDeliveryMs))
+    const after = listLatencies(calls.filter(({ atMs }) => atMs > lastDeliveryMs))
+    return [
+      ...latencyFigures(kind, listLatencies(calls)),
+      { name: `${kind} p99 during the peak`, value: percentilesOf(during).p99, unit: 'ms' },
+      { name: `${kind} p99 after the peak`, value: percentilesOf(after).p99, unit: 'ms' },
+    ]
+  })
+  const { p99, max } = percentilesOf(listLatencies([...creations, ...cancellations]))
+  return [
+    ...figures,
+    { name: 'all calls p99', value: p99, unit: 'ms' },
+    { name: 'longest call', value: max, unit: 'ms' },
+  ]
+}
+
+function createProbe(subject: Subject, prefix: string, { kill }: ScenarioOptions): Probe {
+  const caller = subject instanceof Lab ? restCaller(subject, kill ? retryForMs : 0) : subject
+  return new Probe(caller, prefix, probePace)
+}
+
+async function prepare(subject: Subject, options: ScenarioOptions): Promise<Scene> {
+  const { barrier, tasks: count = countDefault } = options
   const urls = await subject.sink.slowHosts(hostCount, answerMs)
-  const sceneIn = (ms: number, prefix: string, share: number): Scene => {
-    const dueMs = Math.ceil((Date.now() + ms) / 1_000) * 1_000
+  const planScene = async (inMs: number, prefix: string, share: number): Promise<Scene> => {
+    const dueMs = await barrier.agreeOnMax(Math.ceil((Date.now() + inMs) / 1_000) * 1_000)
     return { prefix, count: Math.ceil(count * share), dueMs, urls }
   }
-  const beganMs = performance.now()
-  await subject.restart()
-  const restartMs = performance.now() - beganMs
-  const coldMs = await registerScene(subject, sceneIn(hourMs, 'cold-', sampleShare))
-  const sampleMs = await registerScene(subject, sceneIn(hourMs, 'sample-', sampleShare))
-  const neededMs = sampleMs / sampleShare + 2 * (restartMs + coldMs)
-  const scene = sceneIn(neededMs + spareMs, 'midnight-', 1)
+  const restartMs = subject instanceof Lab ? subject.startMs : peerRestartMs
+  const coldMs = await registerScene(subject, await planScene(hourMs, 'cold-', sampleShare))
+  const share = Math.max(sampleShare, Math.min(1, sampleCountMin / count))
+  const sampleMs = await registerScene(subject, await planScene(hourMs, 'sample-', share))
+  const neededMs = sampleMs / share + 2 * restartMs + (options.cold ? 0 : 2 * coldMs)
+  const scene = await planScene(neededMs + spareMsFor(count), 'midnight-', 1)
   await registerScene(subject, scene)
   await subject.restart()
 
-  const probe = probeOf(subject, 'warm-probe-')
-  const probing = probe.run()
-  try {
-    const warmUp = sceneIn(coldMs + quietBeforeMs, 'warm-', sampleShare)
-    await registerScene(subject, warmUp)
-    await subject.sink.arrived(warmUp.count, scene.dueMs - Date.now())
-  } finally {
-    probe.stop()
-    await probing
+  if (!options.cold) {
+    const warmUp = await planScene(coldMs + quietBeforeMs, 'warm-', sampleShare)
+    const probe = createProbe(subject, 'warm-probe-', options)
+    const probing = probe.run()
+    try {
+      await registerScene(subject, warmUp)
+      await subject.sink.arrived(warmUp.count, scene.dueMs - Date.now())
+    } finally {
+      probe.stop()
+      await probing
+    }
   }
-  if (Date.now() > scene.dueMs - quietBeforeMs) {
+  if ((await barrier.agreeOnMax(Date.now())) > scene.dueMs - quietBeforeMs) {
     throw new Error('the scene was not ready before it was due: the machine has become slower')
   }
   await subject.sink.clear()
@@ -139,6 +198,7 @@ async function registerScene(subject: Subject, scene: Scene): Promise<number> {
   const schedules = await register({
     ...parts.schedules,
     dueMs,
+    perBatch: 500,
     inFlight: 4,
     addMany: (some, from) => subject.addDaily(spread(some, from)).then(() => []),
   })

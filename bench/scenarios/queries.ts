@@ -21,6 +21,7 @@ const restMs = 600_000
 
 export const queries: Scenario = {
   name: 'queries',
+  drivesBothVersions: true,
   summary: 'lists and counts over many pending tasks and 4,000 that ended',
   run,
 }

@@ -51,6 +51,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   ackMs.length = 0
 
   const prefix = `single-${options.run}-`
+  await options.barrier.wait()
   const meter = await subject.startMeter()
   const startedMs = performance.now()
   await create(prefix, count)
@@ -59,6 +60,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   await subject.quiet()
   const costsAtRest = await meter.lap()
   meter.stop()
+  await options.barrier.wait()
   const exactness = await subject.storedExactness(prefix, count)
   return {
     figures: [

@@ -1,0 +1,52 @@
+// Keeps calls going after a peak until the nodes have done the work that they postponed.
+// It judges by metrics and CPU time alone, so that the same rule holds for every version.
+
+import { Lab, pause } from './lab.ts'
+import { hasAppliedCommits, type NodeMetrics, sumOf } from './node-metrics.ts'
+import type { Probe } from './probe.ts'
+import type { Subject } from './subject.ts'
+
+/** Reading the metrics delays calls a little, so it is done no more often than this. */
+const pollMs = 2_500
+/** The calls themselves keep up to a few hundred records of a node unflushed. */
+const unflushedMax = 500
+const idleCheckMs = 500
+/** The share of a core that an idle node may use. */
+const idleShareMax = 0.12
+
+/** `probe` must be running. It calls for at least five more seconds. */
+export async function awaitPostponedWork(
+  subject: Subject,
+  probe: Probe,
+  timeoutMs: number,
+): Promise<void> {
+  if (!(subject instanceof Lab)) {
+    await pause(2 * pollMs)
+    return await subject.quiet(timeoutMs)
+  }
+  const untilMs = performance.now() + timeoutMs
+  let before: NodeMetrics[] | undefined
+  while (performance.now() < untilMs) {
+    await pause(pollMs)
+    const now = await subject.metrics()
+    // Compactions and scans show in no metric, only in the CPU time. The calls would hide them
+    // there, so they are suspended for a moment once the metrics show nothing more to do.
+    if (before && hasCaughtUp(now, before) && (await probe.suspend(() => isIdle(subject)))) return
+    before = now
+  }
+  throw new Error(`the nodes were still busy ${timeoutMs} ms after the last delivery`)
+}
+
+function hasCaughtUp(now: readonly NodeMetrics[], before: readonly NodeMetrics[]): boolean {
+  return (
+    sumOf(now, 'leases') + sumOf(now, 'tasks_ready') === 0 &&
+    now.every((node) => (node.get('records_unflushed') ?? 0) <= unflushedMax) &&
+    hasAppliedCommits(now, before)
+  )
+}
+
+async function isIdle(lab: Lab): Promise<boolean> {
+  const before = lab.cpuMs()
+  await pause(idleCheckMs)
+  return lab.cpuMs().every((ms, node) => ms - (before[node] ?? 0) <= idleShareMax * idleCheckMs)
+}
