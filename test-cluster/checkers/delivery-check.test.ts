@@ -80,6 +80,12 @@ test('a repetition needs the death of the executor, between the two arrivals', (
   const readLate = [{ ...lost, startTime: new Date(800) }, done]
   assert.deepEqual(judge(readLate, 2, 800), [])
   assert.match(judge(readLate, 2, 799).join(), /was not killed meanwhile/)
+  const arriveAfterKill = (delayMs: number): string[] => {
+    const late = twice.map((each, i) => ({ ...each, wallMs: 800 + delayMs + i }))
+    return unexplainedRepetitions(late, readLate, [{ nodeId: 2, atMs: 800 }])
+  }
+  assert.deepEqual(arriveAfterKill(3_000), [])
+  assert.match(arriveAfterKill(3_001).join(), /was not killed meanwhile/)
   const pause = { nodeId: 2, atMs: 800, untilMs: 990 }
   assert.match(unexplainedRepetitions(twice, readLate, [pause]).join(), /was not killed meanwhile/)
   assert.match(judge([done], 2, 1_200).join(), /attempt 1 arrived and is not on record/)

@@ -27,6 +27,8 @@ export interface Kill {
 
 /** An arrival this soon after a kill or a pause was sent before it. */
 const readLagMs = 100
+/** A busy receiver may take this long to read what a dead process has left in its sockets. */
+const busyReadLagMsMax = 3_000
 
 export interface DeliveryReport {
   /** Acknowledged, but never arrived. */
@@ -134,9 +136,13 @@ export function unexplainedRepetitions(
   return faults
 }
 
-/** A busy receiver may take any time to read what a dead process has left in its sockets. */
+/**
+ * Whether the attempt left its node before the kill. The start time on record cannot prove that
+ * alone: a restarted node that sent the grants of its previous process would show the same one.
+ */
 function wasSentBefore(kill: Kill, arrival: Arrival, { startTime }: AttemptOnRecord): boolean {
   if (arrival.wallMs <= kill.atMs + readLagMs) return true
+  if (arrival.wallMs > kill.atMs + busyReadLagMsMax) return false
   return kill.untilMs === undefined && startTime !== undefined && startTime.getTime() <= kill.atMs
 }
 
