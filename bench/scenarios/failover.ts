@@ -1,13 +1,12 @@
 // Nodes are killed one after the other under a steady load: how late the tasks are that fell due
-// meanwhile, and whether all of them come.
+// meanwhile, whether all of them come, and how many come twice.
 
-import { delivered, type Delivered, type DueIds } from '../delivered.ts'
+import { delivered } from '../delivered.ts'
 import { type Figure, percentilesOf } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { type Lab, pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
-import type { Sink } from '../sink.ts'
 
 const perSecond = 200
 /** Load of one death, before it and while it lasts. */
@@ -76,19 +75,25 @@ async function oneDeath(
   await cluster.restart(id)
   const { refused, ackMs } = await load
   await sink.arrived(perDeath, drainTimeoutMs)
-  const found = await allDelivered(sink, { prefix, count: perDeath, refused })
+  await waitForOpenTasks(lab)
+  const found = await delivered(sink, { prefix, count: perDeath, refused })
   const { stats, exactness, faults } = found
   const gapMs = await sink.latest(killedMs)
   const inHandMs = stats.dispatchDelayMs.max
   return { gapMs, inHandMs, refused: refused.length, ackMs, exactness, faults }
 }
 
-/** What was under way when the node died comes twice: the number of arrivals does not tell. */
-async function allDelivered(sink: Sink, ids: DueIds): Promise<Delivered> {
+/**
+ * Waits until the cluster has finished every task. The receiver cannot tell: it may have seen them
+ * all while those whose results died with the node are still to be repeated.
+ */
+async function waitForOpenTasks({ client }: Lab): Promise<void> {
   const untilMs = performance.now() + drainTimeoutMs
-  for (;;) {
-    const found = await delivered(sink, ids)
-    if (found.exactness.lost === 0 || performance.now() > untilMs) return found
+  while (performance.now() < untilMs) {
+    const open = await client.countTasks({
+      states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'],
+    })
+    if (open.count === 0) return
     await pause(200)
   }
 }
@@ -96,6 +101,8 @@ async function allDelivered(sink: Sink, ids: DueIds): Promise<Delivered> {
 function figuresOf(rounds: readonly Round[]): Figure[] {
   const gaps = percentilesOf(rounds.map(({ gapMs }) => gapMs))
   const unconfirmed = rounds.reduce((sum, { refused }) => sum + refused, 0)
+  // A round has one kill, so each duplicate in it is another task.
+  const repeats = rounds.map(({ exactness }) => exactness.duplicates)
   return [
     { name: 'nodes killed', value: rounds.length, unit: '' },
     { name: 'gap p50', value: gaps.p50, unit: 'ms' },
@@ -106,6 +113,8 @@ function figuresOf(rounds: readonly Round[]): Figure[] {
       value: Math.max(...rounds.map(({ inHandMs }) => inHandMs)),
       unit: 'ms',
     },
+    { name: 'repeated', value: repeats.reduce((sum, count) => sum + count, 0), unit: 'tasks' },
+    { name: 'most repeated after one kill', value: Math.max(...repeats), unit: 'tasks' },
     { name: 'not confirmed', value: unconfirmed, unit: 'tasks', bar: { atMost: 0 } },
     {
       name: 'longest ack of a batch',
