@@ -79,6 +79,7 @@ class Fed {
     const handle = {
       appliedMeta: () => this.applied,
       flushed: () => {},
+      isLeader: leads,
     } as Partial<GroupHandle> as GroupHandle
     replica.bind(handle, () => {})
     replica.attach(() => this.resume())
@@ -152,7 +153,7 @@ async function live(parent: string, cycle: Cycle): Promise<Figure[]> {
     await create(fed, { ...cycle, firstNumber: 0, dueMs, spent })
     await spent.on('fall due', async () => {
       await fed.entry([advance(dueMs)], dueMs)
-      fed.replica.machine.collectDue(cycle.count)
+      if (cycle.leads) fed.replica.machine.collectDue(cycle.count)
     })
     await finish(fed, { ...cycle, dueMs, spent })
     if (cycle.isScattered === true) await remove(fed, dueMs, spent)

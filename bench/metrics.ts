@@ -1,11 +1,13 @@
-// What counting costs for the life of one task: created, granted, completed. Every replica takes
-// the measurements; only the leader adds them up.
+// What counting costs for the life of one task: created, granted, completed. Every replica sums
+// each entry; only the leader adds the sums to its metrics.
 
 import type { Term } from '#base/brand'
 import { measureChanged, measureCreated, type Measurement } from '#engine/machine/measurements'
 import { TaskCounters } from '#engine/node/metrics-counters'
+import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'
 import { initialTask, type TaskRecord } from '#machine'
+import type { Entry } from '#raft/core'
 import type { MicroBench } from './micro.ts'
 import { definitionDue, keyOf } from './sample-tasks.ts'
 
@@ -40,7 +42,7 @@ function count({ leads, queues }: { readonly leads: boolean; readonly queues: nu
     for (const { created } of lives) measureCreated(sink, created)
     for (const { created, running } of lives) measureChanged(sink, running, created)
     for (const { running, completed } of lives) measureChanged(sink, completed, running)
-    listener.measured?.(term, sink.measurements)
+    listener.applied?.({ term } as Entry, new EntrySummary(dueMs, sink.measurements), [])
   }
   const { user, system } = process.cpuUsage(before)
   return (user + system) / (perEntry * entries)

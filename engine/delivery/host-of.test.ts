@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { AttemptRecord, FailureKind } from '#machine'
-import { hostOfTask, signalOf } from './host-of.ts'
+import { hostOfTask } from '#engine/shard/task-host'
+import { signalOf } from './host-of.ts'
 
 const attempt = (
   outcome: AttemptRecord['outcome'],

@@ -14,6 +14,8 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
       readonly type: 'attempted'
       readonly outcome: AttemptOutcome
       readonly durationMs: number
+      readonly endedAtMs: number
+      readonly error: string
       readonly isRetried: boolean
       /** Names the receiver. */
       readonly definition: Pick<TaskDefinition, 'spec'>
@@ -62,7 +64,7 @@ function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
     const isSnoozed = (task.extra?.snoozeCount ?? 0) > (was.extra?.snoozeCount ?? 0)
     return { key, queue, type: 'released', outcome: isSnoozed ? 'SNOOZED' : 'NOT_SENT' }
   }
-  const { outcome, startedAtMs, endedAtMs } = attempt
+  const { outcome, startedAtMs, endedAtMs, error } = attempt
   const durationMs = Math.max(0, endedAtMs - (startedAtMs || lease.grantedAtMs))
   const isRetried = task.state === 'RETRYING'
   return {
@@ -71,6 +73,8 @@ function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
     type: 'attempted',
     outcome,
     durationMs,
+    endedAtMs,
+    error,
     isRetried,
     definition: task.definition,
   }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
+import { lateStartMs } from '#engine/shard/entry-summary'
 import { peakLimits } from '#engine/shard/peak'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
@@ -50,7 +51,7 @@ test('a backfill stops for a peak, and goes on after it', async (t) => {
   backfill.maintain()
   await until(() => rests.timers.length > 0)
 
-  clock.pass(peakLimits.lateMs)
+  clock.pass(lateStartMs)
   append(log, [
     { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false },
     { type: 'OpenSession', sessionId: 5, nodeId: 1, ttlMs: 60_000 },

@@ -3,8 +3,9 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { Term } from '#base/brand'
+import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'
+import type { Entry } from '#raft/core'
 import { deletedQueueKeptMs, otherQueues, TaskCounters } from './metrics-counters.ts'
 import { Histogram } from './metrics-histogram.ts'
 
@@ -13,7 +14,8 @@ function shardOf(counters: TaskCounters) {
   const lead = counters.watch({ listen: (given) => (listener = given) })
   const create = (term: number, name = 'a/q'): void => {
     const [namespace, queue = ''] = name.split('/')
-    listener.measured?.(term as Term, [{ type: 'created', key: `${namespace}/task`, queue }])
+    const summary = new EntrySummary(0, [{ type: 'created', key: `${namespace}/task`, queue }])
+    listener.applied?.({ term } as Entry, summary, [])
   }
   return { lead, create }
 }

@@ -3,14 +3,9 @@
 //       leader, so no follower, later leader or replay after a restart counts it again.
 //   METRICS-2. A bounded number of queues has series of their own; the rest share one set.
 
+import type { QueueSummary } from '#engine/shard/entry-summary'
 import type { ShardReplica } from '#engine/shard/replica'
-import {
-  type AttemptOutcome,
-  type Measurement,
-  siblingKey,
-  type SkipReason,
-  type TaskState,
-} from '#machine'
+import type { AttemptOutcome, SkipReason, TaskState } from '#machine'
 import { Histogram } from './metrics-histogram.ts'
 
 /** The counters of a deleted queue stay this long, so that their last values are scraped. */
@@ -32,24 +27,15 @@ export class QueueCounters {
   /** When a scrape first found the queue deleted. */
   deletedAtMs: number | undefined
 
-  add(measurement: Measurement): void {
-    switch (measurement.type) {
-      case 'created':
-        this.created += 1
-        return
-      case 'skipped':
-        return increase(this.skipped, measurement.reason, measurement.count)
-      case 'started':
-        return this.delay.observe(measurement.delayMs)
-      case 'released':
-        return increase(this.attempts, measurement.outcome, 1)
-      case 'attempted':
-        if (measurement.isRetried) this.retries += 1
-        this.duration.observe(measurement.durationMs)
-        return increase(this.attempts, measurement.outcome, 1)
-      case 'finished':
-        increase(this.finished, measurement.state, 1)
-    }
+  add(queue: QueueSummary): void {
+    this.created += queue.createdCount
+    this.retries += queue.retriedCount
+    for (const { delayMs, count } of queue.starts) this.delay.observe(delayMs, count)
+    for (const durationMs of queue.durationsMs) this.duration.observe(durationMs)
+    for (const { outcome, count } of queue.attempts) increase(this.attempts, outcome, count)
+    for (const { kind, count } of queue.released) increase(this.attempts, kind, count)
+    for (const { kind, count } of queue.finished) increase(this.finished, kind, count)
+    for (const { kind, count } of queue.skipped) increase(this.skipped, kind, count)
   }
 }
 
@@ -65,8 +51,6 @@ export class TaskCounters {
   /** By `namespace/queue`: those for which something was counted. */
   readonly #active = new Map<string, QueueCounters>()
   readonly #others = new QueueCounters()
-  /** Consecutive changes mostly hit one queue; this finds it without building its name. */
-  #last: { prefix: string; queue: string; counters: QueueCounters } | undefined
 
   constructor(queuesMax: number) {
     this.#queuesMax = queuesMax
@@ -79,10 +63,10 @@ export class TaskCounters {
   watch(replica: Pick<ShardReplica, 'listen'>): (term: number) => void {
     const ledTerms: number[] = []
     replica.listen({
-      measured: (term, measurements) => {
+      applied: ({ term }, { queues }) => {
         while ((ledTerms[0] ?? term) < term) ledTerms.shift()
         if (ledTerms[0] !== term) return
-        for (const measurement of measurements) this.#countersOf(measurement).add(measurement)
+        for (const queue of queues.values()) this.#countersOf(queue.name).add(queue)
       },
     })
     return (term) => {
@@ -109,19 +93,13 @@ export class TaskCounters {
       counters.deletedAtMs = existing.has(name) ? undefined : (counters.deletedAtMs ?? nowMs)
       if (nowMs - (counters.deletedAtMs ?? nowMs) < deletedQueueKeptMs) continue
       this.#active.delete(name)
-      this.#last = undefined
     }
   }
 
-  #countersOf({ key, queue }: Measurement): QueueCounters {
-    const last = this.#last
-    if (last?.queue === queue && key.startsWith(last.prefix)) return last.counters
-    const name = siblingKey(key, queue)
+  #countersOf(name: string): QueueCounters {
     if (!this.#active.has(name) && this.#active.size < this.#queuesMax) {
       this.#active.set(name, new QueueCounters())
     }
-    const counters = this.#active.get(name) ?? this.#others
-    this.#last = { prefix: siblingKey(key, ''), queue, counters }
-    return counters
+    return this.#active.get(name) ?? this.#others
   }
 }

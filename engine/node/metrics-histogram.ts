@@ -12,12 +12,12 @@ export class Histogram {
     this.#counts = new Float64Array(this.#boundsMs.length)
   }
 
-  observe(ms: number): void {
+  observe(ms: number, count = 1): void {
     let at = 0
     while (ms > (this.#boundsMs[at] ?? Infinity)) at += 1
-    this.#counts[at] = (this.#counts[at] ?? 0) + 1
-    this.count += 1
-    this.sumMs += ms
+    this.#counts[at] = (this.#counts[at] ?? 0) + count
+    this.count += count
+    this.sumMs += ms * count
   }
 
   /** Cumulative: each count includes those of the buckets before it. */

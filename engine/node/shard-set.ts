@@ -254,7 +254,7 @@ export class ShardSet {
       ...sources,
       limits: this.limits,
       timeSources: sourcesOf(() => this.queues, options.environment.random),
-      isSlowStart: () => this.slowStart.rate < Infinity,
+      isSlowStart: (atMs) => this.slowStart.rateAt(atMs) < Infinity,
       hostRateOf: (host) => this.connections.rateOf(host),
       nodeId: options.self,
       bounds: new RetentionCounts(this.queues),

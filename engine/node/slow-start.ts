@@ -29,9 +29,13 @@ export class SlowStart {
 
   /** Attempts a second; Infinity: as many as the node can. */
   get rate(): number {
+    return this.rateAt(this.clock.wallMs())
+  }
+
+  rateAt(wallMs: number): number {
     const resumedMs = this.resumedMs()
     if (resumedMs === 0) return Number.POSITIVE_INFINITY
-    const sinceMs = this.clock.wallMs() - resumedMs
+    const sinceMs = wallMs - resumedMs
     // A resume time from a clock far ahead must not throttle the node until then.
     if (Math.abs(sinceMs) >= slowStartMs) return Number.POSITIVE_INFINITY
     return slowStartPerSecond * 2 ** Math.floor(Math.max(0, sinceMs) / 1_000)

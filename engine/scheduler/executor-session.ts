@@ -9,7 +9,7 @@ import { SlotMap } from '#base/slot-map'
 import type { DisabledTargets, TargetName } from '#engine/catalog/disabled-targets'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
-import { hostOfUrl } from '#engine/delivery/host-of'
+import { hostOfTask } from '#engine/shard/task-host'
 import { SessionDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
@@ -178,8 +178,7 @@ export class ExecutorSession {
   private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
     const { number } = task
     this.running.get(number)?.run.cut('it was granted again')
-    const { namespace, webhook } = attempt
-    const ticket = webhook && this.options.connections?.begin(hostOfUrl(namespace, webhook.url))
+    const ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
     const connectionsMax = ticket?.ownLimit
     const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
     const run = this.options.executor.start(limited, (report) => {

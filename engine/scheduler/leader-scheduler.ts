@@ -85,6 +85,11 @@ export class LeaderScheduler {
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns })
     const { holds, limits, hosts, keys, archive } = options
     this.resources = [hosts, keys].filter((queues) => queues !== undefined)
+    options.replica.listen({
+      applied: (_entry, summary) => {
+        if (this.leading) hosts?.receivers.note(summary)
+      },
+    })
     this.waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)
     const appliedIndex = (): number => machine().appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)

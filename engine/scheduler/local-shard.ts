@@ -218,7 +218,7 @@ interface LocalShardOptions {
   readonly reasons?: WaitReasons
   /** For forecasts. Absent: there are no calendars. */
   readonly timeSources?: TimeSources
-  readonly isSlowStart?: () => boolean
+  readonly isSlowStart?: (atMs: number) => boolean
   readonly hostRateOf?: (host: string) => number | undefined
   readonly nodeId?: number
 }
@@ -253,7 +253,7 @@ export class LocalShard implements ShardHandlers {
     this.scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)
     replica.listen({
       touched: (touched) => this.waits.touched(touched),
-      happened: (events) => this.conditionReader.note(replica.machine, events),
+      applied: (_entry, _summary, events) => this.conditionReader.note(replica.machine, events),
       flushed: (changes) => this.scheduleIndex.flushed(changes),
     })
   }

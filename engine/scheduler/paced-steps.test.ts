@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
+import { lateStartMs } from '#engine/shard/entry-summary'
 import { peakLimits } from '#engine/shard/peak'
 import { until } from '#engine/testing/solo-group'
 import { propose } from '#engine/testing/solo-matcher'
@@ -37,7 +38,7 @@ test('in a peak, results wait for their shard’s next grant, but not for long',
   }
   const keys = Array.from({ length: peakLimits.lateCount + 50 }, (_, i) => `default/${i}`)
   await Promise.all(keys.map((key) => create(fixture, key)))
-  clock.pass(peakLimits.lateMs)
+  clock.pass(lateStartMs)
   await step(fixture)
   assert.deepEqual([await endOne(), await endOne()], [true, true], 'before the peak')
 

@@ -33,7 +33,7 @@ export class CounterRing {
     this.shape = shape
   }
 
-  add(column: number, atMs: number): void {
+  add(column: number, atMs: number, count: number): void {
     const { stepMs, stepsMax, columns } = this.shape
     const step = Math.floor(atMs / stepMs)
     const slot = step % stepsMax
@@ -44,7 +44,7 @@ export class CounterRing {
     const from = slot * columns
     if (held < step) this.counts.fill(0, from, from + columns)
     this.steps[slot] = step
-    this.counts[from + column] = (this.counts[from + column] ?? 0) + 1
+    this.counts[from + column] = (this.counts[from + column] ?? 0) + count
   }
 
   /** The sum of a column over the window that ends at `nowMs`. */

@@ -8,12 +8,13 @@ import { nextTurn, StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent, Measurement } from '#machine'
 import type { Entry } from '#raft/core'
+import { EntrySummary, lateStartMs as lateMs } from './entry-summary.ts'
 import { eventsPerRow } from './event-log.ts'
 import { flushAgeMaxMs, FlushPolicy, flushRecordsMax, wideChangesMax } from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
 import { peakLimits } from './peak.ts'
 
-const { lateMs, lateCount, windowMs, lengthMsMax, calmMs } = peakLimits
+const { lateCount, windowMs, lengthMsMax, calmMs } = peakLimits
 const many = { dirtyCount: 2 * flushRecordsMax, dirtyBytes: 0 }
 const task = { key: 'default/a', queue: 'default' }
 
@@ -29,7 +30,7 @@ function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
     )
     for (let ms = 0; ms < forMs; ms += 1_000) {
       clock.pass(1_000)
-      node.peak.note(starts, clock.monotonicMs())
+      node.peak.note(new EntrySummary(0, starts).lateStartCount, clock.monotonicMs())
     }
     return node.peak.isOn(clock.monotonicMs())
   }

@@ -4,11 +4,7 @@
 //   PEAK-1. A peak ends after `lengthMsMax`, and the next begins only after a calm of `calmMs`. So
 //       no load puts work off for longer.
 
-import type { Measurement } from '#machine'
-
 export const peakLimits = {
-  /** An attempt that starts after this delay is late. */
-  lateMs: 100,
   /** So many late attempts within `windowMs` make a peak, or prolong it by that time. */
   lateCount: 500,
   windowMs: 2_000,
@@ -24,13 +20,11 @@ export class Peak {
   #untilMs = Number.NEGATIVE_INFINITY
 
   /** Takes what an entry of any shard did. */
-  note(measurements: readonly Measurement[], nowMs: number): void {
-    const { lateMs, lateCount, windowMs, calmMs } = peakLimits
+  note(lateStartCount: number, nowMs: number): void {
+    const { lateCount, windowMs, calmMs } = peakLimits
     if (nowMs - this.#countedFromMs > windowMs) this.#lateCount = 0
     if (this.#lateCount === 0) this.#countedFromMs = nowMs
-    for (const one of measurements) {
-      if (one.type === 'started' && one.delayMs >= lateMs) this.#lateCount += 1
-    }
+    this.#lateCount += lateStartCount
     if (this.#lateCount < lateCount) return
     this.#lateCount = 0
     if (nowMs - this.#untilMs >= calmMs) this.#fromMs = nowMs

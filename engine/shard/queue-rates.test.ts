@@ -2,26 +2,21 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { measureChanged } from '#engine/machine/measurements'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import type { MachineEvent, TaskRecord } from '#machine'
+import { initialTask, type Lease } from '#machine'
 import { bucketMaxMs, bucketOf, quantileMs } from './dispatch-delay.ts'
+import { EntrySummary } from './entry-summary.ts'
 import { QueueRateTracker, rateLimits } from './queue-rates.ts'
+import { attempted, started } from './testing/sample-measurements.ts'
 
 const startMs = 1_800_000_000_000
-
-function started(atMs: number, queue = 'mail'): MachineEvent {
-  const state = 'RUNNING' as const
-  return { type: 'TASK_STARTED', atMs, key: 'shop/t', queue, state, attempt: 1 }
-}
-
-const taskDue = (dueMs: number): TaskRecord =>
-  ({ attempts: [], definition: { ...anyDefinition, fireAtMs: dueMs } }) as unknown as TaskRecord
 
 test('what is counted is of the last minute: a second older, and it is gone', () => {
   const book = new QueueRateTracker(startMs)
   for (let second = 0; second < 100; second += 1) {
     const atMs = startMs + second * 1_000
-    book.note([started(atMs), started(atMs)], () => taskDue(atMs - 500))
+    book.note(new EntrySummary(atMs, [started(500), started(500)]))
   }
   const lastMs = startMs + 99_000
   assert.equal(book.of('shop', 'mail', lastMs).started, 120)
@@ -35,10 +30,11 @@ test('what is counted is of the last minute: a second older, and it is gone', ()
 
 test('only attempts that failed are failures: not one that was never sent', () => {
   const book = new QueueRateTracker(startMs)
-  const ended = (outcome: string) => ({ attempts: [{ outcome }] }) as unknown as TaskRecord
-  const retrying = { ...started(startMs), type: 'TASK_RETRYING', state: 'RETRYING' } as const
-  for (const outcome of ['TIMED_OUT', 'LEASE_EXPIRED', 'NOT_SENT', 'SNOOZED']) {
-    book.note([retrying], () => ended(outcome))
+  for (const outcome of ['TIMED_OUT', 'LEASE_EXPIRED', 'SUCCEEDED', 'CANCELLED'] as const) {
+    book.note(new EntrySummary(startMs, [attempted('http://a', 1, outcome)]))
+  }
+  for (const outcome of ['NOT_SENT', 'SNOOZED'] as const) {
+    book.note(new EntrySummary(startMs, [{ ...started(0), type: 'released', outcome }]))
   }
   assert.equal(book.of('shop', 'mail', startMs).failed, 2)
 })
@@ -55,7 +51,7 @@ test('buckets of dispatch delay: each value is at most its bucket, and more than
 test('of more queues than are followed the quietest is forgotten', () => {
   const book = new QueueRateTracker(startMs)
   for (let i = 0; i <= rateLimits.queuesMax; i += 1) {
-    book.note([started(startMs + i, `q-${i}`)], () => undefined)
+    book.note(new EntrySummary(startMs + i, [{ ...started(0), queue: `q-${i}` }]))
   }
   assert.equal(book.of('shop', 'q-0', startMs).started, 0)
   assert.equal(book.of('shop', 'q-1', startMs).started, 1)
@@ -63,9 +59,16 @@ test('of more queues than are followed the quietest is forgotten', () => {
 
 test('a worker that says that it has started does not start a second attempt', () => {
   const book = new QueueRateTracker(startMs)
-  const lease = { worker: 'w-1' }
-  const task = { ...taskDue(startMs), lease } as unknown as TaskRecord
-  const claimed = { ...started(startMs), type: 'TASK_CLAIMED', state: 'CLAIMED' } as const
-  book.note([claimed, started(startMs + 5)], () => task)
+  const fields = { key: 'shop/t', definition: { ...anyDefinition, queue: 'mail' } }
+  const pending = initialTask(
+    { ...fields, requests: [], origin: undefined },
+    { number: 1, atMs: 0 },
+  )
+  const lease = { worker: 'w-1', grantedAtMs: startMs } as Lease
+  const claimed = { ...pending, state: 'CLAIMED', lease } as const
+  const sink = { measurements: [] }
+  measureChanged(sink, claimed, pending)
+  measureChanged(sink, { ...claimed, state: 'RUNNING' }, claimed)
+  book.note(new EntrySummary(startMs, sink.measurements))
   assert.equal(book.of('shop', 'mail', startMs).started, 1)
 })

@@ -1,16 +1,10 @@
-// Per-queue start rate, failure rate and dispatch delay over the last minute, counted from events.
+// Per-queue start rate, failure rate and dispatch delay over the last minute.
 // They live in memory only; after a restart the log replay restores the recent ones.
 
-import {
-  dueAtMs,
-  joinKey,
-  keyPrefix,
-  type MachineEvent,
-  QueueNamer,
-  type TaskRecord,
-} from '#machine'
+import { idOf, joinKey, keyPrefix } from '#machine'
 import { activityColumns, activityCounts, activityShape, CounterRing } from './activity.ts'
 import { bucketOf, delayBuckets } from './dispatch-delay.ts'
+import { type EntrySummary, isFailure, type QueueSummary } from './entry-summary.ts'
 import { NamespaceActivity } from './namespace-activity.ts'
 
 export const rateLimits = {
@@ -20,7 +14,7 @@ export const rateLimits = {
   queuesMax: 1_000,
 } as const
 
-/** `written`: changes made by clients; those of schedules count under the queue ''. */
+/** `written` counts the changes that clients make in a namespace, under its queue ''. */
 const columns = { started: 0, failed: 1, written: 2 } as const
 const countsShape = { stepMs: 1_000, stepsMax: rateLimits.windowMs / 1_000, columns: 3 }
 const delaysShape = {
@@ -44,19 +38,8 @@ interface TrackedQueue {
   readonly delays: CounterRing
 }
 
-const failures: ReadonlySet<string> = new Set([
-  'FAILED_RETRYABLE',
-  'FAILED_PERMANENT',
-  'TIMED_OUT',
-  'LEASE_EXPIRED',
-  'BROKEN_OFF',
-  'THROTTLED',
-  'TARGET_DISABLED',
-])
-
 export class QueueRateTracker {
   private readonly queues = new Map<string, TrackedQueue>()
-  private readonly names = new QueueNamer()
   /** The whole shard's last hour. Nothing is known here of the time before `sinceMs`. */
   readonly activity: CounterRing & { sinceMs: number }
   /** The same by namespace, each named as in its keys: `shop/`. */
@@ -66,41 +49,10 @@ export class QueueRateTracker {
     this.activity = Object.assign(new CounterRing(activityShape), { sinceMs: nowMs })
   }
 
-  /** `readTask` returns a task as it is after the entry. */
-  note(events: readonly MachineEvent[], readTask: (key: string) => TaskRecord | undefined): void {
-    for (const event of events) {
-      switch (event.type) {
-        case 'TASK_STARTED': {
-          const task = readTask(event.key)
-          // A worker's attempt was already counted when it was claimed.
-          if (!isWorkerTask(task)) this.noteStart(event, task)
-          break
-        }
-        case 'TASK_CLAIMED':
-          this.noteStart(event, readTask(event.key))
-          break
-        case 'TASK_RETRYING':
-        case 'TASK_FAILED': {
-          const outcome = readTask(event.key)?.attempts.at(-1)?.outcome
-          if (outcome !== undefined && failures.has(outcome)) {
-            this.track(event).counts.add(columns.failed, event.atMs)
-            this.noteActivity(activityColumns.failed, event)
-          }
-          break
-        }
-        case 'TASK_COMPLETED':
-          this.noteActivity(activityColumns.completed, event)
-          break
-        case 'LEASE_LOST':
-        case 'TARGET_DISABLED':
-        case 'SCHEDULE_COMPLETED':
-        case 'TASK_EXPIRED':
-        case 'TASK_SKIPPED':
-          break
-        default:
-          if (event.type === 'TASK_CREATED') this.noteActivity(activityColumns.created, event)
-          this.track(event).counts.add(columns.written, event.atMs)
-      }
+  note({ atMs, queues, writes }: EntrySummary): void {
+    for (const queue of queues.values()) this.noteQueue(queue, atMs)
+    for (const { kind: prefix, count } of writes) {
+      this.track(prefix, atMs).counts.add(columns.written, atMs, count)
     }
   }
 
@@ -115,7 +67,7 @@ export class QueueRateTracker {
 
   /** As `namespace/queue`. */
   trackedQueues(): Iterable<string> {
-    return this.queues.keys()
+    return [...this.queues.keys()].filter((name) => idOf(name) !== '')
   }
 
   /** Summed over all queues of a namespace. */
@@ -129,24 +81,32 @@ export class QueueRateTracker {
     return { started, written }
   }
 
-  private noteActivity(column: number, { key, queue, atMs }: MachineEvent): void {
-    this.activity.add(column, atMs)
-    const counts = this.namespaceActivity.countsAt(this.names.of(key, queue)[0], atMs)
-    counts[column] = (counts[column] ?? 0) + 1
+  private noteQueue(queue: QueueSummary, atMs: number): void {
+    const { counts, delays } = this.track(queue.name, atMs)
+    const ofNamespace = this.namespaceActivity.countsAt(queue.prefix, atMs)
+    const addActivity = (column: number, count: number): void => {
+      this.activity.add(column, atMs, count)
+      ofNamespace[column] = (ofNamespace[column] ?? 0) + count
+    }
+    addActivity(activityColumns.created, queue.createdCount)
+    for (const { delayMs, count } of queue.starts) {
+      const bucket = bucketOf(delayMs)
+      counts.add(columns.started, atMs, count)
+      delays.add(bucket, atMs, count)
+      addActivity(activityColumns.started, count)
+      addActivity(activityCounts.length + bucket, count)
+    }
+    for (const { outcome, count } of queue.attempts) {
+      if (!isFailure(outcome)) continue
+      counts.add(columns.failed, atMs, count)
+      addActivity(activityColumns.failed, count)
+    }
+    for (const { kind, count } of queue.finished) {
+      if (kind === 'COMPLETED') addActivity(activityColumns.completed, count)
+    }
   }
 
-  private noteStart(event: MachineEvent, task: TaskRecord | undefined): void {
-    const { counts, delays } = this.track(event)
-    counts.add(columns.started, event.atMs)
-    this.noteActivity(activityColumns.started, event)
-    if (task === undefined) return
-    const bucket = bucketOf(event.atMs - attemptDueMs(task))
-    delays.add(bucket, event.atMs)
-    this.noteActivity(activityCounts.length + bucket, event)
-  }
-
-  private track({ key, queue, atMs }: MachineEvent): TrackedQueue {
-    const name = this.names.of(key, queue)[1]
+  private track(name: string, atMs: number): TrackedQueue {
     let found = this.queues.get(name)
     if (found === undefined) {
       if (this.queues.size >= rateLimits.queuesMax) this.evictIdlest()
@@ -168,13 +128,4 @@ export class QueueRateTracker {
     }
     this.queues.delete(idlest)
   }
-}
-
-function isWorkerTask(task: TaskRecord | undefined): boolean {
-  return (task?.lease ?? task?.attempts.at(-1))?.worker !== undefined
-}
-
-/** When the attempt that runs was due. */
-function attemptDueMs(task: TaskRecord): number {
-  return task.attempts.at(-1)?.details?.nextAttemptAtMs || dueAtMs(task.definition)
 }

@@ -5,17 +5,18 @@
 //       state and applied index can not disagree after a crash.
 //   FORMAT-1. A replica writes a newer state format only once no node can roll back to an older
 //       build, or after it has installed such a state, and never returns to an older format.
+//   READY-5. Only a leader fills the ready lanes as it applies entries. A follower leaves its due
+//       timers in the wheel until its next flush, when most of their tasks have started.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
-import type { Clock } from '#base/clock'
+import { type Clock, nextTurn } from '#base/clock'
 import {
   type Command,
   createMachine,
   emptyShardMeta,
   type Machine,
   type MachineEvent,
-  type Measurement,
   type RecordChange,
   type RevokedLease,
   type TaskRecord,
@@ -37,6 +38,7 @@ import { DigestRing } from './digest-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
+import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
 import { FlushPolicy, flushRecordsMax } from './flush-policy.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
@@ -48,6 +50,8 @@ import type { TaskTracer } from './task-tracer.ts'
 
 /** Due timers moved from the wheel to the ready lanes per applied entry. */
 const collectPerEntryMax = 500
+/** Due timers that a follower examines in one turn of the event loop. */
+const collectPerTurnMax = 2_000
 /** What clients ask for most, and no leader or executor proposes by itself. */
 const callerCommands = new Set<Command['type']>([
   'CreateTask',
@@ -78,14 +82,8 @@ export interface ApplyListener {
   revoked(leases: readonly RevokedLease[]): void
   /** Watched tasks that changed. */
   touched(keys: readonly string[]): void
-  /** What an entry of this term did to tasks. */
-  measured(term: Term, measurements: readonly Measurement[]): void
-  /** The same, with the time at which the entry was proposed. */
-  dispatched(atMs: number, measurements: readonly Measurement[]): void
-  /** The events of an entry, while its records are as it left them. */
-  happened(events: readonly MachineEvent[]): void
-  /** Every entry, with its time and measurements. One without commands has the time 0. */
-  applied(entry: Entry, atMs: number, measurements: readonly Measurement[]): void
+  /** Called after every entry, while its records are as it left them. */
+  applied(entry: Entry, summary: EntrySummary, events: readonly MachineEvent[]): void
   /** The changes of a flush, in the turn in which it is written. */
   flushed(changes: readonly RecordChange[]): void
 }
@@ -115,7 +113,7 @@ export class ShardReplica implements StateMachine {
   private resume: () => void = () => {}
   private eventLog!: EventLog
   private onApplied: () => void = () => {}
-  private listener: Partial<ApplyListener> = {}
+  private readonly listeners: Partial<ApplyListener>[] = []
   private flushing: Promise<void> | undefined
   private stopped = false
   private term = 0 as Term
@@ -217,15 +215,9 @@ export class ShardReplica implements StateMachine {
     this.onApplied = onApplied
   }
 
-  /** Listeners are called synchronously while entries are applied. Flushes may have several. */
+  /** Listeners are called synchronously while entries are applied. */
   listen(listener: Partial<ApplyListener>): void {
-    const [first, second] = [this.listener.flushed, listener.flushed]
-    this.listener = { ...this.listener, ...listener }
-    if (first === undefined || second === undefined) return
-    this.listener.flushed = (changes) => {
-      first(changes)
-      second(changes)
-    }
+    this.listeners.push(listener)
   }
 
   attach(resume: () => void): void {
@@ -250,23 +242,21 @@ export class ShardReplica implements StateMachine {
       if (transitions !== undefined) this.tracer?.record(transitions, this.clock.wallMs())
       this.digests.note(entry.index, this.current.digest)
       const revoked = this.current.revoked()
-      if (revoked.length > 0) this.listener.revoked?.(revoked)
-      this.listener.measured?.(entry.term, this.current.measurements())
-      this.listener.dispatched?.(batch.atMs, this.current.measurements())
-      this.listener.applied?.(entry, batch.atMs, this.current.measurements())
+      if (revoked.length > 0) for (const listener of this.listeners) listener.revoked?.(revoked)
       const events = this.current.takeEvents()
+      const summary = new EntrySummary(batch.atMs, this.current.measurements(), events)
       this.eventLog.append(entry.index, events)
-      this.flushScheduler.peak.note(this.current.measurements(), this.clock.monotonicMs())
+      this.flushScheduler.peak.note(summary.lateStartCount, this.clock.monotonicMs())
       this.flushPolicy.applied(this.current, entry.payload.length, events)
       this.endedRuns.note(events, term === this.ledTerm ? 'leader' : 'follower')
-      this.listener.happened?.(events)
-      this.rates.note(events, (key) => this.current.readTask(key))
+      this.rates.note(summary)
+      for (const listener of this.listeners) listener.applied?.(entry, summary, events)
       this.term = entry.term
-      this.current.collectDue(collectPerEntryMax)
+      if (this.handle?.isLeader === true) this.current.collectDue(collectPerEntryMax)
       taken += 1
     }
     const touched = this.current.takeTouched()
-    if (touched.length > 0) this.listener.touched?.(touched)
+    if (touched.length > 0) for (const listener of this.listeners) listener.touched?.(touched)
     this.onApplied()
     if (this.flushPolicy.isFull(this.current)) {
       // In a turn of its own: the host has to note the applied index first.
@@ -359,9 +349,14 @@ export class ShardReplica implements StateMachine {
     const flush = await this.encodeFlush(handle).finally(() => this.flushScheduler.end())
     if (flush === undefined) return
     const { batch, stored, applied } = flush
+    // A timer is recognized as stale only while its record is in memory, which ends with this
+    // flush. Without this pass a follower would keep a timer for every task that ever ran.
+    while (!handle.isLeader && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
+      await nextTurn(this.clock)
+    }
     await this.store.write(batch)
     if (machine !== this.current) return
-    this.listener.flushed?.(flush.changes)
+    for (const listener of this.listeners) listener.flushed?.(flush.changes)
     machine.changesWritten()
     this.eventLog.flushed()
     this.stored = stored

@@ -34,6 +34,7 @@ export class DrivenReplica {
   replica!: ShardReplica
   /** Of the last finalized upgrade. */
   stateFormat: StateFormat = latestStateFormat
+  isLeader = false
   /** As the host does: no flush while a snapshot is swapped in. */
   private installing = false
   /** Ends a wait for timers that will never be loaded. */
@@ -77,6 +78,7 @@ export class DrivenReplica {
       },
       flushed: () => {},
     }
+    Object.defineProperty(handle, 'isLeader', { get: () => this.isLeader })
     // The replica asks nothing else of its group.
     replica.bind(handle as GroupHandle, () => {})
     this.replica = replica

@@ -4,10 +4,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { activityLimits, stepOf } from '#engine/shard/activity'
+import { EntrySummary } from '#engine/shard/entry-summary'
 import { namespaceActivityLimits } from '#engine/shard/namespace-activity'
 import { QueueRateTracker } from '#engine/shard/queue-rates'
-import { anyDefinition } from '#engine/testing/solo-shard'
-import type { MachineEvent, TaskRecord } from '#machine'
 import { activityOf, namespaceActivityOf } from './activity-view.ts'
 import type { ApiNode } from './api-node.ts'
 
@@ -56,9 +55,7 @@ function clusterOf(replicas: readonly Replica[], nowMs: number): ApiNode {
 function busyBook(sinceMs: number, untilMs: number): QueueRateTracker {
   const rates = new QueueRateTracker(sinceMs)
   for (let atMs = sinceMs; atMs < untilMs; atMs += 1_000) {
-    const event = { type: 'TASK_STARTED', atMs, key: 'shop/t', queue: 'mail', state: 'RUNNING' }
-    const task = { attempts: [], definition: { ...anyDefinition, fireAtMs: atMs - 40 } }
-    rates.note([{ ...event, attempt: 1 } as MachineEvent], () => task as unknown as TaskRecord)
+    start(rates, 'shop', atMs)
   }
   return rates
 }
@@ -101,8 +98,8 @@ test('an hour is kept, and what is older is forgotten', async () => {
 })
 
 function start(rates: QueueRateTracker, namespace: string, atMs: number): void {
-  const event = { type: 'TASK_STARTED', atMs, key: `${namespace}/t`, queue: 'mail', attempt: 1 }
-  rates.note([event as MachineEvent], () => undefined)
+  const key = `${namespace}/t`
+  rates.note(new EntrySummary(atMs, [{ type: 'started', key, queue: 'mail', delayMs: 40 }]))
 }
 
 const ofNamespace = (cluster: ApiNode, namespace: string) =>
@@ -117,7 +114,7 @@ test('a namespace has its own counts, also where a clock went back', async () =>
   assert.deepEqual([startsOf(shop), shop.missingShardCount], [[10, 10, 10], 0])
   assert.deepEqual(shop.steps[1]?.latencyP99, { seconds: '0', nanos: 45_000_000 })
   const other = await ofNamespace(cluster, 'shop-2')
-  assert.deepEqual([startsOf(other), other.steps[0]?.latencyP99], [[1, 0, 2], null])
+  assert.deepEqual([startsOf(other), other.steps[1]?.latencyP99], [[1, 0, 2], null])
   assert.deepEqual(startsOf(await ofNamespace(cluster, 'sho')), [0, 0, 0])
 })
 

@@ -5,10 +5,12 @@ import test from 'node:test'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import { ThroughputMeter } from '#engine/scheduler/forecast/throughput-meter'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { EntrySummary } from '#engine/shard/entry-summary'
 import { Capacities, type CapacityContext } from './capacity.ts'
 
 const hourMs = 3_600_000
 const task = { key: 'shop/task', queue: 'crm', definition: { spec: new Uint8Array() } }
+const result = { isRetried: false, endedAtMs: 0, error: '' }
 const noLimits = { view: { queue: () => undefined }, limits: { limitOf: () => undefined } }
 
 /** Four shards that take turns, and whose queue has drained a backlog at two tasks a second. */
@@ -17,11 +19,11 @@ function slowCluster() {
   const meters = Array.from({ length: 4 }, () => new ThroughputMeter(conditions))
   const run = (fromMs: number, of: Record<'count' | 'rate' | 'delayMs' | 'durationMs', number>) => {
     const { count, rate, delayMs, durationMs } = of
-    const end = { ...task, outcome: 'SUCCEEDED', durationMs, isRetried: false } as const
+    const end = { ...task, outcome: 'SUCCEEDED', durationMs, ...result } as const
     for (let at = 0; at < count; at += 1) {
       const [meter, atMs] = [meters[at % meters.length], fromMs + (at * 1_000) / rate]
-      meter?.note(atMs, [{ ...task, type: 'started', delayMs }])
-      meter?.note(atMs + durationMs, [{ ...end, type: 'attempted' }])
+      meter?.note(new EntrySummary(atMs, [{ ...task, type: 'started', delayMs }]))
+      meter?.note(new EntrySummary(atMs + durationMs, [{ ...end, type: 'attempted' }]))
     }
   }
   const rate = (): number => {
@@ -60,11 +62,13 @@ test("a host's connections bound its share of a queue, and a new limit discards 
   // Each of four shards drains 1,000 a second, and every fourth task is for the slow host.
   for (let atMs = 1; atMs < 4_000; atMs += 1) {
     const definition = atMs % 4 === 0 ? slow : task.definition
-    const end = { outcome: 'SUCCEEDED', durationMs: 100, isRetried: false } as const
-    meter.note(atMs, [
-      { ...task, type: 'started', delayMs: 60_000 },
-      { ...task, ...end, definition, type: 'attempted' },
-    ])
+    const end = { outcome: 'SUCCEEDED', durationMs: 100, ...result } as const
+    meter.note(
+      new EntrySummary(atMs, [
+        { ...task, type: 'started', delayMs: 60_000 },
+        { ...task, ...end, definition, type: 'attempted' },
+      ]),
+    )
   }
   const forecast = (perNode: number, updatedMs: number) => {
     const hostRates = [['shop/https://slow.example', perNode]]

@@ -1,6 +1,7 @@
 // A namespace's history, put together from the nodes' (scheduler/history/).
 //   HISTORY-6. Each step of each shard is taken from one replica: the one that misses least of it.
-//       If that misses anything, or does not answer, the step is incomplete.
+//       Among equals it is the one that is furthest ahead, since followers apply entries late in a
+//       peak. If that replica misses anything, or does not answer, the step is incomplete.
 
 import type { NodeCalls } from '#engine/cluster/node-calls'
 import type { Span } from '#engine/scheduler/forecast/slot-counts'
@@ -73,8 +74,10 @@ function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[]
     leader !== undefined &&
     term >= leader.term &&
     (index >= leader.index || atMs >= nowMs - lagMaxMs)
-  const leaderFirst = replicas.toSorted((a, b) => Number(b === leader) - Number(a === leader))
-  return leaderFirst.map((one) =>
+  const furthestFirst = replicas.toSorted(
+    (a, b) => Number(b === leader) - Number(a === leader) || b.term - a.term || b.index - a.index,
+  )
+  return furthestFirst.map((one) =>
     isLevel(one) ? one : { ...one, gaps: [...one.gaps, { fromMs: one.atMs, untilMs: Infinity }] },
   )
 }

@@ -12,6 +12,7 @@ import type { HistoryPart, HistoryQuery } from '#engine/scheduler/history/histor
 import { NodeHistory, type ShardSteps } from '#engine/scheduler/history/node-history'
 import { ShardHistory, tiers } from '#engine/scheduler/history/shard-history'
 import { columns, stepLimits } from '#engine/scheduler/history/step-counts'
+import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'
 import type { Measurement } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -110,7 +111,7 @@ class Node {
     for (const { atMs, measurements } of this.#shard.log.slice(this.appliedIndex)) {
       this.appliedIndex = (this.appliedIndex + 1) as LogIndex
       const entry = { term: this.appliedTerm, index: this.appliedIndex } as Entry
-      this.#listener.applied?.(entry, atMs, measurements)
+      this.#listener.applied?.(entry, new EntrySummary(atMs, measurements), [])
     }
   }
 }
@@ -189,6 +190,22 @@ test('a follower fills the gap of its leader, unless it is behind', async () => 
   assert.equal(textOf(await shard.read()), '1? 0?')
 })
 
+test('a late follower counts by the time of each entry, and the one furthest ahead is read', async () => {
+  const shard = new Shard(3)
+  const [leader, late, punctual] = shard.nodes as [Node, Node, Node]
+  late.leads = punctual.leads = false
+  shard.commit(1, created('mail'))
+  late.isCutOff = true
+  shard.commit(1, created('mail'))
+  leader.start(2)
+  assert.equal(textOf(await shard.read()), '2')
+  shard.nowMs += minuteMs
+  punctual.history = undefined
+  late.isCutOff = false
+  late.apply()
+  assert.equal(textOf(await shard.read()), '2 0')
+})
+
 test('a full disk costs one warning, and nothing once there is room again', async () => {
   const shard = new Shard(1)
   const [node] = shard.nodes as [Node]
@@ -225,7 +242,10 @@ test('a new namespace sees nothing of a deleted one of the same name', async () 
 test('without room, or with age, the oldest steps become a gap', () => {
   const history = new ShardHistory(() => 10_000)
   for (let index = 1; index <= 200; index += 1) {
-    history.note({ term: 1, index }, startMs + index * hourMs, [created(`q${index}`)])
+    history.note(
+      { term: 1, index },
+      new EntrySummary(startMs + index * hourMs, [created(`q${index}`)]),
+    )
   }
   const keptHours = (): number =>
     201 - ((history.coverageOf(2).gaps[0]?.untilMs ?? 0) - startMs) / hourMs

@@ -1,32 +1,38 @@
 // Which hosts the recent attempts of a queue went to. Timers do not name their targets, so the
 // forecast assumes that the coming tasks have the same mix.
 
-import { type Addressed, hostOfTask } from '#engine/delivery/host-of'
+import type { AttemptGroup } from '#engine/shard/entry-summary'
 
-export const hostMixLimits = {
-  samplesMax: 64,
-  /** Once there are that many, this share of the attempts is sampled: reading a target costs. */
-  sampledShare: 1 / 16,
-} as const
-
-/** Steps of the golden ratio fall in with no period in which the hosts take turns. */
-const goldenStep = 0.618_033_988_749_895
+/** Beyond this many attempts all counts are halved, so that older attempts fade. */
+const attemptsMax = 1_024
+/** Further hosts count under '' until a rare one has faded. */
+const hostsMax = 64
 
 export class HostMix {
-  readonly #samples: string[] = []
-  #next = 0
-  #phase = 0
+  readonly #counts = new Map<string, number>()
+  #total = 0
 
-  note(task: Addressed): void {
-    const { samplesMax, sampledShare } = hostMixLimits
-    this.#phase = (this.#phase + goldenStep) % 1
-    if (this.#samples.length === samplesMax && this.#phase >= sampledShare) return
-    this.#samples[this.#next] = hostOfTask(task)
-    this.#next = (this.#next + 1) % samplesMax
+  /** Takes the successful attempts of one entry. */
+  note(groups: readonly AttemptGroup[]): void {
+    const counts = this.#counts
+    if (this.#total > attemptsMax) this.#halve()
+    for (const { host, count } of groups) {
+      const listed = counts.size < hostsMax || counts.has(host) ? host : ''
+      counts.set(listed, (counts.get(listed) ?? 0) + count)
+      this.#total += count
+    }
   }
 
-  /** Samples by `namespace/host`; '' has those of workers. */
+  /** Returns the attempts by `namespace/host`. Those of workers are under ''. */
   counts(): [host: string, count: number][] {
-    return [...Map.groupBy(this.#samples, String)].map(([host, all]) => [host, all.length])
+    return [...this.#counts]
+  }
+
+  #halve(): void {
+    this.#total /= 2
+    for (const [host, count] of this.#counts) {
+      if (count < 2) this.#counts.delete(host)
+      else this.#counts.set(host, count / 2)
+    }
   }
 }

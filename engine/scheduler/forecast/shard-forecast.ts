@@ -78,7 +78,7 @@ interface Options {
   readonly clock: Clock
   readonly timeSources?: TimeSources
   readonly limits?: Pick<LimitView, 'limitOf'>
-  readonly isSlowStart?: () => boolean
+  readonly isSlowStart?: (atMs: number) => boolean
   readonly hostRateOf?: (host: string) => number | undefined
   readonly nodeId?: number
 }
@@ -114,7 +114,7 @@ export class ShardForecaster {
     })
     replica.listen({
       flushed: (changes) => this.#flushed(changes),
-      dispatched: (atMs, measurements) => this.#meter.note(atMs, measurements),
+      applied: (_entry, summary) => this.#meter.note(summary),
     })
   }
 

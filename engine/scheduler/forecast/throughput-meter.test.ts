@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { EntrySummary } from '#engine/shard/entry-summary'
+import { attempted, started } from '#engine/shard/testing/sample-measurements'
 import type { AttemptOutcome } from '#machine'
 import { meterLimits, rateOf, ThroughputMeter } from './throughput-meter.ts'
 
@@ -23,10 +25,21 @@ function start(meter: ThroughputMeter, of: Starts): void {
   for (let at = 0; at < of.count; at += 1) {
     const atMs = of.fromMs + (at * 1_000) / of.rate
     const delayMs = atMs - (of.dueMs ?? atMs)
-    meter.note(atMs, [{ type: 'started', key: 'a/task', queue: of.queue, delayMs }])
+    meter.note(
+      new EntrySummary(atMs, [{ type: 'started', key: 'a/task', queue: of.queue, delayMs }]),
+    )
     if (of.outcome === undefined) continue
-    const end = { key: 'a/task', queue: of.queue, outcome: of.outcome, definition }
-    meter.note(atMs + 1, [{ ...end, type: 'attempted', durationMs: 1, isRetried: false }])
+    const end = {
+      key: 'a/task',
+      queue: of.queue,
+      outcome: of.outcome,
+      definition,
+      endedAtMs: atMs + 1,
+      error: '',
+    }
+    meter.note(
+      new EntrySummary(atMs + 1, [{ ...end, type: 'attempted', durationMs: 1, isRetried: false }]),
+    )
   }
 }
 
@@ -75,7 +88,26 @@ test('a standstill within a backlog is left out, but a slow and steady pace is m
 })
 
 test('the slow start after a pause of the cluster measures nothing', () => {
-  const meter = new ThroughputMeter({ ...free, isSlowStart: () => true })
+  const meter = new ThroughputMeter({ ...free, isSlowStart: (atMs) => atMs < 20_000 })
   start(meter, { queue: 'q', fromMs: 10_000, count: 1_000, rate: 200, dueMs: 0 })
   assert.deepEqual(ratesOf(meter), [undefined, undefined])
+})
+
+test('batches count with all their tasks, and the mix of hosts follows the recent ones', () => {
+  const meter = new ThroughputMeter(free)
+  for (let atMs = 10_000; atMs < 20_000; atMs += 100) {
+    const results = [
+      attempted(atMs < 11_000 ? 'http://old' : 'http://a', 10),
+      attempted('http://b', 30),
+    ]
+    const batch = Array.from({ length: 50 }, () => [...results, started(atMs), started(atMs)])
+    meter.note(new EntrySummary(atMs, batch.flat()))
+  }
+  assert.deepEqual(ratesOf(meter), [1_000, 1_000])
+  const { attemptMs, hosts = [] } = meter.ofQueues(0)[0] ?? {}
+  assert.equal(attemptMs, 20)
+  assert.deepEqual(
+    hosts.map(([host]) => host),
+    ['shop/http://b', 'shop/http://a'],
+  )
 })

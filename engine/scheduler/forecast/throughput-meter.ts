@@ -5,7 +5,12 @@
 //       much longer than before. So an outage, a pause or an absent worker teaches nothing.
 
 import { setBounded } from '#engine/kernel/caches'
-import { type Measurement, QueueNamer } from '#machine'
+import {
+  type AttemptGroup,
+  type EntrySummary,
+  isFailure,
+  type QueueSummary,
+} from '#engine/shard/entry-summary'
 import { HostMix } from './host-mix.ts'
 
 export const meterLimits = {
@@ -61,7 +66,7 @@ export interface QueueThroughput extends Throughput {
   readonly queue: string
   /** The mean duration of an attempt; undefined: none has succeeded. */
   readonly attemptMs: number | undefined
-  /** Samples of its successful attempts by host. Version 0.5.0 sends none. */
+  /** Its recent successful attempts by host. Version 0.5.0 sends none. */
   readonly hosts?: readonly (readonly [host: string, count: number])[]
 }
 
@@ -84,7 +89,7 @@ class DrainMeter {
     this.#isInterrupted = true
   }
 
-  startedLate(atMs: number, attemptMs: number): void {
+  startedLate(atMs: number, attemptMs: number, count: number): void {
     const { gapMaxMs, stallMinMs, stallFactor, busyMinMs } = meterLimits
     const gapMs = Math.max(0, atMs - this.#lateStartMs)
     this.#lateStartMs = atMs
@@ -101,7 +106,7 @@ class DrainMeter {
     }
     this.#isInterrupted = false
     if (!this.#isCounting) return
-    this.#current.startCount += 1
+    this.#current.startCount += count
     this.#current.busyMs += gapMs
     if (this.#current.busyMs < busyMinMs) return
     this.latest = this.#current
@@ -109,20 +114,20 @@ class DrainMeter {
     if (this.#bursts.length > 0) this.#bursts = []
   }
 
-  succeeded(atMs: number, durationMs: number): void {
-    const fromMs = atMs - durationMs
+  succeeded(atMs: number, { count, durationMaxMs }: AttemptGroup): void {
+    const fromMs = atMs - durationMaxMs
     if (fromMs <= this.#drainedMs) return
     const minute = Math.floor(atMs / minuteMs)
     const burst = this.#bursts.at(-1)
     if (burst !== undefined && burst.minute >= minute) {
-      burst.count += 1
+      burst.count += count
       burst.fromMs = Math.min(burst.fromMs, fromMs)
       burst.untilMs = Math.max(burst.untilMs, atMs)
       return
     }
     const older = this.#bursts.slice(0, -1).filter(({ untilMs }) => isKept(untilMs, atMs))
     const largest = older.sort((a, b) => b.count - a.count).slice(0, 1)
-    const next = { minute, count: 1, fromMs, untilMs: atMs }
+    const next = { minute, count, fromMs, untilMs: atMs }
     this.#bursts = [...largest, ...this.#bursts.slice(-1), next]
   }
 
@@ -142,41 +147,26 @@ interface MeasuredQueue {
 
 interface Conditions {
   isLimited(queue: string): boolean
-  /** The node holds starts back, because a pause of the cluster has just ended. */
-  isSlowStart(): boolean
+  /** Whether starts were held back at that time, because a pause of the cluster had just ended. */
+  isSlowStart(atMs: number): boolean
 }
 
 export class ThroughputMeter {
   readonly #queues = new Map<string, MeasuredQueue>()
   readonly #shard = new DrainMeter()
-  readonly #names = new QueueNamer()
   readonly #conditions: Conditions
 
   constructor(conditions: Conditions) {
     this.#conditions = conditions
   }
 
-  /** Takes what one entry did. */
-  note(atMs: number, measurements: readonly Measurement[]): void {
-    const conditions = this.#conditions
-    let isSlowStart: boolean | undefined
-    for (const one of measurements) {
-      if (one.type !== 'started' && one.type !== 'attempted') continue
-      const [, name] = this.#names.of(one.key, one.queue)
-      const queue = this.#queues.get(name) ?? this.#track(name)
-      if (one.type === 'attempted') {
-        if (one.outcome === 'SUCCEEDED') {
-          this.#succeeded(queue, atMs, one.durationMs)
-          queue.mix.note(one)
-        } else if (one.outcome !== 'CANCELLED') this.#failed(queue)
-      } else if (one.delayMs < meterLimits.lateMs || (isSlowStart ??= conditions.isSlowStart())) {
-        queue.meter.interrupt()
-        this.#shard.interrupt()
-      } else if (!queue.isFailing) {
-        queue.meter.startedLate(atMs, queue.attemptMs)
-        // A backlog behind a configured limit says nothing about the cluster.
-        if (!conditions.isLimited(name)) this.#shard.startedLate(atMs, queue.attemptMs)
-      }
+  note({ atMs, queues }: EntrySummary): void {
+    for (const summary of queues.values()) {
+      if (summary.attempts.length + summary.starts.length === 0) continue
+      const queue = this.#queues.get(summary.name) ?? this.#track(summary.name)
+      // A leader puts the results of an entry before its grants.
+      this.#noteResults(queue, summary, atMs)
+      this.#noteStarts(queue, summary, atMs)
     }
   }
 
@@ -196,17 +186,38 @@ export class ThroughputMeter {
     }))
   }
 
-  #succeeded(queue: MeasuredQueue, atMs: number, durationMs: number): void {
-    queue.isFailing = false
-    queue.attemptCount = Math.min(queue.attemptCount + 1, meterLimits.attemptsAveraged)
-    queue.attemptMs += (durationMs - queue.attemptMs) / queue.attemptCount
-    queue.meter.succeeded(atMs, durationMs)
-    this.#shard.succeeded(atMs, durationMs)
+  #noteResults(queue: MeasuredQueue, { attempts, lastOutcome }: QueueSummary, atMs: number): void {
+    if (lastOutcome === undefined) return
+    queue.isFailing = isFailure(lastOutcome)
+    if (attempts.some(({ outcome }) => isFailure(outcome))) queue.meter.interrupt()
+    const successes = attempts.filter(({ outcome }) => outcome === 'SUCCEEDED')
+    if (successes.length === 0) return
+    queue.mix.note(successes)
+    let [count, sumMs] = [0, 0]
+    for (const group of successes) {
+      count += group.count
+      sumMs += group.durationSumMs
+      queue.meter.succeeded(atMs, group)
+      this.#shard.succeeded(atMs, group)
+    }
+    queue.attemptCount = Math.min(queue.attemptCount, meterLimits.attemptsAveraged) + count
+    queue.attemptMs += (sumMs - count * queue.attemptMs) / queue.attemptCount
   }
 
-  #failed(queue: MeasuredQueue): void {
-    queue.isFailing = true
-    queue.meter.interrupt()
+  #noteStarts(queue: MeasuredQueue, { name, starts }: QueueSummary, atMs: number): void {
+    let isSlowStart: boolean | undefined
+    let isLimited: boolean | undefined
+    for (const { delayMs, count } of starts) {
+      if (delayMs < meterLimits.lateMs || (isSlowStart ??= this.#conditions.isSlowStart(atMs))) {
+        queue.meter.interrupt()
+        this.#shard.interrupt()
+      } else if (!queue.isFailing) {
+        queue.meter.startedLate(atMs, queue.attemptMs, count)
+        // A backlog behind a configured limit says nothing about the cluster.
+        isLimited ??= this.#conditions.isLimited(name)
+        if (!isLimited) this.#shard.startedLate(atMs, queue.attemptMs, count)
+      }
+    }
   }
 
   #track(name: string): MeasuredQueue {

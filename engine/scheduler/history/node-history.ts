@@ -78,12 +78,12 @@ export class NodeHistory {
     this.#replicas.set(replica.group, { replica, isCurrent })
     this.#catchUp(replica)
     replica.listen({
-      applied: (entry, atMs, measurements) => {
+      applied: (entry, summary) => {
         if (history.isBehind(entry.index)) {
-          const nowMs = Math.max(atMs, this.#options.clock.wallMs())
+          const nowMs = Math.max(summary.atMs, this.#options.clock.wallMs())
           history.skipTo({ term: replica.appliedTerm, index: entry.index - 1 }, nowMs)
         }
-        history.note(entry, atMs, measurements)
+        history.note(entry, summary)
       },
     })
   }

@@ -4,7 +4,7 @@
 //       last entry in them, and a replay skips what is not beyond it.
 //   HISTORY-2. Entries that were not counted here, and steps that were dropped, are a gap.
 
-import type { Measurement } from '#machine'
+import type { EntrySummary } from '#engine/shard/entry-summary'
 import type { Span } from '../forecast/slot-counts.ts'
 import { addTally, packStep, stepLimits, unpackStep } from './step-counts.ts'
 import { OpenTally } from './tally.ts'
@@ -92,17 +92,17 @@ export class ShardHistory {
     return index > this.#position.index + 1
   }
 
-  note({ term, index }: LogPosition, atMs: number, measurements: readonly Measurement[]): void {
+  note({ term, index }: LogPosition, summary: EntrySummary): void {
     // After a forced recovery, a higher term may use an index again.
     if (index <= this.#position.index && term <= this.#position.term) return
     this.#position = { term, index }
     this.hasUnsaved = true
-    if (atMs > 0) this.#atMs = atMs
-    if (measurements.length === 0) return
+    if (summary.atMs > 0) this.#atMs = summary.atMs
+    if (summary.queues.size === 0) return
     const minute = Math.floor(this.#atMs / minuteMs)
     if (minute !== this.#tallyMinute || this.#tally.rowCount >= stepLimits.rowsMax) this.#settle()
     this.#tallyMinute = minute
-    this.#tally.add(this.#atMs, measurements)
+    this.#tally.add(summary)
   }
 
   coverageOf(tier: number): Coverage {

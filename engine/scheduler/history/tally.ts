@@ -1,57 +1,46 @@
-// Counts the measurements of log entries by queue and by receiver. This is all that a task costs
-// the history.
+// Adds up the summaries of log entries by queue and by receiver, until they are packed into a step.
 
-import { hostOfTask } from '#engine/delivery/host-of'
-import { type Measurement, namespaceOf, QueueNamer } from '#machine'
+import {
+  type AttemptGroup,
+  type EntrySummary,
+  type QueueSummary,
+  reflectsOnHost,
+} from '#engine/shard/entry-summary'
+import { namespaceOf } from '#machine'
 import { columns, type Counts, emptyCounts, type Rows, type Tally } from './step-counts.ts'
-
-type Attempted = Extract<Measurement, { type: 'attempted' }>
 
 export class OpenTally implements Tally {
   readonly queues: Rows = new Map()
   readonly receivers: Rows = new Map()
   readonly sinceMs: Map<string, number> = new Map()
-  readonly #names = new QueueNamer()
   #atMs = 0
 
   get rowCount(): number {
     return this.queues.size + this.receivers.size
   }
 
-  add(atMs: number, measurements: readonly Measurement[]): void {
+  add({ atMs, queues }: EntrySummary): void {
     this.#atMs = atMs
-    for (const one of measurements) {
-      const counts = this.#row(this.queues, this.#names.of(one.key, one.queue)[1])
-      switch (one.type) {
-        case 'created':
-          increase(counts, columns.created, 1)
-          break
-        case 'skipped':
-          increase(counts, columns.skipped, one.count)
-          break
-        case 'started':
-          increase(counts, columns.started, 1)
-          increase(counts, columns.delaySumMs, one.delayMs)
-          counts[columns.delayMaxMs] = Math.max(counts[columns.delayMaxMs] ?? 0, one.delayMs)
-          break
-        case 'attempted':
-          this.#attempted(counts, one)
-          break
-        case 'finished':
-          if (one.state === 'FAILED') increase(counts, columns.failed, 1)
-          if (one.state === 'EXPIRED') increase(counts, columns.expired, 1)
-          break
-        case 'released':
-      }
-    }
+    for (const queue of queues.values()) this.#addQueue(queue)
   }
 
-  #attempted(ofQueue: Counts, attempt: Attempted): void {
-    if (attempt.outcome === 'CANCELLED') return
-    addAttempt(ofQueue, attempt)
-    // An attempt that was lost with its node says nothing about the receiver.
-    const host = attempt.outcome === 'LEASE_EXPIRED' ? '' : hostOfTask(attempt)
-    if (host !== '') addAttempt(this.#row(this.receivers, host), attempt)
+  #addQueue(queue: QueueSummary): void {
+    const counts = this.#row(this.queues, queue.name)
+    increase(counts, columns.created, queue.createdCount)
+    for (const { count } of queue.skipped) increase(counts, columns.skipped, count)
+    for (const { delayMs, count } of queue.starts) {
+      increase(counts, columns.started, count)
+      increase(counts, columns.delaySumMs, delayMs * count)
+      counts[columns.delayMaxMs] = Math.max(counts[columns.delayMaxMs] ?? 0, delayMs)
+    }
+    for (const group of queue.attempts) {
+      if (group.outcome !== 'CANCELLED') addAttempts(counts, group)
+      if (reflectsOnHost(group)) addAttempts(this.#row(this.receivers, group.host), group)
+    }
+    for (const { kind, count } of queue.finished) {
+      if (kind === 'FAILED') increase(counts, columns.failed, count)
+      if (kind === 'EXPIRED') increase(counts, columns.expired, count)
+    }
   }
 
   #row(rows: Rows, name: string): Counts {
@@ -65,9 +54,9 @@ export class OpenTally implements Tally {
   }
 }
 
-function addAttempt(counts: Counts, { outcome, durationMs }: Attempted): void {
-  increase(counts, outcome === 'SUCCEEDED' ? columns.succeeded : columns.failedAttempts, 1)
-  increase(counts, columns.durationSumMs, durationMs)
+function addAttempts(counts: Counts, { outcome, count, durationSumMs }: AttemptGroup): void {
+  increase(counts, outcome === 'SUCCEEDED' ? columns.succeeded : columns.failedAttempts, count)
+  increase(counts, columns.durationSumMs, durationSumMs)
 }
 
 function increase(counts: Counts, column: number, by: number): void {

@@ -6,7 +6,7 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { hostOfTask } from '#engine/delivery/host-of'
+import { hostOfTask } from '#engine/shard/task-host'
 import type { TaskRecord } from '#machine'
 import { type LimitScope, type LimitView, type ScopeLimit, scopeOfHost } from './limit-view.ts'
 import { type Allowance, type AllowanceDemand, allowanceLimits } from './rate-limiter.ts'

@@ -3,7 +3,8 @@
 
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import { CounterRing } from '#engine/shard/activity'
-import { type AttemptRecord, keyPrefix } from '#machine'
+import { type AttemptGroup, type EntrySummary, reflectsOnHost } from '#engine/shard/entry-summary'
+import { keyPrefix } from '#machine'
 
 export const receiverLimits = {
   /** The window over which attempts are counted. */
@@ -52,18 +53,23 @@ export class ReceiverTracker {
   /** By `namespace/host`. */
   private readonly hosts = new Map<string, Tracked>()
 
-  /** An attempt that was withdrawn or lost with its node says nothing about the host. */
-  note(host: string, { outcome, endedAtMs, error }: AttemptRecord): void {
-    if (outcome === 'CANCELLED' || outcome === 'NOT_SENT' || outcome === 'LEASE_EXPIRED') return
+  note({ queues }: EntrySummary): void {
+    for (const { attempts } of queues.values()) {
+      for (const group of attempts) if (reflectsOnHost(group)) this.add(group)
+    }
+  }
+
+  private add({ host, outcome, count, lastEndedAtMs, lastError }: AttemptGroup): void {
     const tracked = this.hosts.get(host) ?? this.added(host)
-    tracked.counts.add(columns.attempts, endedAtMs)
+    tracked.counts.add(columns.attempts, lastEndedAtMs, count)
     if (outcome === 'SUCCEEDED') {
-      tracked.lastSuccessMs = endedAtMs
+      tracked.lastSuccessMs = Math.max(tracked.lastSuccessMs, lastEndedAtMs)
       return
     }
-    tracked.counts.add(columns.failures, endedAtMs)
-    tracked.lastFailureMs = endedAtMs
-    tracked.lastError = error
+    tracked.counts.add(columns.failures, lastEndedAtMs, count)
+    if (lastEndedAtMs < tracked.lastFailureMs) return
+    tracked.lastFailureMs = lastEndedAtMs
+    tracked.lastError = lastError
   }
 
   /** The hosts of a namespace that had an attempt within the window. */

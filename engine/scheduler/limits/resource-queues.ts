@@ -13,7 +13,8 @@ import type {
   HostSignal,
   HostWait,
 } from '#engine/delivery/circuit-breaker'
-import { hostOfTask, signalOf } from '#engine/delivery/host-of'
+import { signalOf } from '#engine/delivery/host-of'
+import { hostOfTask } from '#engine/shard/task-host'
 import {
   type AttemptRecord,
   type BreakerWaitList,
@@ -88,7 +89,7 @@ export class ResourceQueues {
   /** By task key: grants that are planned or proposed. */
   private readonly planned = new SlotMap<string, Permit>()
   private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
-  private readonly receivers = new ReceiverTracker()
+  readonly receivers: ReceiverTracker = new ReceiverTracker()
   private moved = 0
   private metQuick = false
   /** Caches the last task's host between the check and the acquisition. */
@@ -127,7 +128,6 @@ export class ResourceQueues {
       const record = machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
       const retryAfterMs = attempt?.details?.retryAfterMs
-      if (this.of === hosts && attempt !== undefined) this.receivers.note(permit.host, attempt)
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
       const signal = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)

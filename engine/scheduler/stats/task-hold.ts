@@ -3,7 +3,7 @@
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
-import { hostOfTask } from '#engine/delivery/host-of'
+import { hostOfTask } from '#engine/shard/task-host'
 import {
   joinKey,
   type Machine,

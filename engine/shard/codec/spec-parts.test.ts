@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import {
-  addressOf,
+  locateAddress,
   payloadLengthOf,
   readWebhookTarget,
   searchedPart,
@@ -60,7 +60,8 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     const cut = bytes.subarray(0, bytes.length - (byte % 3))
     // For indexes and limits, nothing throws.
     assert.ok(payloadLengthOf(cut) <= cut.length)
-    assert.equal(typeof (searchedPart(cut).target + addressOf(cut).url), 'string')
+    assert.equal(typeof searchedPart(cut).target, 'string')
+    assert.ok((locateAddress(cut)?.until ?? 0) <= cut.length)
     let views: Uint8Array[]
     try {
       const { webhook: target, payload } = splitSpec(cut)

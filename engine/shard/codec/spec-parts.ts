@@ -137,11 +137,25 @@ export function searchedPart(spec: Uint8Array): SearchedPart {
   })
 }
 
-/** Where an attempt goes: a broker connection or a webhook URL. The other is ''. */
-export function addressOf(spec: Uint8Array): { readonly connection: string; readonly url: string } {
-  return unlessMalformed({ connection: '', url: '' }, () => {
-    const target = fieldIn(spec, tags.target)
-    return { connection: connectionIn(target), url: urlIn(target) }
+/** The place in a spec of a webhook's URL, or of the name of a broker connection. */
+interface AddressRange {
+  readonly isBroker: boolean
+  readonly from: number
+  readonly until: number
+}
+
+/** Returns undefined if the target is neither a webhook nor a broker. */
+export function locateAddress(spec: Uint8Array): AddressRange | undefined {
+  return unlessMalformed(undefined, () => {
+    const reader = new protobuf.Reader(spec)
+    if (!enter(reader, tags.target)) return undefined
+    const targetFrom = reader.pos
+    const isBroker = enter(reader, tags.queue)
+    if (!isBroker) reader.pos = targetFrom
+    const isFound = isBroker
+      ? enter(reader, tags.connection)
+      : enter(reader, tags.webhook) && enter(reader, tags.url)
+    return isFound ? { isBroker, from: reader.pos, until: reader.len } : undefined
   })
 }
 

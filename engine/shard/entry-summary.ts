@@ -1,0 +1,194 @@
+// Sums what one log entry did to tasks, by queue, host and outcome. Metrics, history, rates,
+// receiver statistics and the forecast all read this sum, so a replica visits each task only once.
+//   SUMMARY-1. A summary depends on its entry alone and carries that entry's time. A follower that
+//       applies the entry a minute late therefore counts the same as the leader did.
+
+import {
+  type AttemptOutcome,
+  type MachineEvent,
+  type Measurement,
+  siblingKey,
+  type SkipReason,
+  type TaskState,
+} from '#machine'
+import { hostOfTask } from './task-host.ts'
+
+/** An attempt is late if it starts this long after it was due, or later. */
+export const lateStartMs = 100
+
+/** The attempts of one queue that went to the same host and ended in the same way. */
+export interface AttemptGroup {
+  /** The name that `hostOfTask` gives, which is '' for a worker's attempts. */
+  readonly host: string
+  readonly outcome: AttemptOutcome
+  count: number
+  durationSumMs: number
+  durationMaxMs: number
+  lastEndedAtMs: number
+  lastError: string
+}
+
+export interface QueueSummary {
+  /** `namespace/queue`. */
+  readonly name: string
+  /** `namespace/`. */
+  readonly prefix: string
+  createdCount: number
+  retriedCount: number
+  /** Consecutive attempts that started with the same delay share an item. */
+  readonly starts: { readonly delayMs: number; count: number }[]
+  readonly attempts: AttemptGroup[]
+  /** How long each attempt took, for the leader's histogram. */
+  readonly durationsMs: number[]
+  /** The outcome of the last attempt that was not cancelled. */
+  lastOutcome: AttemptOutcome | undefined
+  /** Attempts that were given back, and so left no record. */
+  readonly released: Counted<AttemptOutcome>[]
+  readonly finished: Counted<TaskState>[]
+  readonly skipped: Counted<SkipReason>[]
+}
+
+export interface Counted<Kind> {
+  readonly kind: Kind
+  count: number
+}
+
+export class EntrySummary {
+  /** When the entry was proposed. An entry without commands has the time 0. */
+  readonly atMs: number
+  readonly queues: Map<string, QueueSummary> = new Map()
+  /** Changes of the kinds that clients make to tasks and schedules, by `namespace/`. */
+  readonly writes: Counted<string>[] = []
+  /** How many attempts started at least `lateStartMs` late. */
+  lateStartCount = 0
+  #last: QueueSummary | undefined
+  #lastQueue = ''
+
+  constructor(
+    atMs: number,
+    measurements: readonly Measurement[],
+    events: readonly MachineEvent[] = [],
+  ) {
+    this.atMs = atMs
+    for (const measurement of measurements) this.#add(measurement)
+    for (const event of events) if (isWrite(event)) this.#addWrite(event.key)
+  }
+
+  #addWrite(key: string): void {
+    const last = this.writes.at(-1)
+    if (last !== undefined && key.startsWith(last.kind)) last.count += 1
+    else this.writes.push({ kind: siblingKey(key, ''), count: 1 })
+  }
+
+  #add(measurement: Measurement): void {
+    const queue = this.#findQueue(measurement.key, measurement.queue)
+    switch (measurement.type) {
+      case 'created':
+        queue.createdCount += 1
+        return
+      case 'started':
+        if (measurement.delayMs >= lateStartMs) this.lateStartCount += 1
+        return addStart(queue, measurement.delayMs)
+      case 'attempted':
+        return addAttempt(queue, measurement)
+      case 'released':
+        return increase(queue.released, measurement.outcome, 1)
+      case 'finished':
+        return increase(queue.finished, measurement.state, 1)
+      case 'skipped':
+        increase(queue.skipped, measurement.reason, measurement.count)
+    }
+  }
+
+  /** Consecutive tasks mostly share their queue, which is then found without building its name. */
+  #findQueue(key: string, queue: string): QueueSummary {
+    const last = this.#last
+    if (last !== undefined && queue === this.#lastQueue && key.startsWith(last.prefix)) return last
+    const name = siblingKey(key, queue)
+    this.#lastQueue = queue
+    this.#last = this.queues.get(name) ?? emptyQueueSummary(name)
+    this.queues.set(name, this.#last)
+    return this.#last
+  }
+}
+
+/** Whether attempts say something about their host. Those that were withdrawn or lost do not. */
+export function reflectsOnHost({ host, outcome }: AttemptGroup): boolean {
+  return host !== '' && !['CANCELLED', 'NOT_SENT', 'LEASE_EXPIRED'].includes(outcome)
+}
+
+export function isFailure(outcome: AttemptOutcome): boolean {
+  return !['SUCCEEDED', 'CANCELLED', 'NOT_SENT', 'SNOOZED'].includes(outcome)
+}
+
+function isWrite({ type, state }: MachineEvent): boolean {
+  if (state === undefined) return type !== 'SCHEDULE_COMPLETED'
+  return (
+    type === 'TASK_CREATED' ||
+    type === 'TASK_UPDATED' ||
+    type === 'TASK_CANCELLED' ||
+    type === 'TASK_REDRIVEN'
+  )
+}
+
+function addStart({ starts }: QueueSummary, delayMs: number): void {
+  const last = starts.at(-1)
+  if (last?.delayMs === delayMs) last.count += 1
+  else starts.push({ delayMs, count: 1 })
+}
+
+function addAttempt(queue: QueueSummary, attempt: Measurement & { type: 'attempted' }): void {
+  const { outcome, durationMs } = attempt
+  const group = findGroup(queue.attempts, hostOfTask(attempt), outcome)
+  group.count += 1
+  group.durationSumMs += durationMs
+  group.durationMaxMs = Math.max(group.durationMaxMs, durationMs)
+  group.lastEndedAtMs = attempt.endedAtMs
+  group.lastError = attempt.error
+  queue.durationsMs.push(durationMs)
+  if (attempt.isRetried) queue.retriedCount += 1
+  if (outcome !== 'CANCELLED') queue.lastOutcome = outcome
+}
+
+/** This bounds the search when every task has its own host. A group may then be listed twice. */
+const groupsSearchedMax = 32
+
+function findGroup(groups: AttemptGroup[], host: string, outcome: AttemptOutcome): AttemptGroup {
+  for (let at = Math.max(0, groups.length - groupsSearchedMax); at < groups.length; at += 1) {
+    const group = groups[at]
+    if (group?.host === host && group.outcome === outcome) return group
+  }
+  const group = {
+    host,
+    outcome,
+    count: 0,
+    durationSumMs: 0,
+    durationMaxMs: 0,
+    lastEndedAtMs: 0,
+    lastError: '',
+  }
+  groups.push(group)
+  return group
+}
+
+function increase<Kind>(counts: Counted<Kind>[], kind: Kind, count: number): void {
+  const found = counts.find((counted) => counted.kind === kind)
+  if (found === undefined) counts.push({ kind, count })
+  else found.count += count
+}
+
+function emptyQueueSummary(name: string): QueueSummary {
+  return {
+    name,
+    prefix: siblingKey(name, ''),
+    createdCount: 0,
+    retriedCount: 0,
+    starts: [],
+    attempts: [],
+    durationsMs: [],
+    lastOutcome: undefined,
+    released: [],
+    finished: [],
+    skipped: [],
+  }
+}

@@ -1,0 +1,68 @@
+// If this breaks, a follower does its leader's work, keeps a timer for every task that ever ran,
+// or misses due tasks once it leads.
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { append, DrivenReplica } from '#engine/testing/driven-replica'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
+import type { Entry } from '#raft/core'
+
+/** Opens a follower on which `count` stored tasks have just fallen due. */
+async function openFollower(t: TestContext, count: number) {
+  const clock = new StandingClock()
+  const driven = await DrivenReplica.open(await temporaryStore(t), clock)
+  const dueMs = clock.wallMs()
+  const log: Entry[] = []
+  const apply = async (commands: Command[]): Promise<void> => {
+    append(log, commands, dueMs)
+    await driven.follow(log)
+  }
+  const keys = Array.from({ length: count }, (_, at) => `default/t${at}`)
+  const definition = { ...anyDefinition, fireAtMs: dueMs }
+  await apply(keys.map((key) => ({ type: 'CreateTask', key, definition, requestHash: 0 })))
+  await driven.replica.flush()
+  await apply([
+    { type: 'AdvanceClock', clockMs: dueMs, sparesSessions: false },
+    { type: 'OpenSession', sessionId: 1, nodeId: 1, ttlMs: 60_000 },
+  ])
+  const grant = (granted: string[]): Promise<void> =>
+    apply([{ type: 'GrantLeases', sessionId: 1, start: true, keys: granted }])
+  return { driven, machine: driven.replica.machine, keys, grant, dueMs }
+}
+
+test('READY-5: a replica fills its lanes only while it leads, and misses no task', async (t) => {
+  const { driven, machine, keys, grant } = await openFollower(t, 900)
+  await grant(keys.slice(0, 100))
+  assert.equal(machine.readyCount, 0)
+  driven.isLeader = true
+  await grant([])
+  assert.equal(machine.readyCount, 400)
+  driven.isLeader = false
+  await grant(keys.slice(100, 200))
+  assert.equal(machine.readyCount, 300)
+  driven.isLeader = true
+  await grant([])
+  assert.deepEqual(
+    machine.takeReady(900).map(({ key }) => key),
+    keys.slice(200),
+  )
+})
+
+test('READY-5: a flush drops the timers of started tasks, also behind one that waits', async (t) => {
+  const { driven, machine, keys, grant } = await openFollower(t, 4_500)
+  await grant(keys.slice(1))
+  await driven.replica.flush()
+  assert.deepEqual([machine.readyCount, machine.collectDue(Infinity)], [1, 0])
+  await driven.replica.stop()
+})
+
+test('SUMMARY-1: an entry that is applied late counts at its own time', async (t) => {
+  const { driven, keys, grant, dueMs } = await openFollower(t, 3)
+  driven.clock.pass(60_000)
+  await grant(keys)
+  const countsAt = (atMs: number) => driven.replica.rates.ofNamespace('default', atMs)
+  assert.deepEqual(countsAt(dueMs), { started: 3, written: 3 })
+  assert.deepEqual(countsAt(dueMs + 60_000), { started: 0, written: 0 })
+})
