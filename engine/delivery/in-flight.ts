@@ -11,6 +11,8 @@ export interface InFlightAttempt {
   position: number
   /** By the monotonic clock. */
   readonly deadlineMs: number
+  /** Whether the attempt has been sent, and has not been reported yet. */
+  readonly awaitsAnswer: boolean
   /** The deadline passed. */
   expire(): void
   /** A local cause prevents sending; the attempt does not count. */
@@ -23,6 +25,14 @@ export interface InFlightAttempt {
 
 /** How late a deadline may be noticed. */
 const sweepMs = 50
+
+/**
+ * Runs after the event loop has read its sockets. A process that stood still runs its timers first,
+ * so a timer alone would time out attempts whose answers came long ago, and they would be repeated.
+ */
+function expireIfUnanswered(attempt: InFlightAttempt): void {
+  if (attempt.awaitsAnswer) attempt.expire()
+}
 
 export class InFlightAttempts<One extends InFlightAttempt> {
   max: number
@@ -88,7 +98,9 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     // Backwards, because a report moves the last attempt into the vacated slot.
     for (let i = this.running.length - 1; i >= 0; i--) {
       const one = this.running[i]
-      if (one !== undefined && one.deadlineMs <= nowMs) one.expire()
+      if (one === undefined || one.deadlineMs > nowMs) continue
+      if (one.awaitsAnswer) setImmediate(expireIfUnanswered, one)
+      else one.expire()
     }
     if (this.running.length > 0) this.timer = setTimeout(this.sweep, sweepMs)
   }

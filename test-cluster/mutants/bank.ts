@@ -25,6 +25,7 @@ import { scheduleMutants } from './schedule-mutants.ts'
 import { schedulerMutants } from './scheduler-mutants.ts'
 import { sdkMutants } from './sdk-mutants.ts'
 import { shardMutants } from './shard-mutants.ts'
+import { stallMutants } from './stall-mutants.ts'
 import { stateFormatMutants } from './state-format-mutants.ts'
 import { storageMutants } from './storage-mutants.ts'
 import { taskApiMutants } from './task-api-mutants.ts'
@@ -52,6 +53,7 @@ export const mutants: readonly Mutant[] = [
   ...schedulerMutants,
   ...sdkMutants,
   ...shardMutants,
+  ...stallMutants,
   ...stateFormatMutants,
   ...storageMutants,
   ...taskApiMutants,

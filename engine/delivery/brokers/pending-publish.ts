@@ -84,6 +84,10 @@ export class PendingPublish implements RunningAttempt {
     this.deadlineMs = clock.monotonicMs() + Math.min(timeoutMs, brokerWaitMsMax)
   }
 
+  get awaitsAnswer(): boolean {
+    return this.stage === 'LEFT' && !this.isReported
+  }
+
   get isReported(): boolean {
     return this.report !== undefined
   }

@@ -128,6 +128,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     setHeader(this.headersSent, ['authorization', `Bearer ${token}`])
   }
 
+  get awaitsAnswer(): boolean {
+    return this.stage === 'SENT' || this.stage === 'ANSWERING'
+  }
+
   get isReported(): boolean {
     return this.stage === 'REPORTED'
   }

@@ -409,3 +409,16 @@ test('a report never comes within start', async (t) => {
   isWithin = false
   assert.equal(await reported, false)
 })
+
+test('an answer that came while the process stood still counts', async (t) => {
+  let stalledMs = 0
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + stalledMs }
+  const server = await rawServer(t, (socket) => {
+    socket.write(okAnswer)
+    // The clock passes the attempt's deadline, and the thread blocks until its timers are due.
+    stalledMs = 120_000
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
+  })
+  const { outcome } = await report(testExecutor(t, { clock }), attemptOn(server.url))
+  assert.equal(outcome, 'SUCCEEDED')
+})
