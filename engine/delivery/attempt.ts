@@ -119,6 +119,8 @@ export interface AttemptReport {
   readonly isInterrupted?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
+  /** A worker vouches that the work is done, so its success counts after the lease too. */
+  readonly acceptsLate?: boolean
 }
 
 export interface RunningAttempt {

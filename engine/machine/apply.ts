@@ -49,12 +49,15 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   if (state.revoked.length > 0) state.revoked = []
   state.expiriesLeft = state.bounds.expiriesPerEntryMax
   state.leasesLostLeft = state.bounds.leasesLostPerEntryMax
+  state.successes.reset(batch.commands)
   mix(state.digest, entry.index)
   const outcomes = batch.commands.map((command) => {
     const outcome = applyCommand(state, command)
     settleEnded(state)
     return outcome
   })
+  // An idle shard must not keep its last entry in memory.
+  state.successes.reset([])
   state.timers.sweep((row) => isKnownStale(state, row))
   return outcomes
 }

@@ -5,26 +5,42 @@
 
 import { assert } from '#base/assert'
 import { cutText, outputAfter, withOlderLog } from './attempt-output.ts'
-import { editBarrier, settleWait } from './barriers.ts'
+import { cancelIfBelowCancelled, editBarrier, settleWait } from './barriers.ts'
 import { notifyFailure } from './callbacks.ts'
 import type {
   AttemptResult,
   CompleteAttempts,
   Outcome,
+  SparedLeases,
   TouchedLease,
   TouchLeases,
 } from './command.ts'
+import { isCompletedBy, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
-import { addExtra, changeTask, dropLease, markEnded, nowMs, ok, type State } from './state.ts'
+import {
+  addExtra,
+  changeTask,
+  dropLease,
+  extendLease,
+  markEnded,
+  nowMs,
+  ok,
+  recordLateSuccess,
+  type State,
+} from './state.ts'
 import type { AttemptOutcome } from './states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from './tasks.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
-  return applyReports(state, command.sessionId, command.results, complete)
+  const outcome = applyReports(state, command.sessionId, command.results, complete)
+  for (const position of outcome.stale) {
+    completeLate(state, command.results[position] as AttemptResult)
+  }
+  return outcome
 }
 
 export function touchLeases(state: State, command: TouchLeases): Outcome {
@@ -37,7 +53,7 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
   sessionId: number,
   reports: readonly Report[],
   apply: (state: State, task: LeasedRecord, report: Report) => void,
-): Outcome {
+): Outcome & { readonly stale: readonly number[] } {
   const granted: number[] = []
   const stale: number[] = []
   for (const [position, report] of reports.entries()) {
@@ -62,6 +78,11 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
 
 function touch(state: State, task: LeasedRecord, touched: TouchedLease): void {
   const { lease } = task
+  if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
+    const deadlineMs = lease.deadlineMs + limits.overrunMsMax
+    extendLease(state, task, { ...lease, overrun: 'BEGUN', deadlineMs })
+    return
+  }
   const { started, progress } = touched
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress
@@ -100,8 +121,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
   if (lease.progress || lease.output) Object.assign(attempt, keptOf(state, lease))
   switch (outcome) {
     case 'SUCCEEDED':
-      if (task.extra?.family?.started !== undefined) join(state, task, attempt)
-      else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
+      succeed(state, task, attempt)
       return
     case 'FAILED_PERMANENT':
       endAttempt(state, task, attempt, { to: 'FAILED', reason: 'PERMANENT_ERROR' })
@@ -128,6 +148,36 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew })
     }
   }
+}
+
+/** Applies a result whose lease has ended. Only a success still has an effect (LEASE-9). */
+function completeLate(state: State, result: AttemptResult): void {
+  if (result.key === undefined || result.outcome !== 'SUCCEEDED') return
+  const task = state.tasks.read(result.key)
+  // A new task under the same key has no attempt with this token (LEASE-2).
+  const attempt = task?.attempts.find(({ token }) => token === result.token)
+  if (task === undefined || attempt === undefined || !maySucceedLate(attempt)) return
+  if (!isCompletedBy(task, attempt) || cancelIfBelowCancelled(state, task)) {
+    recordLateSuccess(state, task, attempt)
+    return
+  }
+  const { details: before, ...kept } = attempt
+  const details = detailsOf(before ?? { grantedAtMs: attempt.startedAtMs }, result)
+  succeed(state, task, {
+    ...kept,
+    ...(details && { details }),
+    outcome: 'SUCCEEDED',
+    endedAtMs: result.endedAtMs,
+    status: result.status,
+    error: '',
+    response: cutBytes(result.response, limits.responseBytesMax),
+    lateSuccessAtMs: state.atMs,
+  })
+}
+
+function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  if (task.extra?.family?.started !== undefined) join(state, task, attempt)
+  else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
 }
 
 /** The attempt has succeeded, and the task lasts until the children that it started are over. */
@@ -175,7 +225,10 @@ function jitterOf({ number }: TaskRecord): number {
   return ((number % 65_536) * 40_503) % 65_536
 }
 
-function detailsOf(lease: Lease, result: AttemptResult): AttemptRecord['details'] {
+function detailsOf(
+  lease: Pick<Lease, 'grantedAtMs'>,
+  result: AttemptResult,
+): AttemptRecord['details'] {
   const { details, retryAfterMs } = result
   if (details === undefined) return undefined
   return { ...details, grantedAtMs: lease.grantedAtMs, retryAfterMs, nextAttemptAtMs: 0 }
@@ -237,11 +290,23 @@ function decide(
   return decideRetry(task, state.clockMs + waitMs)
 }
 
+/** A lease has reached its deadline. It goes on if its executor has had no chance to report. */
+export function expireLease(state: State, key: string, spared?: SparedLeases): void {
+  const task = leasedTask(state, key)
+  if (spared !== undefined && task.lease.token <= spared.token && spared.untilMs > state.clockMs) {
+    extendLease(state, task, { ...task.lease, deadlineMs: spared.untilMs })
+  } else loseLease(state, key)
+}
+
 /** The executor is gone, or silent beyond the deadline: the attempt's result is unknown. */
 export function loseLease(state: State, key: string): void {
   const task = leasedTask(state, key)
   const { lease } = task
+  const success = follows(state, 'successesPrecedeExpiry')
+    ? state.successes.find(task.number, lease)
+    : undefined
   if (hasEnded(task)) dropLease(state, task)
+  else if (success !== undefined) complete(state, task, success)
   else if (lease.sessionId === noSession) complete(state, task, notReported(state, task, lease))
   else {
     const decision = afterUnknown(task, state.clockMs + waitAfterLossMs(state, task))
@@ -359,6 +424,9 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
   if (last === undefined) task.attempts = [attempt]
+  // A late success takes the place of the record that gave its attempt up.
+  else if (attempt.lateSuccessAtMs !== undefined)
+    task.attempts = [...attempts.slice(0, -1), attempt]
   else {
     const all = [...attempts.slice(0, -1), asOlder(last), attempt]
     task.attempts = all.slice(-limits.attemptsKeptMax)

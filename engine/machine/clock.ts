@@ -8,9 +8,9 @@
 // have stale ones. So each timer is checked against its record, and only valid ones use the budget.
 
 import { keeperOf } from './ancestors.ts'
-import { loseLease } from './attempts.ts'
+import { expireLease } from './attempts.ts'
 import { timeOutWait } from './barriers.ts'
-import type { AdvanceClock, Outcome } from './command.ts'
+import type { AdvanceClock, Outcome, SparedLeases } from './command.ts'
 import { mix } from './digest.ts'
 import { settleEndedMembers } from './ended.ts'
 import { removeReservation } from './idempotency.ts'
@@ -30,17 +30,17 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   mix(state.digest, state.clockMs)
   expireSessions(state)
   settleEndedMembers(state)
-  runMaintenance(state, command.removalsMax ?? Infinity)
+  runMaintenance(state, command.removalsMax ?? Infinity, command.sparedLeases)
   return ok(0)
 }
 
-function runMaintenance(state: State, removalsMax: number): void {
+function runMaintenance(state: State, removalsMax: number, spared?: SparedLeases): void {
   let removalCount = 0
   // One by one: acting on a timer may set another that is already due and must be taken in order.
   while (state.expiriesLeft > 0) {
     const row = state.timers.popExpired(state.clockMs, removalCount < removalsMax)
     if (row === undefined) return
-    if (!actOn(state, row)) continue
+    if (!actOn(state, row, spared)) continue
     state.expiriesLeft -= 1
     settleEndedMembers(state)
     if (row.kind === 'RETENTION') removalCount += 1
@@ -48,10 +48,10 @@ function runMaintenance(state: State, removalsMax: number): void {
 }
 
 /** Returns whether the timer was still valid. */
-function actOn(state: State, row: DueRow): boolean {
+function actOn(state: State, row: DueRow, spared?: SparedLeases): boolean {
   if (row.kind === 'LEASE') {
     if (isStaleLease(state, row)) return false
-    loseLease(state, row.key)
+    expireLease(state, row.key, spared)
     return true
   }
   if (row.kind === 'RESERVATION') {

@@ -43,12 +43,20 @@ export interface AdvanceClock {
   readonly type: 'AdvanceClock'
   readonly clockMs: number
   /**
-   * Set on the first one of a leader's term: sessions keep their remaining time, since they could
-   * not be renewed without a leader. Their executors still stop trusting them earlier (LEADER-3).
+   * Set after an election, a stall or a jump of the clock. Sessions keep their remaining time,
+   * since nobody could renew them. Their executors still stop trusting them earlier (LEADER-3).
    */
   readonly sparesSessions: boolean
   /** Tasks past their retention that it removes at most. Other timers do not wait for the rest. */
   readonly removalsMax?: number
+  /** Set for a while after an election or a stall, while results catch up (LEADER-11). */
+  readonly sparedLeases?: SparedLeases | undefined
+}
+
+/** Leases with tokens up to `token` do not reach their deadline before the shard time `untilMs`. */
+export interface SparedLeases {
+  readonly token: number
+  readonly untilMs: number
 }
 
 export interface CreateTask {
@@ -184,6 +192,8 @@ export interface GrantLeases {
   readonly keys: readonly string[]
   /** The name of the session's worker. Absent: the session belongs to a node. */
   readonly worker?: string | undefined
+  /** The worker reports when a handler has ended, even after its timeout (LEASE-10). */
+  readonly mayOverrun?: boolean | undefined
 }
 
 export interface TouchedLease {
@@ -196,6 +206,8 @@ export interface TouchedLease {
   readonly progress?: string | undefined
   /** Its log is appended. Its counts go with `progress`: without that they stay unchanged. */
   readonly output?: AttemptOutput | undefined
+  /** The leader sets this at the attempt's timeout, to begin the lease's overrun (LEASE-10). */
+  readonly hasTimedOut?: boolean | undefined
 }
 
 /** Progress reports of running attempts. Those under a stale lease are ignored (LEASE-4). */
@@ -248,6 +260,11 @@ export interface AttemptResult {
   readonly agesAnew?: boolean | undefined
   /** TIMED_OUT, BROKEN_OFF, with `backoffMs`: its executor stopped. It does not count. */
   readonly isInterrupted?: boolean | undefined
+  /**
+   * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a
+   * leased task can be found by its number. Other results leave the key out to keep entries small.
+   */
+  readonly key?: string | undefined
 }
 
 /** Results of attempts. Those under a stale lease are refused (LEASE-4). */

@@ -60,6 +60,7 @@ function tryGrant(
     t.nextAttemptAtMs = 0
     const lease = { sessionId: id, nodeId, token, attempt, grantedAtMs: state.atMs, deadlineMs }
     t.lease = worker === undefined ? lease : { ...lease, worker }
+    if (command.mayOverrun === true) t.lease = { ...t.lease, overrun: 'ALLOWED' }
   })
   return true
 }

@@ -5,12 +5,16 @@
 //       can reuse and which needs no counter.
 //   LEASE-3. A lease ends by a command only: complete, cancel, close, or an AdvanceClock that
 //       passed it.
-//   LEASE-4. A result counts only under the lease in force: same task, session and token.
+//   LEASE-4. A result counts only under the lease in force: same task, session and token. The
+//       one exception is a success that no later attempt has overtaken (LEASE-9).
 //   LEASE-5. The index can be rebuilt from the records at any moment.
 //   LEASE-6. A lease that its receiver took over has no session: it outlives the executor that sent
 //       the attempt, and ends by a report under its token, or at its deadline.
 //   LEASE-7. A worker's lease outlasts the cancellation of its task, until the worker reports or
 //       the lease is lost: a handler that is still stopping counts for limits and ordering keys.
+//   LEASE-10. A handler does not run beside itself. If its worker reports timeouts, the lease
+//       outlasts the attempt's timeout until the worker reports or falls silent, but by no more
+//       than `limits.overrunMsMax`. This time is called the overrun.
 
 import { assert } from '#base/assert'
 import { compareNumbers } from '#base/order'
@@ -24,7 +28,10 @@ import { orderOf } from './tasks.ts'
 /** Stands for the session of a lease that its receiver took over (LEASE-6). */
 export const noSession = 0
 
-/** When the attempt times out. The lease lasts longer, so that a result can still be recorded. */
+/**
+ * When the attempt times out, or when its overrun ends once that has begun. The lease lasts longer,
+ * so that a result can still be recorded.
+ */
 export function timeoutAtMs(lease: Pick<Lease, 'sessionId' | 'deadlineMs'>): number {
   return lease.deadlineMs - (lease.sessionId === noSession ? 0 : limits.leaseGraceMs)
 }

@@ -32,6 +32,8 @@ const rulesSince = {
   attemptsKeepProgress: 10,
   /** RESTORED-2 holds for a handler whose time was changed after the restore. */
   doubtsOutlastMoves: 10,
+  /** LEASE-8. */
+  successesPrecedeExpiry: 11,
 } as const
 
 /** The highest level whose rules this build knows. */

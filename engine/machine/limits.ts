@@ -30,6 +30,8 @@ export const limits = {
   leasesLostPerEntryMax: 1_000,
   /** Time beyond `attemptTimeoutMs` before a lease ends while its session lives. */
   leaseGraceMs: 10_000,
+  /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */
+  overrunMsMax: 5 * 60 * 1_000,
   /** Longest backoff, whatever the policy says: keeps its arithmetic exact. */
   backoffMaxMs: 30 * 24 * 60 * 60 * 1_000,
   /** Longest of a policy's listed waits, for the same reason. */

@@ -133,6 +133,11 @@ export interface AttemptRecord {
   /** The last progress text of its lease. */
   readonly progress?: string | undefined
   readonly output?: AttemptOutput | undefined
+  /**
+   * When its success became known, if that was after the attempt had been given up (LEASE-9). The
+   * outcome is SUCCEEDED only if the success could still complete the task.
+   */
+  readonly lateSuccessAtMs?: number | undefined
 }
 
 /** What a handler has told of its work beside the progress text (attempt-output.ts). */
@@ -192,7 +197,11 @@ export interface Lease {
   readonly output?: AttemptOutput | undefined
   /** When the session ends unless it is renewed. Only in responses; never stored. */
   readonly expiresAtMs?: number | undefined
+  /** Whether the lease may outlast the attempt's timeout, or does so already (LEASE-10). */
+  readonly overrun?: (typeof overrunStages)[number] | undefined
 }
+
+export const overrunStages = ['ALLOWED', 'BEGUN'] as const
 
 export const endReasons = [
   'NONE',

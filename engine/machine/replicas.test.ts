@@ -146,9 +146,7 @@ function checkFate(
     })
     assert.ok(asked, 'TASK-1: only a client starts a task anew')
   } else if (hasEnded(before)) {
-    // LEASE-7: nothing else changes when the lease of a cancelled task ends.
-    const isDropped = before.lease !== undefined && task.lease === undefined
-    const same = isDropped ? { ...before, lease: undefined } : before
+    const same = applyAllowedChanges(before, task)
     assert.deepEqual(task, same, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)
@@ -158,6 +156,19 @@ function checkFate(
   if (task.attempts.length === limits.attemptsKeptMax) return
   const underWay = task.lease === undefined || hasEnded(task) ? 0 : 1
   assert.equal(task.attemptCount, task.attempts.length + underWay, 'what counts is on record')
+}
+
+/** An ended task's lease may end or be spared (LEASE-7), and a late success is noted (LEASE-9). */
+function applyAllowedChanges(before: TaskRecord, task: TaskRecord): TaskRecord {
+  const lease = before.lease && task.lease && { ...before.lease, deadlineMs: task.lease.deadlineMs }
+  const attempts = before.attempts.map((attempt, at) => {
+    const lateSuccessAtMs = task.attempts[at]?.lateSuccessAtMs
+    const isNew = lateSuccessAtMs !== undefined && attempt.lateSuccessAtMs === undefined
+    return isNew ? { ...attempt, lateSuccessAtMs } : attempt
+  })
+  const notes = attempts.filter((attempt, at) => attempt !== before.attempts[at])
+  const version = before.version + (before.state === 'FAILED' ? notes.length : 0)
+  return { ...before, lease, attempts, version }
 }
 
 function isOk(entry: Entry, position: number): boolean {

@@ -7,6 +7,7 @@ import { logBytes } from './attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './counts.ts'
 import { type Digest, mix } from './digest.ts'
+import { EntrySuccesses } from './entry-successes.ts'
 import {
   emitChanged,
   emitCreated,
@@ -25,6 +26,8 @@ import { Overlay } from './overlay.ts'
 import { enqueueTask } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 import type {
+  AttemptRecord,
+  Lease,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
@@ -79,6 +82,7 @@ export interface State extends QueueState {
   atMs: number
   expiriesLeft: number
   leasesLostLeft: number
+  readonly successes: EntrySuccesses
   /** Tasks that the command being applied has ended (TASK-3). */
   readonly ended: TaskRecord[]
   /** Leases that the entry has taken from their executors. */
@@ -151,6 +155,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
+    successes: new EntrySuccesses(),
     ended: [],
     revoked: [],
     watched: new Set(),
@@ -250,6 +255,28 @@ export function dropLease(state: State, task: TaskRecord): void {
   digestTask(state, task)
   touch(state, task.key)
   wakeNext(state, tasks.orderOf(task))
+}
+
+/** Moves a lease's deadline. The task itself is unchanged, so it keeps its etag. */
+export function extendLease(state: State, task: TaskRecord, lease: Lease): void {
+  state.tasks.beforeChange(task)
+  state.leases.remove(task.number)
+  task.lease = lease
+  state.leases.add(task)
+  setTimer(state, state.tasks.afterChange(task))
+  digestTask(state, task)
+}
+
+/** Notes a late success on its attempt (LEASE-9). The task may have ended, so there is no event. */
+export function recordLateSuccess(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  state.tasks.beforeChange(task)
+  const noted = { ...attempt, lateSuccessAtMs: state.atMs }
+  task.attempts = task.attempts.map((one) => (one.token === attempt.token ? noted : one))
+  // A redrive that was decided without this knowledge must not match the dead letter's etag.
+  if (task.state === 'FAILED') task.version += 1
+  state.tasks.afterChange(task)
+  digestTask(state, task)
+  touch(state, task.key)
 }
 
 /** A change of a task's links or tallies. A million of them are no events, and keep its etag. */

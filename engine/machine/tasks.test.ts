@@ -19,19 +19,19 @@ const leased: readonly TaskState[] = ['CLAIMED', 'RUNNING']
 const ended: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 const states = Object.keys(taskStates) as TaskState[]
 
-test('only FAILED leaves its end (TASK-1); leases lead to results, only the untried expire', () => {
+test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
   assert.equal(states.length, waiting.length + leased.length + ended.length)
   for (const from of states) {
     for (const to of states) {
       const isStep = isLegal(from, to)
       if (ended.includes(from)) assert.equal(isStep, from === 'FAILED' && to === 'PENDING')
       // A task that started children is PENDING between its success and its end.
-      if (to === 'COMPLETED') assert.equal(isStep, leased.includes(from) || from === 'PENDING')
+      // A late success takes the same steps from RETRYING (LEASE-9).
+      if (to === 'COMPLETED') assert.equal(isStep, !ended.includes(from))
       if (to === 'FAILED') assert.equal(isStep, !ended.includes(from))
       if (to === 'EXPIRED') assert.equal(isStep, from === 'PENDING')
       if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
-      const isUntried = from === 'PENDING' || leased.includes(from)
-      if (to === 'PENDING') assert.equal(isStep, isUntried || from === 'FAILED')
+      if (to === 'PENDING') assert.equal(isStep, !ended.includes(from) || from === 'FAILED')
       if (!leased.includes(to)) continue
       // What was claimed is started.
       const starts = from === 'CLAIMED' && to === 'RUNNING'

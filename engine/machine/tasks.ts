@@ -25,7 +25,8 @@ export const workLane = 10
 const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
   // It completes from here when the children that it started are over.
   PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'],
-  RETRYING: ['RETRYING', 'CLAIMED', 'RUNNING', 'FAILED', 'CANCELLED'],
+  // A late success completes it, or lets it wait for the children that it started (LEASE-9).
+  RETRYING: ['PENDING', 'RETRYING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   COMPLETED: [],

@@ -28,6 +28,7 @@ import { Proposer } from '#engine/scheduler/proposer'
 import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/stats/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
+import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
@@ -236,6 +237,7 @@ export class ShardSet {
       archive: options.archiver.ofGroup(group),
       agingMsOf: this.agingMsOf,
       clusterLevel: options.level,
+      stepGapMsMax: chooseStepGapMsMax(clock),
       schedules: this.schedules,
       allowsOwedRuns: () => options.allows('owedRuns'),
       warn: options.warn,

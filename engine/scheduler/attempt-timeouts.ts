@@ -10,7 +10,7 @@ import type { LeaderContext } from './work-plan.ts'
 const scanIntervalMs = 100
 /** Attempts that one entry ends. */
 const timeoutsPerEntryMax = 256
-/** Results that found no leader get this long to reach the new one. */
+/** Results that were held up by a failover or a stall get this long to reach the leader. */
 export const afterFailoverMs = 3_000
 
 /** The report of a timeout. It keeps what the worker has `said` about the handler's end. */
@@ -32,14 +32,15 @@ export class AttemptTimeouts {
   private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
   /** Shard time of the next scan. */
   private scanAtMs = 0
-  /** The leases granted before this term, and their earliest timeout. */
+  /** The leases granted before this term or the last stall, and their earliest timeout. */
   private inherited: { readonly token: number; readonly notBeforeMs: number } | undefined
 
   constructor(options: AttemptTimeouts['options']) {
     this.options = options
   }
 
-  lead(): void {
+  /** Gives the attempts in flight `afterFailoverMs` from now to report. */
+  postpone(): void {
     this.scanAtMs = 0
     this.inherited = undefined
   }

@@ -28,16 +28,18 @@ export interface Advance {
   readonly ttlMs: number
   /** How much of its TTL a session may lose. */
   readonly lossMaxMs: number
+  /** The advance covers a stall, in which no session could be renewed (LEADER-11). */
+  readonly coversStall?: boolean
 }
 
 /** Whether a clock advance must spare the sessions, and the tracker after it. */
 export function afterAdvance(
   jumps: ClockJumpTracker | undefined,
-  { from, to, ttlMs, lossMaxMs }: Advance,
+  { from, to, ttlMs, lossMaxMs, coversStall = false }: Advance,
 ): { readonly spares: boolean; readonly jumps: ClockJumpTracker } {
   if (jumps === undefined) return { spares: true, jumps: beginAt(to) }
   const lostMs = leadOf(jumps, to) - Math.min(jumps.leastMs, jumps.leastBeforeMs)
-  const spares = lostMs > lossMaxMs
+  const spares = lostMs > lossMaxMs || coversStall
   const sparedMs = jumps.sparedMs + (spares ? to.clockMs - from : 0)
   return { spares, jumps: withReading({ ...jumps, sparedMs }, to, ttlMs) }
 }

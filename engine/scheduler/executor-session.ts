@@ -33,14 +33,19 @@ interface Running {
   /** The fencing token; all tasks of one grant share it. */
   readonly token: number
   readonly run: RunningAttempt
-  /** Its lease is gone: nobody waits for its result. */
+  /** Its lease is gone: only a success is still worth a report. */
   isRevoked: boolean
+}
+
+interface PendingResult extends AttemptResult {
+  /** It is sent, as `key`, only with a success whose lease may have ended (LEASE-9). */
+  readonly taskKey: string | undefined
 }
 
 export interface SessionReport {
   readonly commands: readonly CommandFields[]
   readonly bytes: number
-  readonly results: readonly AttemptResult[]
+  readonly results: readonly PendingResult[]
   readonly renews: boolean
   readonly atMonotonicMs: number
 }
@@ -72,9 +77,9 @@ export class ExecutorSession {
   private readonly options: ExecutorSessionOptions
   /** By task number. */
   private readonly running = new SlotMap<number, Running>()
-  private results: AttemptResult[] = []
+  private results: PendingResult[] = []
   /** The results of each report that is in flight. */
-  private readonly reporting = new Set<readonly AttemptResult[]>()
+  private readonly reporting = new Set<readonly PendingResult[]>()
   private readonly trust = new SessionDeadline()
   private renewedAtMs = Number.NEGATIVE_INFINITY
   /**
@@ -176,7 +181,7 @@ export class ExecutorSession {
   }
 
   private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
-    const { number } = task
+    const { number, key } = task
     this.running.get(number)?.run.cut('it was granted again')
     const ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
     const connectionsMax = ticket?.ownLimit
@@ -186,12 +191,12 @@ export class ExecutorSession {
       ticket?.end(judged)
       // The lease may have been lost meanwhile, and the task granted again: that is another run.
       if (this.running.get(number) === running) this.running.delete(number)
-      if (running.isRevoked) {
+      if (running.isRevoked && judged.outcome !== 'SUCCEEDED') {
         this.options.onResult()
         return
       }
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
-      this.finish(number, token, snoozeIfUnsent(task, judged))
+      this.finish(number, token, snoozeIfUnsent(task, judged), key)
     })
     // The report never comes within `start`.
     const running: Running = { token, run, isRevoked: false }
@@ -224,8 +229,8 @@ export class ExecutorSession {
     this.finish(task, token, notStarted(this.options.clock, 'the grant was confirmed too late'))
   }
 
-  private finish(task: number, token: number, report: AttemptReport): void {
-    this.results.push({ task, token, jitter: this.options.random(), ...report })
+  private finish(task: number, token: number, report: AttemptReport, taskKey?: string): void {
+    this.results.push({ task, token, taskKey, jitter: this.options.random(), ...report })
     this.options.onResult()
   }
 
@@ -237,7 +242,9 @@ export class ExecutorSession {
     const { sessionId, clock } = this.options
     const nowMs = clock.monotonicMs()
     const commands: CommandFields[] = []
-    const { results, bytes } = this.takeResults()
+    const { results: taken, bytes } = this.takeResults()
+    // If the session has expired, the entry that refuses a success could also grant its task again.
+    const results = taken.length === 0 || this.trust.isHeld(nowMs) ? taken : taken.map(allowLate)
     if (results.length > 0) {
       commands.push(commandToFields({ type: 'CompleteAttempts', sessionId, results }))
     }
@@ -248,7 +255,7 @@ export class ExecutorSession {
     return { commands, bytes: bytes + 32, results, renews, atMonotonicMs: nowMs }
   }
 
-  private takeResults(): { readonly results: readonly AttemptResult[]; readonly bytes: number } {
+  private takeResults(): { readonly results: readonly PendingResult[]; readonly bytes: number } {
     let bytes = 0
     let count = 0
     for (const { error, response } of this.results) {
@@ -265,10 +272,25 @@ export class ExecutorSession {
     if (outcomes !== undefined) {
       // A session that was found expired is not renewed: trust must not outlive it.
       if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)
+      this.resendRefusedSuccesses(report, outcomes[0])
       return
     }
     this.results = [...report.results, ...this.results]
   }
+
+  /** A success whose lease turns out to have ended is sent once more, as a late one. */
+  private resendRefusedSuccesses({ results }: SessionReport, outcome: Outcome | undefined): void {
+    if (outcome?.ok !== true) return
+    for (const position of outcome.stale ?? []) {
+      const result = results[position]
+      if (result?.outcome !== 'SUCCEEDED' || result.key !== undefined) continue
+      this.results.push(allowLate(result))
+    }
+  }
+}
+
+function allowLate(result: PendingResult): PendingResult {
+  return result.outcome === 'SUCCEEDED' ? { ...result, key: result.taskKey } : result
 }
 
 interface PreparedAttempt {

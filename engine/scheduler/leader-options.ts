@@ -56,6 +56,8 @@ export interface LeaderSchedulerOptions {
   readonly agingMsOf: (namespace: string, queue: string) => number
   /** The feature level in force. If it is absent, the shard's level is never raised. */
   readonly clusterLevel?: () => number
+  /** A longer gap between two steps is a stall (LEADER-11). If it is absent, no gap is one. */
+  readonly stepGapMsMax?: number | undefined
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

@@ -27,6 +27,7 @@ import {
 } from './limits/start-conditions.ts'
 import { removalsMaxAt } from './removal-pace.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
+import { StallWatch } from './stall-watch.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
 import { joined, planOf, type WorkPlan } from './work-plan.ts'
@@ -69,6 +70,7 @@ export class LeaderScheduler {
   /** Undefined: the sessions were not spared in this term yet (LEADER-5). */
   private jumps: ClockJumpTracker | undefined
 
+  private readonly stalls: StallWatch
   private readonly lanes: LaneFiller
   private readonly schedules: ScheduleDriver
   private readonly conditions: StartConditions
@@ -81,6 +83,7 @@ export class LeaderScheduler {
     this.options = options
     const { clock, warn, schedules: cache, wakeAt, allowsOwedRuns = () => true } = options
     const machine = (): Machine => options.replica.machine
+    this.stalls = new StallWatch(options.stepGapMsMax ?? Number.POSITIVE_INFINITY)
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns })
     const { holds, limits, hosts, keys, archive } = options
@@ -110,6 +113,7 @@ export class LeaderScheduler {
     this.reconcile = true
     this.heldDueMs = 0
     this.inheritedTtlMs = 0
+    this.stalls.lead()
     const { limits, replica, work, stealing } = this.options
     limits.reset()
     replica.machine.weighBy((queue, key) => limits.weightOf(queue, key))
@@ -154,6 +158,7 @@ export class LeaderScheduler {
     const startedMs = this.options.clock.monotonicMs()
     const oldSessions = this.reconcile ? this.planOldSessions() : undefined
     const nowMs = this.options.clocks.approvedMs(this.options.handle.voters.map(nodeOf))
+    if (nowMs !== undefined) this.watchForStall(nowMs)
     this.isWaitingItsTurn = false
     // Grants need an approved time: a session opened against the clock from before an outage would
     // expire as soon as the clock advances.
@@ -174,11 +179,20 @@ export class LeaderScheduler {
       this.inFlight = undefined
       // The entry may have been applied anyway, leaving this node leases without attempts.
       if (error !== undefined) this.reconcile = true
+      if (error !== undefined) this.stalls.noteFailure()
       plan.settle(error, outcomes)
       for (const queues of this.resources) queues.settled(this.options.replica.machine)
       // An applied entry triggers the next step itself. An immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
+  }
+
+  /** Reads the monotonic clock after `nowMs`, since the process may stall within a step too. */
+  private watchForStall(nowMs: number): void {
+    const { clock, replica, work } = this.options
+    const { clockMs, appliedIndex } = replica.machine
+    const hasStalled = this.stalls.step(clock.monotonicMs(), Math.max(nowMs, clockMs), appliedIndex)
+    if (hasStalled) work?.postponeTimeouts()
   }
 
   private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
@@ -288,6 +302,7 @@ export class LeaderScheduler {
     const paced = {
       type: 'AdvanceClock',
       ...(removalsMax !== undefined && { removalsMax }),
+      sparedLeases: this.stalls.sparedLeases,
     } as const
     const dueMs = this.nextDueMs(removalsMax !== 0)
     const earliestMs = this.advancedAtMs + advanceIntervalMs
@@ -304,9 +319,10 @@ export class LeaderScheduler {
           to: { clockMs: nowMs, atMs: startedMs },
           ttlMs: this.ttlMs,
           lossMaxMs: clockLagMaxMs,
+          coversStall: this.stalls.isRefundDue,
         })
         const advance = { ...paced, clockMs: nowMs, sparesSessions: spares }
-        return joined([planOf([advance], this.tracking(jumps)), others])
+        return joined([planOf([advance], this.tracking(jumps, spares)), others])
       }
     } else if (hasOthers && this.jumps !== undefined) {
       // A session renewed now counts from a clock that has not moved.
@@ -325,9 +341,10 @@ export class LeaderScheduler {
   }
 
   /** Only after success: if the outcome is unknown, sparing the sessions again is harmless. */
-  private tracking(jumps: ClockJumpTracker): WorkPlan['settle'] {
+  private tracking(jumps: ClockJumpTracker, spares = false): WorkPlan['settle'] {
     return (error) => {
       if (error === undefined) this.jumps = jumps
+      if (error === undefined && spares) this.stalls.isRefundDue = false
     }
   }
 

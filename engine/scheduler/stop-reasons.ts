@@ -13,6 +13,7 @@ export function stopOf(task: TaskRecord | undefined, token: number): Stop | unde
     const kind = task?.attempts.find((attempt) => attempt.token === token)?.details?.kind
     return { reason: kind === 'TIMEOUT' ? 'TIMED_OUT' : 'LEASE_LOST', isHeld }
   }
+  if (task.lease?.overrun === 'BEGUN') return { reason: 'TIMED_OUT', isHeld }
   // A schedule's run makes room for the next one. A debounced task runs to its end: otherwise
   // edits that arrive faster than it runs would keep it from ever completing.
   const makesRoom = task.extra?.isReplaced === true && task.origin !== undefined

@@ -68,6 +68,8 @@ export interface WorkOrder {
   readonly worker: string
   readonly interests: readonly Interest[]
   readonly count: number
+  /** The worker reports when a handler has ended, even after its timeout (LEASE-10). */
+  readonly mayOverrun?: boolean | undefined
 }
 
 export interface LeaseWorkRequest {
@@ -89,6 +91,8 @@ export interface TouchedTask extends HeldTask {
   readonly started: boolean
   readonly progress?: string | undefined
   readonly output?: AttemptOutput | undefined
+  /** Only the leader itself sets this. */
+  readonly hasTimedOut?: boolean
 }
 
 export interface ReportedTask extends HeldTask {

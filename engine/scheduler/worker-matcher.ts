@@ -25,6 +25,7 @@ import { stopOf } from './stop-reasons.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
+  type HeldTask,
   isWorkerSession,
   type LeaseWorkAnswer,
   type LeaseWorkRequest,
@@ -118,7 +119,12 @@ export class WorkerMatcher {
     this.arrivals = 0
     this.arrivedAt.clear()
     this.longestTtlMs = 0
-    this.timeouts.lead()
+    this.postponeTimeouts()
+  }
+
+  /** Workers could not report for a while, so their attempts may have ended in time (LEADER-11). */
+  postponeTimeouts(): void {
+    this.timeouts.postpone()
   }
 
   follow(): void {
@@ -264,12 +270,12 @@ export class WorkerMatcher {
       const { tasks, ...found } = this.takeFor(order, matching)
       isCut ||= found.isCut
       if (tasks.length === 0) continue
-      const { sessionId, nodeId, ttlMs, worker } = order
+      const { sessionId, nodeId, ttlMs, worker, mayOverrun } = order
       this.noteTtl(sessionId, ttlMs)
       commands.push({ type: 'OpenSession', sessionId, nodeId, ttlMs })
       granted.push({ at: commands.length, tasks })
       const keys = tasks.map(({ key }) => key)
-      commands.push({ type: 'GrantLeases', sessionId, start: false, keys, worker })
+      commands.push({ type: 'GrantLeases', sessionId, start: false, keys, worker, mayOverrun })
     }
     return {
       commands: commands.map(commandToFields),
@@ -337,10 +343,17 @@ export class WorkerMatcher {
     const over = this.timeouts.take(asOfMs)
     if (over.length === 0) return undefined
     const report = timedOut(this.options.clock.wallMs())
+    const mayOverrun = ({ key }: HeldTask): boolean => {
+      const task = this.options.machine().readTask(key)
+      // A cancelled task has no next attempt that would have to wait.
+      return task?.lease?.overrun === 'ALLOWED' && task.state !== 'CANCELLED'
+    }
     const request = {
       sessions: [],
-      touches: [],
-      results: over.map((held) => ({ ...held, report })),
+      touches: over
+        .filter(mayOverrun)
+        .map((held) => ({ ...held, started: false, hasTimedOut: true })),
+      results: over.filter((held) => !mayOverrun(held)).map((held) => ({ ...held, report })),
     }
     const call = { request, resolve: () => this.finishPolls(), reject: () => {} }
     return this.planTouch(call, asOfMs)

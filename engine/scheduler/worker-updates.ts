@@ -10,6 +10,7 @@ import {
   backoffMs,
   type Command,
   countedAttempts,
+  type Lease,
   limits,
   logBytes,
   type Machine,
@@ -23,6 +24,7 @@ import { defaultRules, rulesOf } from './retry-policy.ts'
 import {
   type HeldTask,
   isWorkerSession,
+  type ReportedTask,
   type StandingLease,
   type TouchWorkAnswer,
   type TouchWorkRequest,
@@ -50,9 +52,9 @@ export function planTouch(
   const put = (sessionIds: readonly number[], of: (sessionId: number) => Command): number[] =>
     sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
   const touchedAt = touches.map((touched) => {
-    const { token, started, progress, output } = touched
+    const { token, started, progress, output, hasTimedOut } = touched
     const { task, sessionIds } = leaseOf(machine, touched)
-    const items = [{ task, token, started, progress, output }]
+    const items = [{ task, token, started, progress, output, hasTimedOut }]
     return put(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes
@@ -61,7 +63,10 @@ export function planTouch(
     const { key, report } = reported
     const { sessionIds, task } = leaseOf(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
-    const sent = record === undefined ? [] : [workerResult(record, report, of.random(), asOfMs)]
+    const isOver = record === undefined || record.state === 'CANCELLED'
+    const late = isOver ? prepareLateSuccess(machine, reported) : undefined
+    const result = late ?? (record && workerResult(record, report, of.random(), asOfMs))
+    const sent = result === undefined ? [] : [result]
     for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
     return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
   })
@@ -113,6 +118,25 @@ function leaseOf(
   return { task: record.number, sessionIds: mayBeHandedOver ? [sessionId, noSession] : [sessionId] }
 }
 
+/**
+ * The result for an attempt that the shard has given up, if it is a success (LEASE-9). A worker has
+ * to ask for this: before 0.7.0, workers also report a success for a handler that returned early
+ * because it was told to stop, and rely on its being refused.
+ */
+function prepareLateSuccess(
+  machine: Machine,
+  { key, token, report, byReceiver }: ReportedTask,
+): AttemptResult | undefined {
+  if (report.outcome !== 'SUCCEEDED' || !(byReceiver === true || report.acceptsLate === true))
+    return undefined
+  const task = machine.readTask(key)
+  const attempt = task?.attempts.find((one) => one.token === token)
+  if (task === undefined || attempt === undefined) return undefined
+  // A token is easy to guess, so a worker must not pass for the receiver of a webhook.
+  if (isWorkerSession(attempt.sessionId) === (byReceiver === true)) return undefined
+  return { ...report, task: task.number, token, jitter: 0, key }
+}
+
 function standing(machine: Machine, sessionId: number): StandingLease[] {
   return machine
     .leasesOf(sessionId)
@@ -128,10 +152,7 @@ function workerResult(
 ): AttemptResult {
   const { number, lease } = task
   const isWorkers = lease?.worker !== undefined
-  // A handler that stops at its own timer must not get another outcome by being first to say so.
-  // One that names a wait has ended by itself.
-  const isPlain = reported.outcome === 'FAILED_RETRYABLE' && reported.retryAfterMs === 0
-  const isLate = isWorkers && isPlain && asOfMs >= timeoutAtMs(lease)
+  const isLate = isWorkers && countsAsTimeout(lease, reported, asOfMs)
   const report = judged(task, isLate ? timedOut(reported.endedAtMs, reported) : reported)
   // A worker begins when it gets the task, and says so only later, if at all.
   const begunMs = isWorkers ? undefined : lease?.startedAtMs
@@ -142,6 +163,18 @@ function workerResult(
   const after = { attempt: countedAttempts(task), jitter, retryAfterMs: 0 }
   const policyMs = backoffMs(task.definition.retry, after)
   return { ...result, backoffMs: Math.max(policyMs, report.retryAfterMs) }
+}
+
+function countsAsTimeout(lease: Lease, report: AttemptReport, asOfMs: number): boolean {
+  const { outcome } = report
+  if (lease.overrun === 'BEGUN') {
+    // The handler was told to stop, and that can surface as any error, even a permanent one.
+    return outcome === 'SNOOZED' || report.details?.kind === 'WORKER'
+  }
+  // A handler that stops at its own timer must not get another outcome by being first to say so.
+  // One that names a wait has ended by itself.
+  const isPlain = outcome === 'FAILED_RETRYABLE' && report.retryAfterMs === 0
+  return isPlain && asOfMs >= timeoutAtMs(lease)
 }
 
 function judged(task: TaskRecord, report: AttemptReport): AttemptReport {

@@ -410,8 +410,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'batch-reported-as-one',
     rule: 'LEADER-7',
     file: 'engine/scheduler/worker-updates.ts',
-    find: 'const sent = record === undefined ? []',
-    replace: 'const sent = record === undefined || reported !== results[0] ? []',
+    find: 'const sent = result === undefined ? []',
+    replace: 'const sent = result === undefined || reported !== results[0] ? []',
     effect: 'of the results that a worker reports together only the first counts',
   },
   {

@@ -173,7 +173,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   cut(why: string): void {
-    this.fail('BROKEN_OFF', `cut off: ${why}`, 'CONNECT')
+    if (this.stage === 'ANSWERING') this.cutAnswer()
+    else this.fail('BROKEN_OFF', `cut off: ${why}`, 'CONNECT')
   }
 
   /** Reports a failure without a response, and aborts the request. */

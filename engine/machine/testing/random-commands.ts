@@ -36,6 +36,9 @@ function randomCommand(prng: Prng, leader: Machine): Command {
         clockMs: nextClock(prng, leader),
         sparesSessions: prng.range(0, 8) === 0,
         ...(leader.appliedIndex % 7 < 2 && { removalsMax: leader.appliedIndex % 7 }),
+        ...(leader.appliedIndex % 5 === 0 && {
+          sparedLeases: { token: leader.appliedIndex, untilMs: leader.clockMs + 20_000 },
+        }),
       }
     case 3:
     case 4:
@@ -175,6 +178,7 @@ function randomGrant(prng: Prng, leader: Machine): Command {
     start: prng.chance({ numerator: 1, denominator: 2 }),
     keys,
     worker: prng.pick([undefined, 'w']),
+    ...(leader.appliedIndex % 3 === 0 && { mayOverrun: true }),
   }
 }
 
@@ -187,6 +191,7 @@ function randomTouch(prng: Prng, leader: Machine): Command {
     started: prng.chance({ numerator: 1, denominator: 2 }),
     token: token - (prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0),
     progress: prng.pick([undefined, 'half', 'whole']),
+    ...(leader.appliedIndex % 2 === 0 && { hasTimedOut: true }),
     output: prng.pick([
       undefined,
       { done: 1, total: 2, log: [{ ...logLine, number: prng.range(0, 4) }] },
@@ -209,7 +214,14 @@ function randomResults(prng: Prng, leader: Machine): Command {
   if (other !== undefined && prng.chance({ numerator: 1, denominator: 4 })) {
     results.push(randomResult(prng, other.number, other.token))
   }
-  results.push(randomResult(prng, prng.range(1, 50), prng.range(1, 300)))
+  const stray = randomResult(prng, prng.range(1, 50), prng.range(1, 300))
+  results.push(stray)
+  // A success of an attempt that has ended (LEASE-9).
+  const task = leader.readTask(taskKeys[stray.task % taskKeys.length] ?? '')
+  const token = task?.attempts.at(-(stray.token % 2))?.token
+  if (task !== undefined && token !== undefined) {
+    results.push({ ...stray, task: task.number, token, outcome: 'SUCCEEDED', key: task.key })
+  }
   return { type: 'CompleteAttempts', sessionId, results }
 }
 

@@ -6,6 +6,7 @@ import type { AttemptResult, Command, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { Machine } from '../machine.ts'
 import type {
+  AttemptRecord,
   Callback,
   CallbackEvent,
   Reservation,
@@ -133,7 +134,7 @@ export class ScenarioPlayer {
       if (task === undefined) return [`${key} is not there`]
       return [
         `${key} ${describe(this.#machine, task)} version=${task.version}`,
-        ...task.attempts.map((a) => `  attempt ${a.attempt} token=${a.token} ${a.outcome}`),
+        ...task.attempts.map(describeAttempt),
         ...(task.extra === undefined ? [] : [`  ${describeExtra(task.extra)}`]),
         ...describeOrigin(task),
       ]
@@ -249,7 +250,9 @@ export class ScenarioPlayer {
       const sparesSessions = line.options.has('spares-sessions')
       const removals = line.options.get('removals')
       const limit = removals === undefined ? {} : { removalsMax: Number(removals) }
-      return { type: 'AdvanceClock', clockMs, sparesSessions, ...limit }
+      const token = numberOf(line.options, 'spares-tokens', 0)
+      const sparedLeases = { token, untilMs: numberOf(line.options, 'until', 0) }
+      return { type: 'AdvanceClock', clockMs, sparesSessions, sparedLeases, ...limit }
     },
     open: (line) => ({
       type: 'OpenSession',
@@ -265,6 +268,7 @@ export class ScenarioPlayer {
       start: false,
       keys: line.words.slice(1),
       worker: line.options.get('worker'),
+      mayOverrun: line.options.has('overrun'),
     }),
     start: (line) => ({
       type: 'GrantLeases',
@@ -276,7 +280,13 @@ export class ScenarioPlayer {
     touch: (line) => {
       const task = this.#task(word(line, 1))
       const token = numberOf(line.options, 'token', task.lease?.token ?? 0)
-      const item = { task: task.number, token, started: line.words.includes('started') }
+      const hasTimedOut = line.words.includes('timed-out')
+      const item = {
+        task: task.number,
+        token,
+        hasTimedOut,
+        started: line.words.includes('started'),
+      }
       const progress = line.options.get('progress')
       const items = [progress === undefined ? item : { ...item, progress }]
       return { type: 'TouchLeases', sessionId: sessionOf(line), items }
@@ -342,6 +352,7 @@ export class ScenarioPlayer {
       ...(line.options.has('wait') ? { backoffMs: numberOf(line.options, 'wait', 0) } : {}),
       ...(line.options.get('ages') === 'anew' ? { agesAnew: true } : {}),
       ...(line.options.get('by') === 'stop' ? { isInterrupted: true } : {}),
+      ...(line.words.includes('late') ? { key: task.key } : {}),
     }
     return { type: 'CompleteAttempts', sessionId: sessionOf(line), results: [result] }
   }
@@ -451,8 +462,16 @@ function describeOutcome(machine: Machine, command: Command, outcome: Outcome): 
   if (command.type === 'GrantLeases' && (outcome.granted ?? []).length < command.keys.length) {
     parts.push(`granted ${outcome.granted?.length ?? 0} of ${command.keys.length}`)
   }
-  if ((outcome.stale ?? []).length > 0) return 'refused, stale lease'
+  if ((outcome.stale ?? []).length > 0) {
+    const isLate = command.type === 'CompleteAttempts' && command.results[0]?.key !== undefined
+    return isLate ? 'after its lease' : 'refused, stale lease'
+  }
   return parts.join(' ')
+}
+
+function describeAttempt({ attempt, token, outcome, lateSuccessAtMs }: AttemptRecord): string {
+  const late = lateSuccessAtMs === undefined ? '' : `, late success at ${lateSuccessAtMs}`
+  return `  attempt ${attempt} token=${token} ${outcome}${late}`
 }
 
 function describeOrigin({ origin }: TaskRecord): string[] {

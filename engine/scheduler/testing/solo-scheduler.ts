@@ -1,7 +1,7 @@
 // A leading shard with its scheduler, for tests that take each step themselves.
 
 import type { TestContext } from 'node:test'
-import type { Attempt, Executor } from '#engine/delivery/attempt'
+import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { soloGroup, soloNode } from '#engine/testing/solo-group'
 import { propose } from '#engine/testing/solo-matcher'
@@ -30,6 +30,8 @@ export interface Fixture extends SoloShard {
   readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
   readonly started: Attempt[]
+  /** Ends the attempt at this position of `started` with a 200. */
+  readonly succeed: (position: number) => void
   /** Slots that are reserved now. */
   readonly taken: () => number
   /** Slots that steps asked for. */
@@ -74,13 +76,14 @@ export async function startScheduler(
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, core } = shard
   const started: Attempt[] = []
+  const ends: EndAttempt[] = []
   const session = new ExecutorSession({
     group: soloGroup,
     sessionId: ownSession,
     nodeId: soloNode,
     ttlMs,
     clock,
-    executor: executorInto(started),
+    executor: executorInto(started, ends),
     random: () => 0,
     onResult: () => {},
   })
@@ -122,6 +125,7 @@ export async function startScheduler(
     scheduler,
     session,
     started,
+    succeed: (position) => ends[position]?.(success),
     current: ownSession,
     heldQueue: '',
     limit: undefined,
@@ -137,12 +141,25 @@ export async function create(fixture: Fixture, key: string): Promise<void> {
   await propose(fixture, { type: 'CreateTask', key, definition, requestHash: 0 })
 }
 
-/** Takes attempts and never ends them. */
-function executorInto(started: Attempt[]): Executor {
+type EndAttempt = (report: AttemptReport) => void
+
+const success: AttemptReport = {
+  outcome: 'SUCCEEDED',
+  status: 200,
+  error: '',
+  response: new Uint8Array(0),
+  startedAtMs: 0,
+  endedAtMs: 0,
+  retryAfterMs: 0,
+}
+
+/** Takes attempts, and leaves it to the test to end them. */
+function executorInto(started: Attempt[], ends: EndAttempt[]): Executor {
   return {
     inFlight: 0,
     room: 10,
-    start: (attempt) => {
+    start: (attempt, end) => {
+      ends.push(end)
       started.push(attempt)
       return { cut: () => {} }
     },

@@ -47,12 +47,12 @@ test('fields that a newer build added at the end are ignored', () => {
       const least: Partial<Record<Command['type'], number>> = {
         CreateTask: 7,
         CancelTask: 5,
-        GrantLeases: 5,
+        GrantLeases: 6,
         DeleteTask: 7,
         RemoveSchedule: 7,
       }
       // Here 0 is a value.
-      if (drawn.type === 'AdvanceClock' && whole.length === 3) whole.push(null)
+      if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)
       const fields = [...whole, ...more] as unknown as CommandFields

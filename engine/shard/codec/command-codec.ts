@@ -48,6 +48,7 @@ export const result = layout<AttemptResult>({
   agesAnew: optional(flag, { since: 6, bit: 2 }),
   // Below its level the machine ignores it anyway (`stopsAreFree`).
   isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
+  key: optional(text, { since: 11, isDroppable: true }),
 })
 
 /** `since`: the feature level that brought the command; 0: it is older than the first release. */
@@ -73,6 +74,10 @@ const declared: Declarations = {
     clockMs: number,
     sparesSessions: flag,
     removalsMax: optional(number, { since: 10, isDroppable: true }),
+    sparedLeases: optional(layout({ token: number, untilMs: number }), {
+      since: 11,
+      isDroppable: true,
+    }),
   },
   CreateTask: {
     code: 2,
@@ -102,6 +107,7 @@ const declared: Declarations = {
     start: flag,
     keys: listOf(text),
     worker: optional(text, { since: 0, none: 0 }),
+    mayOverrun: optional(flag, { since: 11, isDroppable: true, none: 0 }),
   },
   ExpireTasks: { code: 9, since: 0, keys: listOf(text) },
   CompleteAttempts: { code: 10, since: 0, sessionId: number, results: listOf(result) },
@@ -128,6 +134,7 @@ const declared: Declarations = {
         progress: optional(text, { since: 0 }),
         // Refusing it would cost the worker its lease.
         output: optional(attemptOutput, { since: 10, isDroppable: true }),
+        hasTimedOut: optional(flag, { since: 11, isDroppable: true, none: 0 }),
       }),
     ),
   },

@@ -11,6 +11,7 @@ import {
   type IdempotencyRecord,
   type Lease,
   namesByCode,
+  overrunStages,
   type ReleasedAttempt,
   type TaskExtra,
   type TaskOrigin,
@@ -48,7 +49,7 @@ const details = recordLayout<AttemptDetails>(7, {
   nextAttemptAtMs: number,
 })
 
-export const attempt = recordLayout<AttemptRecord>(14, {
+export const attempt = recordLayout<AttemptRecord>(15, {
   attempt: number,
   token: number,
   sessionId: number,
@@ -63,9 +64,10 @@ export const attempt = recordLayout<AttemptRecord>(14, {
   worker: optional(text, { since: 0 }),
   progress: optional(text, { since: 10 }),
   output: optional(attemptOutput, { since: 10 }),
+  lateSuccessAtMs: optional(number, { since: 11 }),
 })
 
-const lease = recordLayout<Lease>(11, {
+const lease = recordLayout<Lease>(12, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -77,6 +79,7 @@ const lease = recordLayout<Lease>(11, {
   progress: optional(text, { since: 0, none: 0 }),
   expiresAtMs: optional(number, { since: 0, none: 0 }),
   output: optional(attemptOutput, { since: 10 }),
+  overrun: optional(oneOf(overrunStages, 'overrun stage'), { since: 11 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {

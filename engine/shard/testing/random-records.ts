@@ -19,6 +19,7 @@ import {
   type Lease,
   logLevels,
   namesByCode,
+  overrunStages,
   type Reservation,
   type ReservationRecord,
   type RetryPolicy,
@@ -132,6 +133,7 @@ const result = complete<AttemptResult>({
   resetsAttempts: maybe(yes),
   agesAnew: maybe(yes),
   isInterrupted: maybe(yes),
+  key: maybe(text),
 })
 
 const output = complete<AttemptOutput>({
@@ -157,6 +159,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     clockMs: natural,
     sparesSessions: fc.boolean(),
     removalsMax: maybe(natural),
+    sparedLeases: maybe(complete({ token: natural, untilMs: natural })),
   }),
   CreateTask: complete({
     type: typed('CreateTask'),
@@ -219,6 +222,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     start: fc.boolean(),
     keys: list(text),
     worker: maybe(someText),
+    mayOverrun: maybe(yes),
   }),
   TouchLeases: complete({
     type: typed('TouchLeases'),
@@ -230,6 +234,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
         started: fc.boolean(),
         progress: maybe(text),
         output: maybe(output),
+        hasTimedOut: maybe(yes),
       }),
     ),
   }),
@@ -268,6 +273,7 @@ const attempt = complete<AttemptRecord>({
   worker: maybe(text),
   progress: maybe(text),
   output: maybe(output),
+  lateSuccessAtMs: maybe(natural),
 })
 
 const lease = complete<Lease>({
@@ -282,6 +288,7 @@ const lease = complete<Lease>({
   progress: maybe(text),
   expiresAtMs: maybe(positive),
   output: maybe(output),
+  overrun: maybe(fc.constantFrom(...overrunStages)),
 })
 
 const requests = list(
