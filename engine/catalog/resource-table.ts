@@ -145,6 +145,8 @@ export const noResources: StoredResources = { lastVersion: 0, records: [], reque
 export class ResourceTable {
   readonly #records = new Map<string, ResourceRecord>()
   readonly #counts = new Map<ResourceKind, number>()
+  /** Caches the records of each kind in key order, since background jobs read them at each tick. */
+  readonly #sorted = new Map<ResourceKind, readonly ResourceRecord[]>()
   readonly #requests = new Map<number, readonly number[]>()
   #bytes = 0
   /** All versions come from one counter, so a reused key never repeats one. */
@@ -172,9 +174,14 @@ export class ResourceTable {
 
   /** The records of a kind whose keys begin with `prefix`, in key order. */
   list(kind: ResourceKind, prefix = ''): ResourceRecord[] {
-    return [...this.#records.values()]
-      .filter((record) => record.kind === kind && record.key.startsWith(prefix))
-      .sort((a, b) => compareText(a.key, b.key))
+    let sorted = this.#sorted.get(kind)
+    if (sorted === undefined) {
+      sorted = [...this.#records.values()]
+        .filter((record) => record.kind === kind)
+        .sort((a, b) => compareText(a.key, b.key))
+      this.#sorted.set(kind, sorted)
+    }
+    return sorted.filter(({ key }) => key.startsWith(prefix))
   }
 
   /** The only way to change the table (RESOURCE-1, RESOURCE-2). */
@@ -198,8 +205,8 @@ export class ResourceTable {
   }
 
   stored(): StoredResources {
-    const records = [...this.#records.values()]
-    records.sort((a, b) => compareText(nameOf(a.kind, a.key), nameOf(b.kind, b.key)))
+    const kinds = [...this.#counts.keys()].sort((a, b) => compareText(nameOf(a, ''), nameOf(b, '')))
+    const records = kinds.flatMap((kind) => this.list(kind))
     return { lastVersion: this.#lastVersion, records, requests: [...this.#requests] }
   }
 
@@ -248,12 +255,14 @@ export class ResourceTable {
 
   #put(record: ResourceRecord): void {
     this.#records.set(nameOf(record.kind, record.key), record)
+    this.#sorted.delete(record.kind)
     this.#counts.set(record.kind, this.countOf(record.kind) + 1)
     this.#bytes += record.value.length
   }
 
   #remove(record: ResourceRecord): void {
     this.#records.delete(nameOf(record.kind, record.key))
+    this.#sorted.delete(record.kind)
     this.#counts.set(record.kind, this.countOf(record.kind) - 1)
     this.#bytes -= record.value.length
   }

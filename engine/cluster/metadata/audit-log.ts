@@ -98,7 +98,9 @@ export class AuditLog {
     const { keptMax, keptBytesMax, removedPerFlushMax: limitRows } = auditLimits
     const found: Uint8Array[] = []
     let { count, bytes } = this.totals
-    for await (const page of this.store.scan({ ...keys.auditRange(this.group), limitRows })) {
+    // Usually even the oldest row is kept, and then no other needs to be read.
+    const range = { ...keys.auditRange(this.group), limitRows, firstPageRows: 1 }
+    for await (const page of this.store.scan(range)) {
       for (const { key, value } of page) {
         const { atMs } = unpack(value) as AuditRecord
         const isKept = atMs >= nowMs - this.keptMs && count <= keptMax && bytes <= keptBytesMax
