@@ -4,8 +4,8 @@
 import type { Logger } from 'pino'
 import { type GroupId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
-import { SingleFlight } from '#engine/cluster/metadata/single-flight'
 import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
+import { retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { GroupHandle } from '#raft/host'
 import { logEvent } from './log.ts'
 import { addressDifferences, addressesInUse, peersOf, storeOwnAddresses } from './node-addresses.ts'
@@ -24,7 +24,6 @@ export class HealthMonitor {
   private readonly node: SchedNode
   private readonly logger: Logger
   private readonly outages: OutageWatch
-  private readonly storing = new SingleFlight()
   private toldDifferences = ''
   private wasServing = false
   private isStopped = false
@@ -50,13 +49,25 @@ export class HealthMonitor {
 
   /** `onChange` is told when the node begins or ceases to serve. */
   start(onChange: (isServing: boolean) => void): void {
+    this.node.background.add({
+      name: 'store changed addresses',
+      everyMs: lookEveryMs,
+      isEnabled: () =>
+        this.node.metadata.isCurrent && this.node.config.cluster.addressesFrom === 'file',
+      run: () => this.storeChangedAddresses().catch(retryAtNextRun),
+    })
+    this.look(onChange)
+  }
+
+  /** This has its own timer, because it must report a fatal error, which ends background jobs. */
+  private look(onChange: (isServing: boolean) => void): void {
     const { clock } = this.node
     this.outages.look(clock.monotonicMs())
     this.lookAtAddresses()
     const isServing = this.whyNotServing() === undefined
     if (isServing !== this.wasServing) onChange(isServing)
     this.wasServing = isServing
-    this.timer = clock.after(lookEveryMs, () => this.start(onChange))
+    this.timer = clock.after(lookEveryMs, () => this.look(onChange))
   }
 
   stop(): void {
@@ -101,20 +112,20 @@ export class HealthMonitor {
     return group === metadataGroupId ? metadata.handle : shards.locals.get(group)?.handle
   }
 
+  private async storeChangedAddresses(): Promise<void> {
+    const { node, logger } = this
+    if (addressDifferences([node.ownAddress()], node.topology).length === 0) return
+    if (!(await storeOwnAddresses(node))) return
+    const { client, peer, admin } = node.ownAddress()
+    logger.info({ event: 'addressesStored', client, peer, admin }, 'its addresses are stored')
+  }
+
   private lookAtAddresses(): void {
     const { node, logger } = this
     // Until then the topology may be one that the log has since changed.
     if (!node.metadata.isCurrent) return
     const { nodes, addressesFrom } = node.config.cluster
-    if (addressesFrom === 'file') {
-      if (addressDifferences([node.ownAddress()], node.topology).length === 0) return
-      this.storing.run(async () => {
-        if (!(await storeOwnAddresses(node))) return
-        const { client, peer, admin } = node.ownAddress()
-        logger.info({ event: 'addressesStored', client, peer, admin }, 'its addresses are stored')
-      })
-      return
-    }
+    if (addressesFrom === 'file') return
     const differences = addressDifferences(nodes, node.topology)
     if (differences.join() === this.toldDifferences) return
     this.toldDifferences = differences.join()

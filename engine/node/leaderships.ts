@@ -8,6 +8,7 @@
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { GroupHandle } from '#raft/host'
 import type { ClockHealth } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
@@ -44,8 +45,6 @@ export class Leaderships {
   private readonly options: LeadershipsOptions
   private isDiskSlow = false
   private isClockWrong = false
-  private balancedAtMs = 0
-  private gaveWayAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipsOptions) {
     this.options = options
@@ -61,20 +60,30 @@ export class Leaderships {
     return this.isDiskSlow
   }
 
-  maintain(): void {
-    const { self, clock, replicas, isFit } = this.options
-    const nowMs = clock.monotonicMs()
-    leadAlone(replicas())
-    this.noteDisk(this.disk.isSlow())
-    this.noteClock(this.options.clockHealth.isWrong())
-    if (this.isGivingWay && nowMs - this.gaveWayAtMs >= giveWayIntervalMs) {
-      this.gaveWayAtMs = nowMs
-      const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
-      giveWay(self, isUrgent ? replicas() : this.settled(), isFit)
-    }
-    if (nowMs - this.balancedAtMs < balanceIntervalMs) return
-    this.balancedAtMs = nowMs
-    balanceLeaders(self, this.settled(), isFit)
+  backgroundJobs(): BackgroundJob[] {
+    const { self, replicas, isFit, clockHealth } = this.options
+    return [
+      { name: 'campaign as the only voter', run: () => leadAlone(replicas()) },
+      { name: 'check the disk', run: () => this.noteDisk(this.disk.isSlow()) },
+      { name: 'check the clock', run: () => this.noteClock(clockHealth.isWrong()) },
+      {
+        name: 'shed leaderships',
+        everyMs: giveWayIntervalMs,
+        isEnabled: () => this.isGivingWay,
+        run: () => this.shed(),
+      },
+      {
+        name: 'balance leaders',
+        everyMs: balanceIntervalMs,
+        run: () => void balanceLeaders(self, this.settled(), isFit),
+      },
+    ]
+  }
+
+  private shed(): void {
+    const { self, replicas, isFit } = this.options
+    const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
+    giveWay(self, isUrgent ? replicas() : this.settled(), isFit)
   }
 
   /** Without those that send a snapshot (NODE-6). */

@@ -1,11 +1,11 @@
-// Starts this node's metadata replica and injects the metadata leader's background jobs.
+// Starts this node's metadata replica and creates the metadata leader's background jobs.
 
 import type { NodeId } from '#base/brand'
 import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
-import { AutoRebalance } from '#engine/api/cluster/auto-rebalance'
+import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
@@ -17,9 +17,10 @@ import { allWorkers } from '#engine/api/workers/list-workers'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
 import { reportedGroupStatus } from '#engine/cluster/metadata/group-status'
-import { type LeaderJob, MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { callPeer } from '#engine/cluster/transport/peer-call'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { storeOpenerOf } from './backup-wiring.ts'
 import type { RunningMember } from './replica-manager.ts'
@@ -45,7 +46,6 @@ export function startMetadataGroup(
     restore: (durable) => node.restoreGroup(metadataGroupId, durable, bootstrap),
     askLeader: (to, body, timeoutMs) =>
       callPeer(node.transport, { kind: 'directory', from: self, to, body, timeoutMs }),
-    jobs: (group) => leaderJobs(node, group),
     onResources: () => node.shards.resourcesChanged(),
     isAlive: (other) => peers.isAlive(other as NodeId),
     reportedGroupStatus: (nodes) => reportedGroupStatus(node.cluster, nodes),
@@ -54,12 +54,20 @@ export function startMetadataGroup(
   })
 }
 
-function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
-  const { router, cluster, clock, warn } = node
-  const { client, leads } = group
+export interface LeaderWork {
+  readonly jobs: readonly BackgroundJob[]
+  readonly forecast: ForecastWatch
+  /** Aborts the downloads and notifications that are in flight. */
+  abortRequests(): void
+}
+
+export function createLeaderWork(node: NodeParts): LeaderWork {
+  const { router, cluster, clock, warn, background, metadata: group } = node
+  const { client } = group
   const context = {
     store: client,
-    leads,
+    leads: () => !background.isStopped && group.leads(),
+    background,
     router,
     cluster,
     clock,
@@ -83,25 +91,43 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
-  return [
-    new OperationRunner({ ...context, steps }),
-    new BackupScheduler({ ...context, clock: node.quorumBoundedClock }, () => node.config.backup),
-    new AutoRebalance({
+  const operations = new OperationRunner({ ...context, steps })
+  const backups = new BackupScheduler(
+    { ...context, clock: node.quorumBoundedClock },
+    () => node.config.backup,
+  )
+  const mayEmit = () => isKnown(group.levels, 'FORECAST_LATE')
+  const forecast = new ForecastWatch({ ...context, mayEmit })
+  const downloads = new IcalDownloads(context)
+  const calendars = new CalendarFollower({ ...context, downloads })
+  const [evaluator, dispatcher] = notificationJobs({
+    ...context,
+    keyring: node.keyring,
+    config: () => node.config,
+  })
+  const jobs = [
+    { name: 'start operations', run: () => operations.startOperations() },
+    ...backups.backgroundJobs(),
+    createRebalanceJob({
       ...context,
       isOn: () => node.config.cluster.autoRebalance,
       topology: () => group.state,
       isAlive: (other) => node.peers.isAlive(other),
     }),
-    new Trimmer(context),
-    new QueueWatch(context),
-    new ForecastWatch({
-      ...context,
-      isInPeak: () => node.shards.isInPeak(),
-      mayEmit: () => isKnown(group.levels, 'FORECAST_LATE'),
-    }),
-    new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
-    new CalendarChanges(context),
-    new AcknowledgementSweeper(context),
-    ...notificationJobs({ ...context, keyring: node.keyring, config: () => node.config }),
+    ...new Trimmer(context).backgroundJobs(),
+    ...new QueueWatch(context).backgroundJobs(),
+    ...forecast.backgroundJobs(),
+    { name: 'download calendars', run: () => calendars.startDownloads() },
+    ...new CalendarChanges(context).backgroundJobs(),
+    ...new AcknowledgementSweeper(context).backgroundJobs(),
+    ...evaluator.backgroundJobs(),
+    { name: 'send notifications', run: () => dispatcher.startSending() },
+    ...group.failureDetector.backgroundJobs(),
+    ...group.replacer.backgroundJobs(),
   ]
+  const abortRequests = (): void => {
+    downloads.stop()
+    dispatcher.stop()
+  }
+  return { jobs, forecast, abortRequests }
 }

@@ -28,7 +28,6 @@ import {
 import { NodeCalls } from '#engine/cluster/node-calls'
 import { remoteShards } from '#engine/cluster/peer-calls'
 import { PeerRegistry } from '#engine/cluster/peer-registry'
-import { recoveryReporter } from '#engine/cluster/recovery/recovery-order'
 import { Router } from '#engine/cluster/router'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
@@ -46,12 +45,13 @@ import { ClockHealth } from './clock-health.ts'
 import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
-import { startMetadataGroup } from './metadata-wiring.ts'
+import { createLeaderWork, type LeaderWork, startMetadataGroup } from './metadata-wiring.ts'
 import { addressesInUse, peersOf } from './node-addresses.ts'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 import type { NodeEvent } from './node-events.ts'
+import { listNodeJobs } from './node-jobs.ts'
 import { ReplicaManager } from './replica-manager.ts'
-import { introduceIfAlike, restoreReporter } from './restored-start.ts'
+import { introduceIfAlike } from './restored-start.ts'
 import { Scrubber } from './scrub.ts'
 import { type NodeParts, ShardSet } from './shard-set.ts'
 import { connectPeers } from './transport-wiring.ts'
@@ -87,9 +87,7 @@ export class SchedNode implements NodeParts {
   readonly background: BackgroundScheduler
   readonly scrubber: Scrubber
   readonly archiver: Archiver
-  private readonly reportRestore: () => void
-  private readonly reportRecovery: () => void
-  private readonly members: MembershipDriver
+  readonly members: MembershipDriver
   readonly leaderships: Leaderships
   readonly raftConfig: RaftConfig
   /** The log's contents at the start. */
@@ -99,6 +97,7 @@ export class SchedNode implements NodeParts {
   readonly replicas: ReplicaManager
   private readonly checkIn: SendCheckIn
   startedMetadata: MetadataGroup | undefined
+  leaderWork: LeaderWork | undefined
   private wasBootstrapped = false
   private ready = false
   private failed = false
@@ -136,9 +135,7 @@ export class SchedNode implements NodeParts {
     this.raftConfig = { ...defaultRaftConfig, self, seed, electionTicks, heartbeatTicks }
     this.wakeups = new WakeupScheduler(clock, onFatal)
     this.background = new BackgroundScheduler(clock, onFatal)
-    this.scrubber = new Scrubber({ store, clock, onDamage: onFatal })
-    this.reportRecovery = recoveryReporter(this)
-    this.reportRestore = restoreReporter(this)
+    this.scrubber = new Scrubber({ store, clock })
     this.archiver = createArchiver(this)
     this.keyring = new Keyring(
       config.secrets,
@@ -343,7 +340,8 @@ export class SchedNode implements NodeParts {
       this.emit({ type: 'recovered', groups: this.recovered.size, entries })
       await this.follow(this.topology)
       this.host.start()
-      this.background.add({ name: 'node', run: () => this.maintain() })
+      this.leaderWork = createLeaderWork(this)
+      this.background.add(...listNodeJobs(this, this.leaderWork))
       this.background.start()
     } catch (error) {
       await this.transport.close()
@@ -395,27 +393,11 @@ export class SchedNode implements NodeParts {
     )
   }
 
-  private maintain(): void {
-    if (this.failed || this.stopping) return
-    // The code that hit the failure may have caught it and carried on (STORAGE-8).
-    if (this.store.failure !== undefined) return this.onFatal(this.store.failure)
-    try {
-      this.metadata.maintain()
-      this.replicas.maintain()
-      this.reportRecovery()
-      this.reportRestore()
-      this.archiver.maintain()
-      this.members.maintain([this.metadata.handle, ...this.shards.handles()])
-      this.shards.maintain()
-      if (!this.shards.isInPeak()) this.scrubber.maintain()
-      this.leaderships.maintain()
-      if (!this.ready && this.shards.areLed(this.topology)) {
-        this.ready = true
-        this.emit({ type: 'ready' })
-      }
-    } catch (error) {
-      this.onFatal(error)
-    }
+  /** A node becomes ready once, when it first knows a leader for each of its shards. */
+  announceIfReady(): void {
+    if (this.ready || !this.shards.areLed(this.topology)) return
+    this.ready = true
+    this.emit({ type: 'ready' })
   }
 
   isAlive(node: NodeId): boolean {
@@ -441,8 +423,8 @@ export class SchedNode implements NodeParts {
     if (!this.failed) await shutDownGracefully(this, () => !this.failed)
     if (!this.failed) await this.archiver.stop()
     this.wakeups.stop()
-    await this.startedMetadata?.stopJobs()
-    this.scrubber.stop()
+    this.leaderWork?.abortRequests()
+    await this.startedMetadata?.journal.stop()
     this.router.stop()
     await this.replicas.stop()
     if (!this.failed) {

@@ -6,6 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
 import { emptyTopology, type Topology } from '#engine/cluster/metadata/topology'
+import { createTicker } from '#engine/testing/job-ticker'
 import { StandingClock, until } from '#engine/testing/solo-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { RecoveredGroup } from '#raft/host/ports'
@@ -79,12 +80,13 @@ async function open(t: TestContext) {
 
 test('TOPOLOGY-9: a stale topology does not discard a replica that came back', async (t) => {
   const { replicas, records, recovered, started, ended, said, confirm, follow } = await open(t)
+  const tick = createTicker({ monotonicMs: () => 0 }, replicas.backgroundJobs())
   await records.begin(shard, 2, noMembership)
   recovered.set(shard, logOf(shard))
 
   // The node starts again. Its directory is still where the shard had been moved away.
   await follow(stateOf([[1, 2]]))
-  replicas.maintain()
+  tick()
   assert.deepEqual([ended, records.find(shard)?.state], [[], 'live'])
 
   const members = [{ group: shard, node: self, number: 2 }]
@@ -99,7 +101,7 @@ test('TOPOLOGY-9: a stale topology does not discard a replica that came back', a
   await follow(stateOf([[1, 2]], { members }))
   confirm()
   await until(() => {
-    replicas.maintain()
+    tick()
     return said.length > 0
   })
   assert.deepEqual([ended, records.find(shard)?.state], [[shard], 'lost'])

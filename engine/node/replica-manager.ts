@@ -19,7 +19,6 @@ import {
   unrebuildable,
   type WriteLog,
 } from '#engine/cluster/membership/restore-group'
-import { SingleFlight } from '#engine/cluster/metadata/single-flight'
 import {
   type AdmissionOutcome,
   foundersOf,
@@ -28,6 +27,7 @@ import {
   numberIn,
   type Topology,
 } from '#engine/cluster/metadata/topology'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { Membership } from '#raft/core'
 import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
@@ -80,15 +80,12 @@ export class ReplicaManager {
   /** Since the start. */
   lostCount = 0
   private isKnown = false
-  private askedMs = Number.NEGATIVE_INFINITY
-  private readonly checkingIn = new SingleFlight()
   private starting: Promise<void> | undefined
   private isDirty = false
   /** Set while a replica cannot be discarded yet: reconciles again. */
   private again: (() => Promise<void>) | undefined
   /** The local topology is known to be at least as new as everything on this disk. */
   private isConfirmed = false
-  private readonly confirming = new SingleFlight()
 
   constructor(options: ReplicaManagerOptions) {
     this.options = options
@@ -291,19 +288,25 @@ export class ReplicaManager {
     }
   }
 
-  // ------------------------------------------------------------------------------------- check-in
+  // ------------------------------------------------------------------------------ background jobs
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    const { clock, onFatal } = this.options
-    if (this.again !== undefined && !this.isConfirmed) this.confirming.run(() => this.confirm())
-    this.again?.().catch(onFatal)
-    if (this.checkingIn.isRunning || (this.isKnown && this.lost.size === 0)) return
-    const nowMs = clock.monotonicMs()
-    if (nowMs - this.askedMs < checkInEveryMs) return
-    this.askedMs = nowMs
-    const lost = [...this.lost].map(([group, number]) => ({ group, number }))
-    this.checkingIn.run(() => this.checkIn(lost).catch(onFatal))
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      {
+        name: 'confirm the topology',
+        isEnabled: () => this.again !== undefined && !this.isConfirmed,
+        run: () => this.confirm().catch(retryAtNextRun),
+      },
+      { name: 'discard moved replicas', run: () => this.again?.().catch(this.options.onFatal) },
+      {
+        name: 'check in',
+        everyMs: checkInEveryMs,
+        isEnabled: () => !this.isKnown || this.lost.size > 0,
+        run: async () => {
+          await this.checkIn([...this.lost].map(([group, number]) => ({ group, number })))
+        },
+      },
+    ]
   }
 
   private async checkIn(lost: CheckIn['lost']): Promise<AdmissionOutcome | undefined> {

@@ -9,7 +9,7 @@ import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
 import { DataLossError } from '#engine/cluster/membership/restore-group'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
-import { SingleFlight } from '#engine/cluster/metadata/single-flight'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { NodeContext } from './node-context.ts'
 
 const noteTimeoutMs = 5_000
@@ -46,18 +46,18 @@ function pointToCompare(node: NodeContext): string {
   return readValue(node.store, 'admitted') === undefined ? restoredPointOf(node) : ''
 }
 
-/** Returns a function to call periodically; it writes the audit record that a restore has left. */
-export function restoreReporter(node: NodeContext): () => void {
-  const flight = new SingleFlight()
+/** The job writes the audit record that a restore has left. */
+export function createRestoreReportJob(node: NodeContext): BackgroundJob {
   let pending = readValue(node.store, 'restoreAudit')
-  return () => {
-    if (pending === undefined) return
-    const audit = JSON.parse(pending) as AuditRecord
-    flight.run(async () => {
-      await node.resources.propose({ type: 'Note', events: [], audits: [audit] }, noteTimeoutMs)
-      pending = undefined
-      node.warn('this node was restored from a backup', JSON.parse(audit.change))
-      await writeValues(node.store, { restoreAudit: undefined }).catch(node.onFatal)
-    })
+  const report = async (audit: AuditRecord): Promise<void> => {
+    await node.resources.propose({ type: 'Note', events: [], audits: [audit] }, noteTimeoutMs)
+    pending = undefined
+    node.warn('this node was restored from a backup', JSON.parse(audit.change))
+    await writeValues(node.store, { restoreAudit: undefined }).catch(node.onFatal)
+  }
+  return {
+    name: 'report a restore',
+    run: () =>
+      pending === undefined ? undefined : report(JSON.parse(pending)).catch(retryAtNextRun),
   }
 }

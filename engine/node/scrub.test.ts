@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { createTicker } from '#engine/testing/job-ticker'
 import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
 import { keys, openStateStore, StateDamageError } from '#storage'
 import { Scrubber } from './scrub.ts'
@@ -31,7 +32,8 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
   const store = await openStateStore(state)
   const clock = new StandingClock()
   const damage: unknown[] = []
-  const scrubber = new Scrubber({ store, clock, onDamage: (error) => damage.push(error) })
+  const scrubber = new Scrubber({ store, clock })
+  const tick = createTicker(clock, scrubber.backgroundJobs(), (error) => damage.push(error))
   const scrubs: Promise<unknown>[] = []
   const scrub = store.scrub.bind(store)
   store.scrub = (options) => {
@@ -39,11 +41,11 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
     scrubs.push(running)
     return running
   }
-  scrubber.maintain()
+  tick()
   assert.equal(scrubs.length, 0, 'a node that starts has other work')
   clock.pass(hourMs)
-  scrubber.maintain()
-  scrubber.maintain()
+  tick()
+  tick()
   assert.equal(scrubs.length, 1)
   await scrubs[0]
   const table = readdirSync(state).find((name) => name.endsWith('.ldb')) ?? ''
@@ -51,12 +53,12 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
   bytes[3000] = (bytes[3000] ?? 0) ^ 4
   writeFileSync(join(state, table), bytes)
   await until(() => {
-    scrubber.maintain()
+    tick()
     return scrubs.length === 1
   })
   clock.pass(13 * hourMs)
   await until(() => {
-    scrubber.maintain()
+    tick()
     return scrubs.length === 2
   })
   await Promise.allSettled(scrubs)
@@ -70,18 +72,19 @@ test('reported damage stops the node soon, but not before it is recorded', async
   const clock = new StandingClock()
   let scrubs = 0
   const store = { scrub: async () => void (scrubs += 1) }
-  const scrubber = new Scrubber({ store: store as never, clock, onDamage: () => {} })
+  const scrubber = new Scrubber({ store: store as never, clock })
+  const tick = createTicker(clock, scrubber.backgroundJobs())
   scrubber.hasten()
   clock.pass(4_000)
-  scrubber.maintain()
+  tick()
   assert.equal(scrubs, 0)
   clock.pass(1_000)
-  scrubber.maintain()
+  tick()
   assert.equal(scrubs, 1)
   // Told while it reads: it may have passed that place already.
   scrubber.hasten()
   await nextTurn()
   clock.pass(5_000)
-  scrubber.maintain()
+  tick()
   assert.equal(scrubs, 2)
 })

@@ -2,6 +2,7 @@
 // On damage the node stops; its next start quarantines the damaged groups.
 
 import type { Clock } from '#base/clock'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { StateStore } from '#storage'
 
 /** Delay of a process's first scrub; every start verifies the files anyway. */
@@ -16,44 +17,34 @@ const scrubAfterReportMs: number = 5_000
 export interface ScrubberOptions {
   readonly store: StateStore
   readonly clock: Clock
-  readonly onDamage: (error: unknown) => void
 }
 
 export class Scrubber {
   private readonly options: ScrubberOptions
   private dueMs: number
-  private running = false
-  private stopped = false
 
   constructor(options: ScrubberOptions) {
     this.options = options
     this.dueMs = options.clock.monotonicMs() + scrubFirstMs
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    const { store, clock, onDamage } = this.options
-    if (this.running || this.stopped || clock.monotonicMs() < this.dueMs) return
-    this.running = true
+  /** The job has no fixed interval, because `hasten` brings its next run forward. */
+  backgroundJobs(): BackgroundJob[] {
+    const isEnabled = () => this.options.clock.monotonicMs() >= this.dueMs
+    return [{ name: 'scrub', waitsForPeak: true, isEnabled, run: () => this.scrub() }]
+  }
+
+  /** Rejects if it finds damage, which stops the node. */
+  private async scrub(): Promise<void> {
+    const { store, clock } = this.options
     this.dueMs = Number.POSITIVE_INFINITY
-    store
-      .scrub({ bytesPerSecondMax: scrubBytesPerSecondMax })
-      .catch((error: unknown) => {
-        if (!this.stopped) onDamage(error)
-      })
-      .finally(() => {
-        this.running = false
-        // Keep a time set by `hasten`: this scrub may already have passed the damage.
-        this.dueMs = Math.min(this.dueMs, clock.monotonicMs() + scrubIntervalMs)
-      })
+    await store.scrub({ bytesPerSecondMax: scrubBytesPerSecondMax })
+    // Keep a time set by `hasten`: this scrub may already have passed the damage.
+    this.dueMs = Math.min(this.dueMs, clock.monotonicMs() + scrubIntervalMs)
   }
 
   /** An on-demand scrub has reported damage: scrub soon, which stops the node. */
   hasten(): void {
     this.dueMs = Math.min(this.dueMs, this.options.clock.monotonicMs() + scrubAfterReportMs)
-  }
-
-  stop(): void {
-    this.stopped = true
   }
 }

@@ -508,7 +508,6 @@ export class ShardSet {
     this.prefetcher.maintain()
     this.executing.maintain()
     this.backfill.maintain()
-    this.history.maintain()
   }
 
   async stop(): Promise<void> {

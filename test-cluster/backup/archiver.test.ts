@@ -10,6 +10,7 @@ import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { Archiver } from '#engine/cluster/backup/archiver'
 import { backupSchema } from '#engine/kernel/backup-config'
+import { createTicker } from '#engine/testing/job-ticker'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { group1, until } from '../../raft/host/testing/memory-ports.ts'
 import { Trio } from '../../raft/host/testing/trio.ts'
@@ -45,9 +46,10 @@ async function keptLog(t: TestContext, count: number) {
   await until(() => handle.status().peers.every(({ match }) => match >= durable.index))
   handle.flushed(durable)
   assert.equal(handle.firstIndex, 1)
+  const tick = createTicker({ monotonicMs: () => node.nowMs }, archiver.backgroundJobs())
   const secondPasses = (): void => {
     node.nowMs += 1_000
-    archiver.maintain()
+    tick()
   }
   const hearOfArchive = (last: number): void =>
     void archiver.hear({ archive: '', spans: [[group1, { after: 0, last, completeMs: 0 }]] })

@@ -5,6 +5,7 @@ import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { restMsMin } from '#engine/node/disk-health'
 import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
+import { createTicker } from '#engine/testing/job-ticker'
 import { StandingClock } from '#engine/testing/solo-group'
 import { nextTurn, nodeIds, until } from '../../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../../raft/host/testing/trio.ts'
@@ -97,6 +98,7 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
     isDrained: () => false,
     warn: (_, fields) => warned.push(fields['isSlow']),
   })
+  const tick = createTicker(clock, leaderships.backgroundJobs())
   let comeBack = (): void => {}
   const disk = leaderships.disk.watch({
     recovered: () => [],
@@ -105,22 +107,22 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
     release: () => {},
     close: async () => {},
   })
-  leaderships.maintain()
+  tick()
   const writing = disk.write([])
   clock.pass(500)
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, false, 'one write that takes a little long is nothing')
   clock.pass(2_000)
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, true)
   await until(() => trio.leader?.id === others[1])
   comeBack()
   await writing
   clock.pass(restMsMin - 1)
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, true, 'it takes none back so soon')
   clock.pass(2 * restMsMin)
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, false)
   assert.deepEqual(warned, [true, false])
   trio.check()
@@ -143,15 +145,16 @@ test('a leader whose clock is wrong gives way, and says by how much', limits, as
     isDrained: () => false,
     warn: (message) => warned.push(message),
   })
-  leaderships.maintain()
+  const tick = createTicker(clock, leaderships.backgroundJobs())
+  tick()
   assert.deepEqual([leaderships.isGivingWay, leaderships.warnings()], [false, []])
   isWrong = true
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, true)
   assert.match(leaderships.warnings().join(), /clock is 3000 ms behind the others/)
   await until(() => trio.leader?.id === others[0])
   isWrong = false
-  leaderships.maintain()
+  tick()
   assert.equal(leaderships.isGivingWay, false)
   assert.equal(warned.length, 2)
   trio.check()
@@ -189,9 +192,10 @@ async function startSending(t: TestContext) {
     isDrained: () => false,
     warn: () => {},
   })
+  const tick = createTicker(clock, leaderships.backgroundJobs())
   const look = async (): Promise<void> => {
     clock.pass(5_000)
-    leaderships.maintain()
+    tick()
     for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   }
   await look()

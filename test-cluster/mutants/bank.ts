@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto'
 import { apiMutants } from './api-mutants.ts'
 import { archiveMutants } from './archive-mutants.ts'
+import { backgroundMutants } from './background-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
@@ -46,6 +47,7 @@ export const mutants: readonly Mutant[] = [
   ...machineTimeMutants,
   ...nodeMutants,
   ...pairMutants,
+  ...backgroundMutants,
   ...peakMutants,
   ...raftCoreMutants,
   ...raftHostMutants,

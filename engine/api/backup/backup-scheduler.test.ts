@@ -9,6 +9,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { backupSchema } from '#engine/kernel/backup-config'
+import { createTicker } from '#engine/testing/job-ticker'
 import { change } from '../request/resource-calls.ts'
 import { BackupScheduler, dueTimeOf } from './backup-scheduler.ts'
 
@@ -50,10 +51,11 @@ test('two nodes that both think they lead start one backup (BACKUP-15)', async (
     const random = createPrng(seed).range
     const context = { store, view: new ResourceView(store), clock: systemClock, random }
     const warn = (message: string): void => void warnings.push(message)
-    new BackupScheduler(
+    const scheduler = new BackupScheduler(
       { ...context, leads: () => true, warn, ...backups },
       () => config,
-    ).maintain()
+    )
+    createTicker(systemClock, scheduler.backgroundJobs())()
   }
   while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
   assert.equal(store.table.countOf('operation'), 1)
@@ -71,7 +73,8 @@ test('an archive whose chain has ended gets a backup before the next due time', 
   await change(context, { call: { timeoutMs: 5_000 }, requestId: '', method: '' }, () => [put])
   const backups = { openStore: () => new DirectoryStore('/unused'), isChainEnded: () => true }
   const options = { ...context, ...backups, leads: () => true, warn: () => {} }
-  new BackupScheduler(options, () => config).maintain()
+  const scheduler = new BackupScheduler(options, () => config)
+  createTicker(systemClock, scheduler.backgroundJobs())()
   // The table is in memory, so the round waits for nothing but turns.
   for (let turns = 0; turns < 20; turns += 1) await nextTurn(systemClock)
   assert.ok(backupScheduleOf(store.table)?.running)

@@ -15,11 +15,12 @@ import { removalsOf } from '#engine/catalog/resource-table'
 import { backupIdOf } from '#engine/cluster/backup/backup-folder'
 import type { OpenStore } from '#engine/cluster/backup/open-store'
 import { pruneBackups } from '#engine/cluster/backup/retention'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { type BackupConfig, configuredMs } from '#engine/kernel/backup-config'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
 import { messageOf } from '../service/errors.ts'
-import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import type { BackupDetails } from './backup-steps.ts'
 
 const roundIntervalMs = 500
@@ -67,7 +68,6 @@ export class BackupScheduler {
   private readonly context: Context
   /** A reload may change it at any time. */
   private readonly configOf: () => BackupConfig
-  private readonly job: LeaderJob
   /** Retention has run here since this backup ended. A new leader runs it once more. */
   private prunedAfterId = ''
   private nextWarningMs = 0
@@ -75,7 +75,6 @@ export class BackupScheduler {
   constructor(context: Context, configOf: () => BackupConfig) {
     this.context = context
     this.configOf = configOf
-    this.job = new LeaderJob(context, roundIntervalMs, 'the backup schedule was interrupted')
   }
 
   private get config(): BackupConfig {
@@ -86,17 +85,21 @@ export class BackupScheduler {
     return { everyMs: configuredMs(this.config.every), offsetMs: configuredMs(this.config.offset) }
   }
 
-  maintain(): void {
-    const { location, every } = this.config
-    if (location === undefined || every === undefined) return
-    this.job.runIfDue(() => this.round(location))
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      createLeaderJob(this.context, {
+        name: 'schedule backups',
+        everyMs: roundIntervalMs,
+        failure: 'the backup schedule was interrupted',
+        isEnabled: () => this.config.every !== undefined,
+        run: () => this.round(),
+      }),
+    ]
   }
 
-  stop(): void {
-    this.job.stop()
-  }
-
-  private async round(location: string): Promise<void> {
+  private async round(): Promise<void> {
+    const { location } = this.config
+    if (location === undefined) return
     const { store, clock, random } = this.context
     const schedule = backupScheduleOf(store.table) ?? newSchedule(drawHex(random, 4))
     if (schedule.running !== undefined) return await this.recordEnd(schedule, schedule.running)

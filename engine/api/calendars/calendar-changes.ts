@@ -5,9 +5,9 @@
 //       schedule is read again.
 
 import type { GroupId } from '#base/brand'
-import { pause } from '#base/clock'
 import type { Calendar } from '#engine/catalog/calendar-record'
 import type { Router } from '#engine/cluster/router'
+import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { ShardCalls } from '#engine/scheduler/local-shard'
 import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
@@ -19,16 +19,16 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { idOf, joinKey, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 import { shardOf } from '#proto'
-import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
 export const calendarChangeLimits = {
   /** Between two checks for changed calendars. */
   intervalMs: 1_000,
   /** Delay of a second scan: a node unaware of the change may have written meanwhile. */
   againMs: 60_000,
-  /** Schedules in one page of a shard. */
-  pageMax: 500,
-  /** Schedules that are planned in one turn, and stepped by one entry. */
+  /** Schedules in one page of a shard. They are all decoded in one turn of the event loop. */
+  pageMax: 128,
+  /** Schedules that are planned in one slice, and stepped by one entry. */
   stepsMax: 32,
   /** Candidate times examined for one schedule. */
   looksMax: 10_000,
@@ -42,6 +42,7 @@ const stepBytes = 96
 const itemBytes = 24
 
 export interface CalendarChangesOptions extends LeaderJobContext {
+  readonly background: Pick<BackgroundScheduler, 'nextSlice'>
   readonly router: Pick<Router, 'call'>
   readonly shardCount: () => number
 }
@@ -74,17 +75,23 @@ export class CalendarChanges {
   /** Keys of schedules that could not be stepped yet. */
   private readonly waiting = new Set<string>()
   private generation = -1
-  private readonly job: LeaderJob
 
   constructor(options: CalendarChangesOptions) {
     this.options = options
-    this.job = new LeaderJob(options, calendarChangeLimits.intervalMs, failure)
     // Replanning starts no run, so it needs no random numbers.
     this.sources = { calendars: calendarsOf(() => options.view), random: (from) => from }
   }
 
-  readonly maintain = (): void => this.job.runIfDue(() => this.round())
-  readonly stop = (): void => this.job.stop()
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      createLeaderJob(this.options, {
+        name: 'replan schedules',
+        everyMs: calendarChangeLimits.intervalMs,
+        failure,
+        run: () => this.round(),
+      }),
+    ]
+  }
 
   /** A shard without a leader holds up no other. */
   async round(): Promise<void> {
@@ -93,7 +100,7 @@ export class CalendarChanges {
     const keys = [...this.waiting].slice(0, calendarChangeLimits.waitingMax)
     const waiting = Map.groupBy(keys, (key) => shardOf(namespaceOf(key), idOf(key), shardCount))
     for (let shard = 1; shard <= shardCount; shard += 1) {
-      if (!this.job.isActive) return
+      if (!this.options.leads()) return
       const group = shard as GroupId
       try {
         await this.retryDeferred(group, waiting.get(group) ?? [])
@@ -142,7 +149,7 @@ export class CalendarChanges {
     const page = { kind: 'schedule', namespace, scanMax: pageMax, limit: pageMax } as const
     let afterId: string | undefined = ''
     while (afterId !== undefined) {
-      if (!this.job.isActive) return false
+      if (!this.options.leads()) return false
       const list: ShardCalls['list']['request'] = { ...page, afterId, filter: {}, stale: false }
       const answer = await this.options.router.call(shard, 'list', list, this.deadlineMs)
       const users = answer.schedules.filter((one) => calendarIdsOf(one).some((id) => ids.has(id)))
@@ -171,10 +178,9 @@ export class CalendarChanges {
   private async replan(shard: GroupId, schedules: readonly ScheduleRecord[]): Promise<void> {
     const { stepsMax } = calendarChangeLimits
     for (let from = 0; from < schedules.length; from += stepsMax) {
+      await this.options.background.nextSlice()
       const steps = this.stepsFor(schedules.slice(from, from + stepsMax))
       if (steps.length > 0) await this.write(shard, steps)
-      // Yields to the event loop.
-      await pause(this.options.clock, 1)
     }
   }
 

@@ -74,7 +74,7 @@ class Fixture {
       warnings.push(String(error))
     }
     const leader = new CalendarFollower({ clock, store, view, downloads, warn, leads: () => true })
-    this.t.after(() => leader.stop())
+    this.t.after(() => downloads.stop())
     return leader
   }
 
@@ -107,7 +107,7 @@ class Fixture {
   /** Time passes, and the leader looks. */
   async pass(ms: number): Promise<void> {
     this.clock.pass(ms)
-    this.leader.maintain()
+    this.leader.startDownloads()
     await this.leader.settled()
   }
 

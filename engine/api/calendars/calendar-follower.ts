@@ -33,7 +33,7 @@ export const calendarFollowerLimits = {
 
 export interface CalendarFollowerOptions extends LeaderJobContext {
   readonly store: ResourceStore
-  readonly downloads: Pick<IcalDownloads, 'read' | 'stop'>
+  readonly downloads: Pick<IcalDownloads, 'read'>
 }
 
 interface Known {
@@ -51,15 +51,14 @@ export class CalendarFollower {
   private readonly underWay = new Map<string, Promise<void>>()
   private following: readonly Resource<Calendar>[] = []
   private generation = -1
-  private stopped = false
 
   constructor(options: CalendarFollowerOptions) {
     this.options = options
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    if (this.stopped || !this.options.leads()) return
+  /** Starts the downloads that are due. It does not wait, so a slow server delays no other. */
+  startDownloads(): void {
+    if (!this.options.leads()) return
     for (const calendar of this.followed()) {
       if (this.underWay.size >= calendarFollowerLimits.readingsMax) return
       const key = keyOf(calendar.message)
@@ -72,11 +71,6 @@ export class CalendarFollower {
   /** Resolves when the running downloads have ended. */
   async settled(): Promise<void> {
     await Promise.all(this.underWay.values())
-  }
-
-  stop(): void {
-    this.stopped = true
-    this.options.downloads.stop()
   }
 
   private followed(): readonly Resource<Calendar>[] {

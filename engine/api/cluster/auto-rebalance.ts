@@ -5,9 +5,10 @@ import type { NodeId } from '#base/brand'
 import { type IsFit, nextMove, replacementFor } from '#engine/cluster/metadata/rebalance'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
 import type { Topology } from '#engine/cluster/metadata/topology'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { activeOperation, startOperation } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/context.ts'
-import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
 const roundIntervalMs = 1_000
 const writeTimeoutMs = 5_000
@@ -21,32 +22,23 @@ interface Context extends ResourceContext, LeaderJobContext {
   readonly isAlive: (node: NodeId) => boolean
 }
 
-export class AutoRebalance {
-  readonly #context: Context
-  readonly #job: LeaderJob
+export function createRebalanceJob(context: Context): BackgroundJob {
+  return createLeaderJob(context, {
+    name: 'rebalance replicas',
+    everyMs: roundIntervalMs,
+    failure: 'a rebalance could not be started',
+    isEnabled: context.isOn,
+    run: () => rebalanceIfNeeded(context),
+  })
+}
 
-  constructor(context: Context) {
-    this.#context = context
-    this.#job = new LeaderJob(context, roundIntervalMs, 'a rebalance could not be started')
-  }
-
-  maintain(): void {
-    if (this.#context.isOn()) this.#job.runIfDue(() => this.#round())
-  }
-
-  stop(): void {
-    this.#job.stop()
-  }
-
-  async #round(): Promise<void> {
-    const context = this.#context
-    const state = context.topology()
-    if (!hasRoomToGrow(state, isFitIn(state, context.isAlive))) return
-    if (activeOperation(context, kind, () => true) !== undefined) return
-    const what = 'gives replicas to nodes that have joined'
-    const started = { kind, namespace: '', details: { maxParallel }, what } as const
-    await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
-  }
+async function rebalanceIfNeeded(context: Context): Promise<void> {
+  const state = context.topology()
+  if (!hasRoomToGrow(state, isFitIn(state, context.isAlive))) return
+  if (activeOperation(context, kind, () => true) !== undefined) return
+  const what = 'gives replicas to nodes that have joined'
+  const started = { kind, namespace: '', details: { maxParallel }, what } as const
+  await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
 }
 
 /** A mere imbalance is none: it may be an operator's own placement. */

@@ -2,12 +2,13 @@
 //   FORECAST-3. The event is raised once per queue until it fits. A new leader may repeat it.
 
 import { metadataEvent } from '#engine/cluster/metadata/journal'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { namespaceOf } from '#machine'
 import type { ShardContext } from '../request/context.ts'
-import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 import type { CapacityContext } from './capacity.ts'
 import { forecastLimits, minuteMs } from './forecast-input.ts'
 import { isLowerBound } from './forecast-notes.ts'
@@ -30,22 +31,14 @@ export interface ForecastWatchOptions
   readonly emit: (event: LoggedEvent) => void
   /** Whether every node understands the event. */
   readonly mayEmit: () => boolean
-  /** A round makes every leader flush and read its schedules, so it waits for a peak to end. */
-  readonly isInPeak?: () => boolean
 }
 
 export class ForecastWatch {
   readonly #options: ForecastWatchOptions & CapacityContext
-  readonly #job: LeaderJob
-  readonly #firstMs: number
-  #late: ReadonlyMap<string, LatePeriod> = new Map()
+  #late = new Map<string, LatePeriod>()
 
   constructor(options: ForecastWatchOptions) {
-    const { intervalMs } = forecastWatchLimits
     this.#options = { ...options, limits: new LimitView({ table: () => options.store.table }) }
-    this.#job = new LeaderJob(options, intervalMs, failure)
-    // A node that has just started has more urgent things to read.
-    this.#firstMs = options.clock.monotonicMs() + intervalMs
   }
 
   /** The worst period of each queue, namespace or cluster that will be late. */
@@ -53,16 +46,24 @@ export class ForecastWatch {
     return [...this.#late.values()]
   }
 
-  maintain(): void {
-    if (!this.#job.isActive && this.#late.size > 0) this.#late = new Map()
-    if (this.#options.isInPeak?.() === true) return
-    if (this.#options.clock.monotonicMs() >= this.#firstMs) {
-      this.#job.runIfDue(() => this.round().catch(ignoreOlderNodes))
-    }
-  }
-
-  stop(): void {
-    this.#job.stop()
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      {
+        name: 'forget the forecast',
+        isEnabled: () => !this.#options.leads(),
+        run: () => this.#late.clear(),
+      },
+      createLeaderJob(this.#options, {
+        name: 'check the forecast',
+        everyMs: forecastWatchLimits.intervalMs,
+        // A node that has just started has more urgent things to read.
+        firstAfterMs: forecastWatchLimits.intervalMs,
+        // A round makes every shard leader flush and read its schedules.
+        waitsForPeak: true,
+        failure,
+        run: () => this.round().catch(ignoreOlderNodes),
+      }),
+    ]
   }
 
   async round(): Promise<void> {

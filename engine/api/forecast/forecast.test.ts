@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import { pacerOf, workCosts } from '#engine/scheduler/forecast/pacer'
+import { createTicker } from '#engine/testing/job-ticker'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { ForecastWatch, type ForecastWatchOptions } from './forecast-watch.ts'
@@ -257,11 +258,13 @@ test('a bad request names its field', async (t) => {
 test('FORECAST-3: the event is raised once until it fits, and only if all nodes know it', async (t) => {
   const { fixture, tasks } = await start(t)
   const told: string[] = []
+  let leads = true
   const watchOf = (mayEmit: boolean) =>
     new ForecastWatch({
       ...(fixture.calendarOptions as unknown as ForecastWatchOptions),
       emit: ({ type, message }) => told.push(`${type} ${message}`),
       mayEmit: () => mayEmit,
+      leads: () => leads,
     })
   const [watch, silent] = [watchOf(true), watchOf(false)]
   const limitTo = async (maxDispatchesPerSecond: number): Promise<void> => {
@@ -282,6 +285,12 @@ test('FORECAST-3: the event is raised once until it fits, and only if all nodes 
   assert.deepEqual(watch.latePeriods, [])
   await limitTo(1)
   assert.equal(told.length, 2)
+  const tick = createTicker({ monotonicMs: () => 0 }, watch.backgroundJobs())
+  tick()
+  assert.equal(watch.latePeriods.length, 1)
+  leads = false
+  tick()
+  assert.deepEqual(watch.latePeriods, [], 'a former leader reports no stale forecast')
 })
 
 test('children count at their times, and a task that waits only when its wait is over', async (t) => {

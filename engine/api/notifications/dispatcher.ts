@@ -73,9 +73,10 @@ export class Dispatcher {
     this.options = options
   }
 
-  maintain(): void {
+  /** Starts the next message of each idle channel, and does not wait for the answers. */
+  startSending(): void {
     const { store, clock, leads } = this.options
-    if (this.isStopped || store.table.countOf('ruleState') === 0 || !leads()) return
+    if (store.table.countOf('ruleState') === 0 || !leads()) return
     const nowMs = clock.monotonicMs()
     const { sendsMax, sendTimeoutMs } = dispatchLimits
     // Slow relays must not keep all other channels waiting for minutes.
@@ -96,6 +97,7 @@ export class Dispatcher {
     await Promise.all([...this.sending.values()].map(({ ended }) => ended))
   }
 
+  /** Aborts the messages in flight. That is not recorded as a failure of their channels. */
   stop(): void {
     this.isStopped = true
     this.options.sender.stop()

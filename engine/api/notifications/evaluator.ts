@@ -10,11 +10,12 @@ import {
   type RuleState,
 } from '#engine/catalog/notification-records'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { joinKey } from '#machine'
 import { ProblemList } from '../problems/problem-list.ts'
 import { listCriteria } from '../problems/problem.ts'
 import { Survey, type SurveyContext } from '../problems/survey.ts'
-import { LeaderJob } from '../service/leader-job.ts'
+import { createLeaderJob } from '../service/leader-job.ts'
 import { closed, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
 import { conditionField, findingOf, type Observation } from './findings.ts'
 import { policyOf } from './rule-input.ts'
@@ -43,26 +44,34 @@ interface Memory {
 
 export class Evaluator {
   private readonly options: EvaluatorOptions
-  private readonly job: LeaderJob
   /** By the rule's record, so that a changed rule starts afresh. */
   private memories = new WeakMap<ResourceRecord, Map<Condition, Memory>>()
   private partialRounds = 0
 
   constructor(options: EvaluatorOptions) {
     this.options = options
-    this.job = new LeaderJob(options, evaluatorLimits.intervalMs, failure)
   }
 
-  maintain(): void {
-    const { table } = this.options.store
-    if (table.countOf('rule') + table.countOf('ruleState') === 0) return
-    // Another leader may see the opposite meanwhile.
-    if (!this.job.isActive) this.memories = new WeakMap()
-    this.job.runIfDue(() => this.round())
-  }
-
-  stop(): void {
-    this.job.stop()
+  backgroundJobs(): BackgroundJob[] {
+    const { store, leads } = this.options
+    const hasRules = () => store.table.countOf('rule') + store.table.countOf('ruleState') > 0
+    return [
+      {
+        // Another leader may see the opposite meanwhile, so a streak ends with the leadership.
+        name: 'forget the streaks of rules',
+        isEnabled: () => hasRules() && !leads(),
+        run: () => {
+          this.memories = new WeakMap()
+        },
+      },
+      createLeaderJob(this.options, {
+        name: 'evaluate notification rules',
+        everyMs: evaluatorLimits.intervalMs,
+        failure,
+        isEnabled: hasRules,
+        run: () => this.round(),
+      }),
+    ]
   }
 
   async round(): Promise<void> {
@@ -70,7 +79,7 @@ export class Evaluator {
     await store.refresh(evaluatorLimits.timeoutMs)
     const records = new Set(store.table.list('rule'))
     const observation = await this.observe([...records].map(ruleOf).filter(isEnabled))
-    if (!this.job.isActive) return
+    if (!this.options.leads()) return
     this.partialRounds = hasAllShards(observation) ? 0 : this.partialRounds + 1
     const keys = new Set([...records, ...store.table.list('ruleState')].map(({ key }) => key))
     await writer.update([...keys], (state, key) => {

@@ -93,7 +93,7 @@ test('OPERATION-1: every page is done, and what came of them is on record', asyn
   const numbers = new Numbers(20)
   numbers.changed.add(5)
   accept(store, request())
-  runnerOn(store, numbers.step).maintain()
+  runnerOn(store, numbers.step).startOperations()
   await until(isOver(store))
   const { state, succeededCount, unchangedCount, endTime } = operationOf(store)
   assert.deepEqual(
@@ -116,10 +116,10 @@ test('OPERATION-1: the next leader goes on; the old one, overtaken, stops (OPERA
     if (numbers.pages === 4) await held
     return await numbers.step(...page)
   })
-  old.maintain()
+  old.startOperations()
   await until(() => numbers.pages === 4)
   const next = runnerOn(store, numbers.step)
-  next.maintain()
+  next.startOperations()
   await until(isOver(store))
   const over = store.table.get('operation', 'op')
   letGo()
@@ -132,7 +132,7 @@ test('OPERATION-1: what a runner that died has left is taken up where its record
   const store = new SoloTable()
   const numbers = new Numbers(20)
   accept(store, request(), { state: 'OPERATION_STATE_RUNNING', cursor: '6' })
-  runnerOn(store, numbers.step).maintain()
+  runnerOn(store, numbers.step).startOperations()
   await until(isOver(store))
   assert.equal(Math.min(...numbers.changed), 7)
   assert.equal(numbers.changed.size, 14)
@@ -144,7 +144,7 @@ test('a dry run counts and changes nothing; a bound is kept before anything chan
     const store = new SoloTable()
     const numbers = new Numbers(20)
     accept(store, asked)
-    runnerOn(store, numbers.step).maintain()
+    runnerOn(store, numbers.step).startOperations()
     await until(isOver(store))
     const { state, totalCount, error, detail } = operationOf(store)
     assert.equal(/it would be refused/.test(detail), asked.dryRun)
@@ -156,7 +156,7 @@ test('a dry run counts and changes nothing; a bound is kept before anything chan
   const store = new SoloTable()
   const numbers = new Numbers(20)
   accept(store, request({ maxAffected: 20 }))
-  runnerOn(store, numbers.step).maintain()
+  runnerOn(store, numbers.step).startOperations()
   await until(isOver(store))
   assert.equal(numbers.changed.size, 20)
 })
@@ -169,7 +169,7 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
   numbers.failures.push(new Error('the state on disk is damaged'))
   numbers.failures.push(new SchedulerError('INTERNAL', 'the state on disk is damaged'))
   accept(store, request())
-  runnerOn(store, numbers.step).maintain()
+  runnerOn(store, numbers.step).startOperations()
   await until(isOver(store))
   assert.equal(operationOf(store).state, 'OPERATION_STATE_SUCCEEDED')
   const hopeless = new SoloTable()
@@ -177,7 +177,7 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
   const refuse = async (): Promise<never> => {
     throw new SchedulerError('INVALID_ARGUMENT', 'no such queue')
   }
-  runnerOn(hopeless, refuse).maintain()
+  runnerOn(hopeless, refuse).startOperations()
   await until(isOver(hopeless))
   const { state, error } = operationOf(hopeless)
   assert.deepEqual([state, error?.message], ['OPERATION_STATE_FAILED', 'no such queue'])
@@ -187,7 +187,7 @@ test('OPERATION-3: one that was cancelled goes no further; who does not lead run
   const store = new SoloTable()
   const numbers = new Numbers(3_000)
   accept(store, request({ maxPerSecond: 1_000_000 }))
-  runnerOn(store, numbers.step, () => false).maintain()
+  runnerOn(store, numbers.step, () => false).startOperations()
   assert.equal(numbers.pages, 0)
   const clock = new StandingClock()
   const step: OperationStep = async (...page) => {
@@ -198,10 +198,10 @@ test('OPERATION-3: one that was cancelled goes no further; who does not lead run
   }
   const steps = { [kind]: step }
   const runner = new OperationRunner({ store, clock, steps, leads: () => true, warn: () => {} })
-  runner.maintain()
+  runner.startOperations()
   await until(() => operationOf(store).state === 'OPERATION_STATE_CANCELLED')
   await until(() => numbers.pages === 6)
-  runner.maintain()
+  runner.startOperations()
   assert.equal(numbers.pages, 6)
 })
 
@@ -227,7 +227,13 @@ test('OPERATION-1: an outage, however long, does not end what was accepted; a mi
     accept(store, request())
     const steps = { [kind]: numbers.step }
     const clock = new SwiftClock()
-    new OperationRunner({ store, clock, steps, leads: () => true, warn: () => {} }).maintain()
+    new OperationRunner({
+      store,
+      clock,
+      steps,
+      leads: () => true,
+      warn: () => {},
+    }).startOperations()
     await until(isOver(store))
     return operationOf(store).state
   }

@@ -19,6 +19,7 @@ import {
   type OperationRequest,
 } from '#engine/catalog/operation-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
+import { memoized } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { richStatusOf } from '../request/status.ts'
@@ -80,33 +81,31 @@ interface RunnerOptions {
   readonly store: ResourceStore
   readonly clock: Clock
   readonly steps: OperationSteps
-  /** Whether this node leads the metadata group. */
+  /** Whether this node leads the metadata group and is not stopping. */
   readonly leads: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
+/** Every tick looks at all operations, and up to a thousand ended ones are retained. */
+const decodeOnce = memoized(decodeOperation)
+
 export class OperationRunner {
   private readonly options: RunnerOptions
   private readonly underWay = new Set<string>()
-  private stopped = false
 
   constructor(options: RunnerOptions) {
     this.options = options
   }
 
-  /** Called periodically: starts waiting operations and removes expired ones. */
-  maintain(): void {
-    if (this.stopped || !this.options.leads()) return
+  /** Starts waiting operations and removes expired ones. */
+  startOperations(): void {
+    if (!this.options.leads()) return
     const nowMs = this.options.clock.wallMs()
     for (const { key, version, updatedMs, value } of this.options.store.table.list('operation')) {
-      const { operation } = decodeOperation(value)
+      const { operation } = decodeOnce(value)
       if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
     }
-  }
-
-  stop(): void {
-    this.stopped = true
   }
 
   private begin(id: string, { stopping }: OperationMessage): void {
@@ -143,7 +142,7 @@ export class OperationRunner {
       await checkpoint.write({ ...checkpoint.record, operation: { ...operation, state } })
     }
     let failedPages = 0
-    while (checkpoint.isOurs() && !this.stopped && this.options.leads()) {
+    while (checkpoint.isOurs() && this.options.leads()) {
       const startedMs = this.options.clock.monotonicMs()
       try {
         checkpoint.record = await this.page(checkpoint)
@@ -207,7 +206,7 @@ export class OperationRunner {
     const { clock } = this.options
     const untilMs = clock.monotonicMs() + waitMs
     for (let leftMs = waitMs; leftMs > 0; ) {
-      if (this.stopped || !checkpoint.isOurs() || checkpoint.isStopping) return
+      if (!this.options.leads() || !checkpoint.isOurs() || checkpoint.isStopping) return
       await pause(clock, Math.min(leftMs, paceStepMs))
       leftMs = Math.min(leftMs - paceStepMs, untilMs - clock.monotonicMs())
     }

@@ -2,7 +2,8 @@
 // It runs whether or not anybody looks at the list, and costs nothing while there are none.
 
 import { removalsOf, resourceLimits } from '#engine/catalog/resource-table'
-import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { acknowledgementOf } from './acknowledgements.ts'
 import { problemLimits, ProblemReader, type ReaderContext } from './problem-reader.ts'
 
@@ -12,23 +13,24 @@ const failure = 'acknowledgements could not be checked; the next round tries aga
 const ofForecast = /^[^/]*\/(?:forecast-late|queue-paused)/
 
 export class AcknowledgementSweeper {
-  private readonly options: ReaderContext
-  private readonly job: LeaderJob
+  private readonly options: ReaderContext & LeaderJobContext
   private readonly reader: ProblemReader
 
   constructor(context: ReaderContext & LeaderJobContext) {
     this.options = context
-    this.job = new LeaderJob(context, intervalMs, failure)
     this.reader = new ProblemReader(context)
   }
 
-  maintain(): void {
-    if (this.options.store.table.countOf('acknowledgement') > 0)
-      this.job.runIfDue(() => this.round())
-  }
-
-  stop(): void {
-    this.job.stop()
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      createLeaderJob(this.options, {
+        name: 'remove lapsed acknowledgements',
+        everyMs: intervalMs,
+        failure,
+        isEnabled: () => this.options.store.table.countOf('acknowledgement') > 0,
+        run: () => this.round(),
+      }),
+    ]
   }
 
   async round(): Promise<void> {
@@ -41,7 +43,7 @@ export class AcknowledgementSweeper {
       const isUncovered = atMs <= wholeAtMs && list.acknowledgementOf(record.key) === undefined
       return isUncovered || untilMs <= list.scene.nowMs
     })
-    if (lapsed.length === 0 || !this.job.isActive) return
+    if (lapsed.length === 0 || !this.options.leads()) return
     // If one was renewed meanwhile, the next round sees it.
     const changes = removalsOf(lapsed.slice(0, resourceLimits.changesMax))
     await tryChange(this.options, changes, problemLimits.timeoutMs)

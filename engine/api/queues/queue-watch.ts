@@ -6,11 +6,12 @@ import { putOf } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { QueueMessage, Resource } from '#engine/catalog/resource-view'
 import { metadataEvent } from '#engine/cluster/metadata/journal'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import type { ShardContext } from '../request/context.ts'
 import { resourceName } from '../service/crud.ts'
-import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { readQueueNumbers } from './queue-stats-reader.ts'
 
 export const queueWatchLimits = {
@@ -35,14 +36,21 @@ export class QueueWatch {
   private readonly late = new Set<string>()
   private watched: readonly Resource<QueueMessage>[] = []
   private generation = -1
-  private readonly job: LeaderJob
 
   constructor(options: QueueWatchOptions) {
     this.options = options
-    this.job = new LeaderJob(options, queueWatchLimits.intervalMs, failure)
   }
 
-  readonly maintain = (): void => this.job.runIfDue(() => this.round())
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      createLeaderJob(this.options, {
+        name: 'watch queues',
+        everyMs: queueWatchLimits.intervalMs,
+        failure,
+        run: () => this.round(),
+      }),
+    ]
+  }
 
   async round(): Promise<void> {
     const { view, clock } = this.options

@@ -11,6 +11,7 @@ import type { ResourceStore } from '#engine/catalog/resource-store'
 import { RetentionCounts, type RetentionScope } from '#engine/catalog/retention-counts'
 import { metadataEvent } from '#engine/cluster/metadata/journal'
 import type { Router } from '#engine/cluster/router'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { ShardCalls } from '#engine/scheduler/local-shard'
 import type { RetainedTask, RetainedTasks } from '#engine/scheduler/stats/retained-tasks'
@@ -19,7 +20,7 @@ import type { LoggedEvent } from '#engine/shard/event-log'
 import { joinKey } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { resourceName } from '../service/crud.ts'
-import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 
 export const trimLimits = {
   /** Between two rounds. */
@@ -45,16 +46,22 @@ export interface TrimmerOptions extends LeaderJobContext {
 export class Trimmer {
   private readonly options: TrimmerOptions
   private readonly bounds: RetentionCounts
-  private readonly job: LeaderJob
 
   constructor(options: TrimmerOptions) {
     this.options = options
     this.bounds = new RetentionCounts(options.view)
-    this.job = new LeaderJob(options, trimLimits.intervalMs, failure)
   }
 
-  readonly maintain = (): void => this.job.runIfDue(() => this.round())
-  readonly stop = (): void => this.job.stop()
+  backgroundJobs(): BackgroundJob[] {
+    return [
+      createLeaderJob(this.options, {
+        name: 'trim finished tasks',
+        everyMs: trimLimits.intervalMs,
+        failure,
+        run: () => this.round(),
+      }),
+    ]
+  }
 
   async round(): Promise<void> {
     const shardCount = this.options.shardCount()
@@ -73,7 +80,7 @@ export class Trimmer {
 
   private async trim(scope: RetentionScope): Promise<void> {
     const { options } = this
-    for (let step = 0; step < trimLimits.stepsMax && this.job.isActive; step += 1) {
+    for (let step = 0; step < trimLimits.stepsMax && this.options.leads(); step += 1) {
       const shards = shardsOf(scope, options.shardCount())
       const request = { type: 'oldest', place: scope, limit: trimLimits.stepMax } as const
       const parts = await Promise.all(shards.map((shard) => this.query(shard, request)))

@@ -1,8 +1,9 @@
-// Periodic background jobs of the metadata leader: one round at a time, with a pause in between.
+// Creates background jobs that run only on the metadata leader.
 
 import type { Clock } from '#base/clock'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { ResourceContext } from '../request/context.ts'
 
 export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -10,41 +11,27 @@ export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) 
 export interface LeaderJobContext {
   readonly view: ResourceView
   readonly clock: Clock
-  /** Whether this node leads the metadata group now. */
+  /** Whether this node leads the metadata group and is not stopping. A long round checks it too. */
   readonly leads: () => boolean
   readonly warn: Warn
 }
 
-export class LeaderJob {
-  private readonly context: LeaderJobContext
-  private readonly intervalMs: number
-  private readonly failureMessage: string
-  /** Infinite while a round runs. */
-  private nextMs = 0
-  private isStopped = false
+interface LeaderJobOptions extends BackgroundJob {
+  /** The warning that is logged when a round fails. */
+  readonly failure: string
+  run(): Promise<void>
+}
 
-  constructor(context: LeaderJobContext, intervalMs: number, failureMessage: string) {
-    this.context = context
-    this.intervalMs = intervalMs
-    this.failureMessage = failureMessage
-  }
-
-  /** A long round checks this between its steps. */
-  get isActive(): boolean {
-    return !this.isStopped && this.context.leads()
-  }
-
-  runIfDue(round: () => Promise<void>): void {
-    const { clock, warn } = this.context
-    if (!this.isActive || clock.monotonicMs() < this.nextMs) return
-    this.nextMs = Infinity
-    void round()
-      .catch((error: unknown) => warn(this.failureMessage, { error: String(error) }))
-      .finally(() => (this.nextMs = clock.monotonicMs() + this.intervalMs))
-  }
-
-  stop(): void {
-    this.isStopped = true
+/** A round may fail whenever a group changes its leader, so a failure does not stop the node. */
+export function createLeaderJob(
+  context: Pick<LeaderJobContext, 'leads' | 'warn'>,
+  job: LeaderJobOptions,
+): BackgroundJob {
+  return {
+    ...job,
+    isEnabled: () => context.leads() && job.isEnabled?.() !== false,
+    run: () =>
+      job.run().catch((error: unknown) => context.warn(job.failure, { error: String(error) })),
   }
 }
 

@@ -185,7 +185,7 @@ export class NotificationFixture {
 
   /** A new leader has nothing but the catalog. */
   failOver(): void {
-    for (const job of this.jobs) job.stop()
+    this.jobs[1].stop()
     this.jobs = notificationJobs(this.context)
   }
 
@@ -199,7 +199,7 @@ export class NotificationFixture {
 
   /** Starts one message per channel. */
   async dispatch(): Promise<void> {
-    this.jobs[1].maintain()
+    this.jobs[1].startSending()
     await this.jobs[1].settled()
   }
 

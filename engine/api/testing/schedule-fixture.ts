@@ -12,6 +12,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { commandLevel, oldestLevel } from '#engine/cluster/metadata/feature-levels'
 import { Router } from '#engine/cluster/router'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
 import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
@@ -65,6 +66,7 @@ export class ScheduleFixture {
   private handlers: Readonly<Record<string, Handler>>
   private readonly driver: ScheduleDriver
   private readonly runner: OperationRunner
+  private runsOperations = true
   private readonly trimmer: Trimmer
   private readonly queueWatch: QueueWatch
   /** The context in which the metadata leader replans schedules. */
@@ -111,13 +113,14 @@ export class ScheduleFixture {
     }
     const leading = { store, clock, warn, leads: () => true }
     const steps = operationSteps({ ...context, ...aloneInTheCluster })
-    this.runner = new OperationRunner({ ...leading, steps })
+    this.runner = new OperationRunner({ ...leading, steps, leads: () => this.runsOperations })
     const emit = ({ type }: LoggedEvent): void => {
       this.told.push(type)
     }
     this.queueWatch = new QueueWatch({ ...leading, view, router, shardCount, emit })
     this.trimmer = new Trimmer({ ...leading, view, router, shardCount, emit })
-    this.calendarOptions = { ...leading, view, router, shardCount }
+    const background = new BackgroundScheduler(clock, (error) => warn(String(error)))
+    this.calendarOptions = { ...leading, background, view, router, shardCount }
     this.calendarChanges = new CalendarChanges(this.calendarOptions)
   }
 
@@ -144,13 +147,13 @@ export class ScheduleFixture {
 
   private static of(t: TestContext, shard: SoloShard, store: SoloTable): ScheduleFixture {
     const fixture = new ScheduleFixture(t, shard, store)
-    t.after(() => fixture.runner.stop())
+    t.after(() => (fixture.runsOperations = false))
     return fixture
   }
 
   /** The node ends and starts again; this fixture is over, the one that it gives goes on. */
   async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
-    this.runner.stop()
+    this.runsOperations = false
     const shard = await restartSoloShard(this.t, this.shard, options)
     return ScheduleFixture.of(this.t, shard, this.store)
   }
@@ -210,7 +213,7 @@ export class ScheduleFixture {
 
   /** A page of every operation that is under way, at once. */
   operate(): void {
-    this.runner.maintain()
+    this.runner.startOperations()
   }
 
   /** An attempt of a task begins and, unless it is to go on, ends. */

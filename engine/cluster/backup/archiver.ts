@@ -8,13 +8,13 @@ import type { GroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { BackupConfig } from '#engine/kernel/backup-config'
 import type { ShardArchive } from '#engine/scheduler/limits/archive-wait'
 import type { DigestRing } from '#engine/shard/digest-ring'
 import type { Entry } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
-import { SingleFlight } from '../metadata/single-flight.ts'
 import { ArchiveProgress, type ArchiveReach, type ExchangeReach } from './archive-progress.ts'
 import type { RunWithEntries } from './archive-segment.ts'
 import { ArchiveTarget } from './archive-target.ts'
@@ -75,14 +75,11 @@ export class Archiver {
   private readonly givenUp = new Map<number, number>()
   /** By group: when another node last got further with it. */
   private readonly heardMs = new Map<number, number>()
-  private readonly saving = new SingleFlight()
-  private writing: Promise<void> | undefined
+  private latestRound = Promise.resolve()
   private hasAsked = false
   private failedMs = -Infinity
   private roundBegunMs = -Infinity
   private nextRoundMs = 0
-  private nextBoundMs = 0
-  private nextSaveMs = 0
   private nextWarningMs = 0
 
   constructor(options: ArchiverOptions) {
@@ -137,31 +134,42 @@ export class Archiver {
     return (this.progress.spanOf(group)?.after ?? 0) > index
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
+  backgroundJobs(): BackgroundJob[] {
     const { clock, config, onFatal } = this.options
-    const nowMs = clock.monotonicMs()
-    if (nowMs >= this.nextBoundMs) {
-      this.nextBoundMs = nowMs + boundEveryMs
-      if (config().continuous) this.enforceBound()
-      // No flush would do it for a group that is idle, or whose log is too full to take a write.
-      for (const { handle } of this.options.replicas()) handle.releaseLog()
-    }
-    if (!config().continuous) return
-    if (nowMs >= this.nextSaveMs) {
-      this.nextSaveMs = nowMs + archiveLimits.roundMs
-      this.saving.run(() => this.progress.save().catch(onFatal))
-    }
-    if (nowMs < this.nextRoundMs || this.writing !== undefined) return
-    this.roundBegunMs = nowMs
-    this.nextRoundMs = nowMs + archiveLimits.roundMs
-    this.writing = this.round({ isLast: false }).finally(() => (this.writing = undefined))
+    return [
+      { name: 'release archived log', everyMs: boundEveryMs, run: () => this.releaseLog() },
+      {
+        name: 'save the progress of the archive',
+        everyMs: archiveLimits.roundMs,
+        isEnabled: () => config().continuous,
+        run: () => this.progress.save().catch(onFatal),
+      },
+      {
+        name: 'write the archive',
+        // There is no fixed interval, because a waiting task brings the next round forward.
+        isEnabled: () => config().continuous && clock.monotonicMs() >= this.nextRoundMs,
+        run: () => this.startRound(),
+      },
+    ]
+  }
+
+  private releaseLog(): void {
+    if (this.options.config().continuous) this.enforceBound()
+    // No flush would do it for a group that is idle, or whose log is too full to take a write.
+    for (const { handle } of this.options.replicas()) handle.releaseLog()
+  }
+
+  private startRound(): Promise<void> {
+    this.roundBegunMs = this.options.clock.monotonicMs()
+    this.nextRoundMs = this.roundBegunMs + archiveLimits.roundMs
+    this.latestRound = this.round({ isLast: false })
+    return this.latestRound
   }
 
   /** Writes what is left, so that a cluster which is stopped in good order loses nothing. */
   async stop(): Promise<void> {
     if (!this.options.config().continuous) return
-    const last = Promise.resolve(this.writing).then(() => this.round({ isLast: true }))
+    const last = this.latestRound.then(() => this.round({ isLast: true }))
     await Promise.race([last, pause(this.options.clock, stopGraceMs)])
   }
 

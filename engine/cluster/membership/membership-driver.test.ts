@@ -54,7 +54,7 @@ test('a replica is said to have left when the members are those that are wanted 
   }
   const look = (): void => {
     nowMs += 1_000
-    driver.maintain([handle])
+    driver.reconcile([handle])
   }
   look()
   assert.deepEqual(told, [], 'the new one has not caught up')

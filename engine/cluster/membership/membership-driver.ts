@@ -15,7 +15,7 @@ import {
 } from './membership-step.ts'
 
 /** Each group is checked this often. */
-const checkEveryMs = 500
+export const reconcileEveryMs = 500
 /** Longest backoff of a step that had no effect. */
 const tryAgainMsMax = 10_000
 const reportTimeoutMs = 3_000
@@ -47,17 +47,14 @@ export class MembershipDriver {
   private readonly options: MembershipDriverOptions
   private readonly last = new Map<GroupId, LastStep>()
   private readonly reporting = new Set<string>()
-  private lookedAtMs = 0
 
   constructor(options: MembershipDriverOptions) {
     this.options = options
   }
 
-  /** Called every fraction of a second. */
-  maintain(handles: Iterable<DrivenGroup>): void {
+  /** Takes the next step in each group that this node leads, and reports replicas that are gone. */
+  reconcile(handles: Iterable<DrivenGroup>): void {
     const nowMs = this.options.clock.monotonicMs()
-    if (nowMs - this.lookedAtMs < checkEveryMs) return
-    this.lookedAtMs = nowMs
     const here = new Set<number>()
     for (const handle of handles) {
       here.add(handle.id)
@@ -95,7 +92,7 @@ export class MembershipDriver {
     if (last !== undefined && nowMs < last.notBeforeMs) return
     const text = describe(step)
     const isAgain = last?.text === text
-    const waitMs = isAgain ? Math.min(2 * last.waitMs, tryAgainMsMax) : checkEveryMs
+    const waitMs = isAgain ? Math.min(2 * last.waitMs, tryAgainMsMax) : reconcileEveryMs
     this.last.set(handle.id, { text, waitMs, notBeforeMs: nowMs + waitMs })
     const result = handle.proposeMembership(step.change)
     if (result.ok && !isAgain) this.options.onStep(handle.id, text)

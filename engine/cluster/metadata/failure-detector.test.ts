@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { systemClock } from '#base/clock'
+import { createTicker } from '#engine/testing/job-ticker'
 import { FailureDetector } from './failure-detector.ts'
 import { allHealthy, type Note } from './journal.ts'
 
@@ -26,6 +27,7 @@ test('a new leader records levels at once, and silence only after it has settled
     levelOf: () => 7,
     offsetMs: () => 0,
   })
+  const tick = createTicker({ monotonicMs: () => nowMs }, detector.backgroundJobs())
   const levels = [1, 2].map((node) => ({ node, level: 7 }))
   for (const [atMs, down] of [
     [0, []],
@@ -33,7 +35,7 @@ test('a new leader records levels at once, and silence only after it has settled
     [5_000, [2]],
   ] as const) {
     nowMs = atMs
-    detector.maintain()
+    tick()
     await turn()
     assert.deepEqual(health, { down, skewed: [], levels }, `at ${atMs} ms`)
   }

@@ -4,10 +4,10 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '#base/clock'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { metadataEvent, type NodeHealth, type NodeLevel } from './journal.ts'
 import type { MetadataClient } from './metadata-client.ts'
-import { SingleFlight } from './single-flight.ts'
 
 /** A new leader needs this long to hear from every node. */
 const settleMs = 5_000
@@ -35,33 +35,42 @@ export class FailureDetector {
   private readonly options: FailureDetectorOptions
   /** Infinity: this node does not lead. */
   private settledMs = Number.POSITIVE_INFINITY
-  private nextMs = 0
-  private readonly flight = new SingleFlight()
 
   constructor(options: FailureDetectorOptions) {
     this.options = options
   }
 
-  /** Called now and then. */
-  maintain(): void {
-    const { leads, clock, client } = this.options
+  backgroundJobs(): BackgroundJob[] {
+    const { leads } = this.options
+    return [
+      { name: 'time the metadata leadership', run: () => this.noteLeadership() },
+      {
+        name: 'record node health',
+        everyMs: intervalMs,
+        isEnabled: leads,
+        run: () => this.record(),
+      },
+    ]
+  }
+
+  private noteLeadership(): void {
+    const { leads, clock } = this.options
+    if (leads()) this.settledMs = Math.min(this.settledMs, clock.monotonicMs() + settleMs)
+    else this.settledMs = Number.POSITIVE_INFINITY
+  }
+
+  private async record(): Promise<void> {
+    const { clock, client } = this.options
     const nowMs = clock.monotonicMs()
-    if (!leads()) {
-      this.settledMs = Number.POSITIVE_INFINITY
-      return
-    }
-    if (this.settledMs === Number.POSITIVE_INFINITY) this.settledMs = nowMs + settleMs
-    if (nowMs < this.nextMs || this.flight.isRunning) return
-    this.nextMs = nowMs + intervalMs
     // Levels do not wait: a node that dies without a recorded one holds back all newer features.
     const { events, health } =
       nowMs < this.settledMs
         ? { events: [], health: { ...this.options.health(), levels: this.levels() } }
         : this.look(clock.wallMs())
     if (isDeepStrictEqual(health, { levels: [], ...this.options.health() })) return
-    this.flight.run(() =>
-      client.propose({ type: 'Note', events, audits: [], signs: health }, timeoutMs),
-    )
+    await client
+      .propose({ type: 'Note', events, audits: [], signs: health }, timeoutMs)
+      .catch(retryAtNextRun)
   }
 
   private look(atMs: number): { events: LoggedEvent[]; health: NodeHealth } {

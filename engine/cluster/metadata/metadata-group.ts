@@ -2,6 +2,7 @@
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import {
   createRaftNode,
@@ -21,7 +22,6 @@ import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts
 import { encodeMetadataCommand, MetadataMachine } from './metadata-machine.ts'
 import { initialTopology } from './placement.ts'
 import { isFitIn, type Replacement, Replacer } from './replacer.ts'
-import { SingleFlight } from './single-flight.ts'
 import { metadataGroupId, type Topology } from './topology.ts'
 import { versionInForce } from './version-in-force.ts'
 
@@ -34,12 +34,6 @@ const bootstrapTimeoutMs = 5_000
  */
 const catchUpMaxMs = 3_000
 
-/** A background job that acts while this node is the metadata leader. */
-export interface LeaderJob {
-  maintain(): void
-  stop?(): void
-}
-
 export interface MetadataGroupOptions {
   readonly cluster: NodeConfig['cluster']
   readonly store: StateStore
@@ -50,8 +44,6 @@ export interface MetadataGroupOptions {
   readonly bootstrap: Membership
   readonly restore: (durable: SnapshotMeta) => Promise<RestoredState>
   readonly askLeader: MetadataClientOptions['askLeader']
-  /** Creates the jobs of higher layers. */
-  readonly jobs: (group: MetadataGroup) => readonly LeaderJob[]
   readonly self: NodeId
   readonly isAlive: (node: number) => boolean
   readonly clockOffsetMs: (node: number) => number | undefined
@@ -70,13 +62,12 @@ export class MetadataGroup {
   readonly client: MetadataClient
   readonly journal: JournalWriter
   private readonly options: MetadataGroupOptions
-  readonly jobs: readonly LeaderJob[]
-  private bootstrapAskedMs = 0
-  /** Every shard entry needs it, so it is kept until the next metadata entry or `maintain`. */
+  readonly failureDetector: FailureDetector
+  readonly replacer: Replacer
+  /** Every shard entry needs it, so it is kept until the next metadata entry or background tick. */
   private allowed: { readonly atIndex: number; readonly level: number } | undefined
   /** The replica has everything acknowledged before this process started, or gave up waiting. */
   isCurrent = false
-  private readonly catchingUp = new SingleFlight()
   /** Counted from the first try: until then the node may have opened its shards for seconds. */
   private catchUpUntilMs: number | undefined
 
@@ -114,7 +105,7 @@ export class MetadataGroup {
     })
     const { client, leads } = this
     this.journal = new JournalWriter({ client, clock, warn })
-    const failureDetector = new FailureDetector({
+    this.failureDetector = new FailureDetector({
       client,
       clock,
       leads,
@@ -124,7 +115,7 @@ export class MetadataGroup {
       nodes: () => machine.state.nodes.map((node) => node.id),
       offsetMs: options.clockOffsetMs,
     })
-    const replacer = new Replacer({
+    this.replacer = new Replacer({
       clock,
       leads,
       state: () => machine.state,
@@ -135,7 +126,6 @@ export class MetadataGroup {
       propose: (command, timeoutMs) => client.propose(command, timeoutMs),
       onReplaced: (move) => this.recordReplacement(move),
     })
-    this.jobs = [...options.jobs(this), failureDetector, replacer]
     const isFirst = state.hardState.term === 0 && bootstrap.voters[0] === raftConfig.self
     if (isFirst || this.handle.isOnlyVoter) this.handle.campaign()
   }
@@ -166,13 +156,23 @@ export class MetadataGroup {
 
   readonly leads = (): boolean => this.handle.isLeader && this.state.clusterName !== ''
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    this.allowed = undefined
-    this.bootstrapIfNeeded()
-    if (!this.isCurrent) this.catchingUp.run(() => this.catchUp().catch(this.options.onFatal))
-    this.machine.maintain()
-    for (const job of this.jobs) job.maintain()
+  backgroundJobs(): BackgroundJob[] {
+    const { handle, machine } = this
+    return [
+      { name: 'expire the cached feature level', run: () => (this.allowed = undefined) },
+      {
+        name: 'bootstrap the cluster',
+        everyMs: bootstrapEveryMs,
+        isEnabled: () => handle.isLeader && this.state.clusterName === '',
+        run: () => this.proposeBootstrap(),
+      },
+      { name: 'catch up on metadata', isEnabled: () => !this.isCurrent, run: () => this.catchUp() },
+      {
+        name: 'flush metadata',
+        isEnabled: () => machine.wantsFlush,
+        run: () => machine.flush().catch(this.options.onFatal),
+      },
+    ]
   }
 
   private async catchUp(): Promise<void> {
@@ -188,12 +188,9 @@ export class MetadataGroup {
   }
 
   /** The first leader's configuration becomes the topology. */
-  private bootstrapIfNeeded(): void {
-    if (!this.handle.isLeader || this.state.clusterName !== '') return
+  private proposeBootstrap(): void {
     const { cluster, clock } = this.options
     const nowMs = clock.monotonicMs()
-    if (nowMs - this.bootstrapAskedMs < bootstrapEveryMs) return
-    this.bootstrapAskedMs = nowMs
     const state = initialTopology(cluster, clock.wallMs())
     const command = encodeMetadataCommand({ type: 'Bootstrap', state })
     this.handle.propose(command, nowMs + bootstrapTimeoutMs, () => {})
@@ -211,10 +208,5 @@ export class MetadataGroup {
     const message = `node ${from} stays away: node ${to} gets its replica of shard ${group}`
     warn(message, { group, from, to })
     this.journal.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
-  }
-
-  async stopJobs(): Promise<void> {
-    for (const job of this.jobs) job.stop?.()
-    await this.journal.stop()
   }
 }

@@ -11,7 +11,14 @@ import { EventService } from '#engine/api/events/event-service'
 import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { auditKeptDaysDefault } from '#engine/kernel/config'
-import { type SoloGroup, soloMembership, startSoloGroup, until } from '#engine/testing/solo-group'
+import { createTicker } from '#engine/testing/job-ticker'
+import {
+  nextTurn,
+  type SoloGroup,
+  soloMembership,
+  startSoloGroup,
+  until,
+} from '#engine/testing/solo-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { keys, type StateStore } from '#storage'
@@ -126,16 +133,19 @@ test('queue and node events are recorded and survive a restart', async (t) => {
     levelOf: () => undefined,
     offsetMs: () => 0,
   })
+  const tick = createTicker(clock, watch.backgroundJobs())
   const look = async (): Promise<void> => {
+    // The interval counts from the end of the previous run.
+    await nextTurn()
     clock.pass(10_000)
     const before = machine.appliedIndex
-    watch.maintain()
+    tick()
     const down = [1, 2].filter((node) => !alive.has(node))
     if (!isDeepStrictEqual(machine.health.down, down)) {
       await until(() => machine.appliedIndex > before)
     }
   }
-  watch.maintain()
+  tick()
   await look()
   alive.delete(2)
   await look()
@@ -234,8 +244,7 @@ test('AUDIT-2: values of credentials that older versions wrote down are taken ou
   stand = await open(t, stand)
   const expected = ['{}', changeOf(removedValue)]
   assert.deepEqual(await changes(), expected, 'shown to nobody even before')
-  stand.machine.maintain()
-  await until(() => stand.machine.audits.isRedacted)
+  assert.ok(stand.machine.wantsFlush)
   await stand.machine.flush()
   assert.equal(await isTold(), false)
   assert.deepEqual(await changes(), expected)
@@ -258,11 +267,12 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
     levelOf: (node) => heard.get(node),
     offsetMs: () => 0,
   })
+  const tick = createTicker(clock, watch.backgroundJobs())
   const look = async (levels: readonly (readonly [number, number])[]): Promise<void> => {
     const expected = levels.map(([node, level]) => ({ node, level }))
     await until(() => {
       clock.pass(10_000)
-      watch.maintain()
+      tick()
       return JSON.stringify(machine.health.levels) === JSON.stringify(expected)
     })
   }

@@ -184,13 +184,11 @@ export class MetadataMachine implements StateMachine {
     return outcome
   }
 
-  /** Called periodically: flushes changes. */
-  maintain(): void {
+  get wantsFlush(): boolean {
     const { index } = this.current
     // Nothing is written before the first entry: an empty disk is how a new node is recognised.
     const isRedacted = index === 0 || this.audits.isRedacted
-    if ((index === this.durableIndex && isRedacted) || this.flushing !== undefined) return
-    this.flush().catch(this.options.onFatal)
+    return (index !== this.durableIndex || !isRedacted) && this.flushing === undefined
   }
 
   async flush(onDurable: () => void = () => {}): Promise<void> {

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createTicker } from '#engine/testing/job-ticker'
 import { nextTurn, StandingClock } from '#engine/testing/solo-group'
 import type { MetadataCommand } from './metadata-machine.ts'
 import type { GroupReport } from './node-status.ts'
@@ -75,7 +76,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     async pass(ms: number): Promise<void> {
       for (let at = 0; at < ms; at += 1_000) {
         clock.pass(1_000)
-        replacer.maintain()
+        tick()
         for (let turn = 0; turn < 20; turn += 1) await nextTurn()
       }
     },
@@ -91,6 +92,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     propose: async (command) => them.apply(command),
     onReplaced: ({ group, from, to }) => told.push(`${group}: ${from} to ${to}`),
   })
+  const tick = createTicker(clock, replacer.backgroundJobs())
   return them
 }
 

@@ -5,10 +5,10 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import { hasMajority, type ReportedGroupStatus } from './group-status.ts'
 import type { Propose } from './metadata-machine.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
-import { SingleFlight } from './single-flight.ts'
 import { drainOf, invitationOf, isInMetadataGroup, numberIn, type Topology } from './topology.ts'
 
 const checkEveryMs = 1_000
@@ -43,28 +43,32 @@ export class Replacer {
   /** Since when this node has continuously seen each node down. */
   private readonly awaySince = new Map<number, number>()
   private lookedMs = Number.NEGATIVE_INFINITY
-  private readonly flight = new SingleFlight()
 
   constructor(options: ReplacerOptions) {
     this.options = options
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    const { afterMs, leads, clock } = this.options
-    if (afterMs === 0) return
-    const nowMs = clock.monotonicMs()
-    if (!leads() || nowMs - this.lookedMs > lapseMsMax) this.awaySince.clear()
-    if (nowMs - this.lookedMs < checkEveryMs) return
-    this.lookedMs = nowMs
-    if (!leads()) return
-    const gone = this.gone(nowMs)
-    if (gone.length > 0) this.flight.run(() => this.replace(gone))
+  /** The jobs are separate, because a slow replacement must not look like a stall of this node. */
+  backgroundJobs(): BackgroundJob[] {
+    const { afterMs, leads } = this.options
+    if (afterMs === 0) return []
+    return [
+      { name: 'measure downtimes', run: () => this.noteDowntimes() },
+      {
+        name: 'replace nodes that stay down',
+        everyMs: checkEveryMs,
+        isEnabled: () => leads() && this.gone().length > 0,
+        run: () => this.replace(this.gone()).catch(retryAtNextRun),
+      },
+    ]
   }
 
-  /** Nodes that have been down long enough and are neither invited nor drained. */
-  private gone(nowMs: number): readonly number[] {
-    const { state, isAlive, afterMs } = this.options
+  private noteDowntimes(): void {
+    const { state, isAlive, leads, clock } = this.options
+    const nowMs = clock.monotonicMs()
+    if (!leads() || nowMs - this.lookedMs > lapseMsMax) this.awaySince.clear()
+    this.lookedMs = nowMs
+    if (!leads()) return
     const { awaySince } = this
     const nodes = state().nodes.map(({ id }) => id)
     for (const node of awaySince.keys()) if (!nodes.includes(node)) awaySince.delete(node)
@@ -72,9 +76,15 @@ export class Replacer {
       if (isAlive(node)) awaySince.delete(node)
       else if (!awaySince.has(node)) awaySince.set(node, nowMs)
     }
+  }
+
+  /** Nodes that have been down long enough and are neither invited nor drained. */
+  private gone(): readonly number[] {
+    const { state, afterMs } = this.options
+    const nodes = state().nodes.map(({ id }) => id)
     return nodes.filter((node) => {
-      const sinceMs = awaySince.get(node)
-      if (sinceMs === undefined || nowMs - sinceMs < afterMs) return false
+      const sinceMs = this.awaySince.get(node)
+      if (sinceMs === undefined || this.lookedMs - sinceMs < afterMs) return false
       return drainOf(state(), node) === undefined && invitationOf(state(), node) === undefined
     })
   }

@@ -2,12 +2,11 @@
 // the recovered groups, which are reported to the metadata group until it has committed them.
 
 import type { GroupId } from '#base/brand'
-import type { Clock } from '#base/clock'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { StateStore } from '#storage'
 import { readValue, writeValues } from '../membership/node-identity.ts'
 import type { Propose } from '../metadata/metadata-machine.ts'
 import type { GivenUp, RecoverGroup } from '../metadata/recovery.ts'
-import { SingleFlight } from '../metadata/single-flight.ts'
 
 export interface RecoveryOrder {
   /** Groups that continue from this node, each under a new member number. */
@@ -45,26 +44,25 @@ export function storeReports(store: StateStore, reports: readonly RecoverGroup[]
   return writeValues(store, { recovery: undefined, recovered })
 }
 
-/** Returns a function to call periodically; each call sends the next pending report. */
-export function recoveryReporter(node: {
+/** The job sends the pending reports in order. */
+export function createRecoveryReportJob(node: {
   readonly store: StateStore
-  readonly clock: Clock
   readonly propose: Propose
   readonly onFatal: (error: unknown) => void
-}): () => void {
-  const { store, clock, propose, onFatal } = node
-  const flight = new SingleFlight()
+}): BackgroundJob {
+  const { store, propose, onFatal } = node
   let pending = pendingReports(store)
-  let retryAtMs = 0
-  return () => {
-    const [first] = pending
-    if (first === undefined || clock.monotonicMs() < retryAtMs) return
-    flight.run(async () => {
-      retryAtMs = clock.monotonicMs() + reportRetryMs
-      await propose(first, reportTimeoutMs)
-      retryAtMs = 0
+  const sendAll = async (): Promise<void> => {
+    for (const report of pending) {
+      await propose(report, reportTimeoutMs)
       pending = pending.slice(1)
       await storeReports(store, pending).catch(onFatal)
-    })
+    }
+  }
+  return {
+    name: 'report a recovery',
+    everyMs: reportRetryMs,
+    isEnabled: () => pending.length > 0,
+    run: () => sendAll().catch(retryAtNextRun),
   }
 }

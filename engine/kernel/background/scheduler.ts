@@ -35,6 +35,9 @@ export interface BackgroundJob {
   run(): void | Promise<void>
 }
 
+/** A job passes this to `catch` for a failure that is routine, such as a call in an election. */
+export function retryAtNextRun(): void {}
+
 interface ScheduledJob {
   readonly job: BackgroundJob
   /** The time of the next run on the monotonic clock. It is infinite during a run. */

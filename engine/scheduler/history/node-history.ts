@@ -5,6 +5,7 @@
 
 import { pack, unpack } from 'msgpackr'
 import { type Clock, nextTurn } from '#base/clock'
+import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { RecordFile } from '#storage'
 import { type HistoryPart, type HistoryQuery, HistorySums } from './history-sums.ts'
@@ -39,6 +40,8 @@ export interface ShardSteps {
 
 export type Followed = Pick<ShardReplica, 'group' | 'listen' | 'appliedIndex' | 'appliedTerm'>
 
+type Slices = Pick<BackgroundScheduler, 'nextSlice'>
+
 interface Options {
   readonly clock: Clock
   readonly file: RecordFile | undefined
@@ -50,8 +53,6 @@ export class NodeHistory {
   readonly #shards = new Map<number, ShardHistory>()
   readonly #replicas = new Map<number, { replica: Followed; isCurrent: () => boolean }>()
   #saving: Promise<void> | undefined
-  #savedMs = -Infinity
-  #trimmedMs = -Infinity
   /** Infinity: the end of the file may be torn. */
   #appendedBytes = Infinity
   #hasWarned = false
@@ -114,15 +115,20 @@ export class NodeHistory {
     return sums.toPart()
   }
 
-  /** Called every fraction of a second. The first change after a lull is saved at once. */
-  maintain(): void {
-    const { clock } = this.#options
-    const nowMs = clock.monotonicMs()
-    if (nowMs - this.#trimmedMs >= trimEveryMs) {
-      this.#trimmedMs = nowMs
-      for (const history of this.#shards.values()) history.trim(clock.wallMs())
+  backgroundJobs(background: Slices): BackgroundJob[] {
+    const trim = (): void => {
+      for (const history of this.#shards.values()) history.trim(this.#options.clock.wallMs())
     }
-    if (nowMs - this.#savedMs >= historyLimits.saveEveryMs) void this.#save()
+    return [
+      { name: 'trim the history', everyMs: trimEveryMs, run: trim },
+      {
+        name: 'save the history',
+        everyMs: historyLimits.saveEveryMs,
+        // The job stays due during a lull, so the first change after it is saved at once.
+        isEnabled: () => [...this.#shards.values()].some(({ hasUnsaved }) => hasUnsaved),
+        run: () => this.#save(background),
+      },
+    ]
   }
 
   /** Resolves when all that is counted so far is written, or has failed to be. */
@@ -131,25 +137,33 @@ export class NodeHistory {
     await this.#save()
   }
 
-  #save(): Promise<void> | undefined {
-    const { file, clock } = this.#options
+  /** With `background`, the changes of each shard are packed in a slice of their own. */
+  #save(background?: Slices): Promise<void> | undefined {
+    const { file } = this.#options
     if (file === undefined || this.#saving !== undefined) return this.#saving
     const changed = [...this.#shards].filter(([, history]) => history.hasUnsaved)
     if (changed.length === 0) return undefined
-    this.#savedMs = clock.monotonicMs()
-    this.#saving = this.#write(file, changed)
+    this.#saving = this.#write(file, changed, background)
       .catch((error: unknown) => this.#failed(error))
       .finally(() => (this.#saving = undefined))
     return this.#saving
   }
 
-  async #write(file: RecordFile, changed: readonly [number, ShardHistory][]): Promise<void> {
+  async #write(
+    file: RecordFile,
+    changed: readonly [number, ShardHistory][],
+    background?: Slices,
+  ): Promise<void> {
     const heldBytes = [...this.#shards.values()].reduce((sum, { bytes }) => sum + bytes, 0)
     if (this.#appendedBytes > heldBytes + historyLimits.slackBytes) {
       await file.replace(recordsOf(this.#shards, 'all'))
       this.#appendedBytes = 0
     } else {
-      const records = [...recordsOf(changed, 'changes')]
+      const records: Uint8Array[] = []
+      for (const shard of changed) {
+        await background?.nextSlice()
+        records.push(...recordsOf([shard], 'changes'))
+      }
       this.#appendedBytes += records.reduce((sum, { length }) => sum + length, 0)
       await file.append(records)
     }

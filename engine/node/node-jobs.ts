@@ -1,0 +1,53 @@
+// Lists the background jobs of a node. Jobs that are due at the same tick start in this order.
+
+import {
+  type MembershipDriver,
+  reconcileEveryMs,
+} from '#engine/cluster/membership/membership-driver'
+import type { Propose } from '#engine/cluster/metadata/metadata-machine'
+import { createRecoveryReportJob } from '#engine/cluster/recovery/recovery-order'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import type { LeaderWork } from './metadata-wiring.ts'
+import type { ReplicaManager } from './replica-manager.ts'
+import { createRestoreReportJob } from './restored-start.ts'
+import type { NodeParts } from './shard-set.ts'
+
+interface Node extends NodeParts {
+  readonly replicas: ReplicaManager
+  readonly members: MembershipDriver
+  readonly propose: Propose
+  announceIfReady(): void
+}
+
+export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[] {
+  const { store, metadata, shards } = node
+  const jobs: BackgroundJob[] = [
+    {
+      // The code that hit the failure may have caught it and carried on (STORAGE-8).
+      name: 'stop if the store has failed',
+      isEnabled: () => store.failure !== undefined,
+      run: () => node.onFatal(store.failure),
+    },
+    ...metadata.backgroundJobs(),
+    ...leaderWork.jobs,
+    ...node.replicas.backgroundJobs(),
+    createRecoveryReportJob(node),
+    createRestoreReportJob(node),
+    ...node.archiver.backgroundJobs(),
+    {
+      name: 'reconcile memberships',
+      everyMs: reconcileEveryMs,
+      run: () => node.members.reconcile([metadata.handle, ...shards.handles()]),
+    },
+    { name: 'maintain shards', run: () => shards.maintain() },
+    ...shards.history.backgroundJobs(node.background),
+    ...node.scrubber.backgroundJobs(),
+    ...node.leaderships.backgroundJobs(),
+    { name: 'announce readiness', run: () => node.announceIfReady() },
+  ]
+  // The shards detect peaks themselves, and do not report late starts to the scheduler.
+  return jobs.map((job) => {
+    const isEnabled = () => !shards.isInPeak() && job.isEnabled?.() !== false
+    return job.waitsForPeak === true ? { ...job, isEnabled } : job
+  })
+}
