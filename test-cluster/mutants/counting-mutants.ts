@@ -59,4 +59,12 @@ export const countingMutants: readonly Mutant[] = [
     replace: '',
     effect: 'the history leaves out the latest entries',
   },
+  {
+    id: 'activity-from-late-follower',
+    rule: 'SUMMARY-1',
+    file: 'engine/api/cluster/activity-view.ts',
+    find: 'if (leads) leaders.set',
+    replace: 'if (false) leaders.set',
+    effect: 'the charts show a peak as a lull',
+  },
 ]

@@ -83,6 +83,14 @@ test('each shard is counted once, by the replica that has counted longest', asyn
   assert.deepEqual(startsOf(newest), [10, 10])
 })
 
+test('the steps that a late follower lacks come from a leader that started later', async () => {
+  const nowMs = startMs + 5 * stepMs - 1
+  const late = { leads: false, rates: busyBook(startMs, startMs + 3 * stepMs) }
+  const young = { leads: true, rates: busyBook(startMs + 1.5 * stepMs, nowMs) }
+  const activity = (await activityOf(clusterOf([young, late], nowMs), 0)) as Told
+  assert.deepEqual(startsOf(activity), [10, 10, 10, 10, 10])
+})
+
 test('an hour is kept, and what is older is forgotten', async () => {
   const untilMs = startMs + (stepsMax + 50) * stepMs
   const rates = busyBook(startMs, untilMs)

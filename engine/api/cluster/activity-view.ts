@@ -1,7 +1,9 @@
 // The activity of the cluster or of a namespace in the last hour: sums each shard's counts
 // (shard/activity.ts) from the replica with the longest history. All replicas count the entries
-// that they apply, so a chart does not change after a failover.
+// that they apply, so a chart does not change after a failover. A follower applies them late in a
+// peak, so every step that the leader has seen whole is taken from the leader.
 
+import { defined } from '#base/assert'
 import type { ActivityAnswer } from '#engine/cluster/node-calls'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -24,10 +26,8 @@ export async function activityOf(
   const { now, replicas } = await chooseReplicas(node, sinceMs, 'countsSinceMs')
   // No replica has counts from before this step, as in a young cluster.
   const from = Math.min(now, ...replicas.map(({ firstStep }) => firstStep))
-  const answers = await Promise.all(
-    byNode(replicas).map(({ id, groups }) =>
-      node.cluster.tryCall(id, 'activity', { groups, from }),
-    ),
+  const { answers } = await readSteps(replicas, (id, groups) =>
+    node.cluster.tryCall(id, 'activity', { groups, from }),
   )
   return summed(answers, { from, now })
 }
@@ -41,18 +41,10 @@ export async function namespaceActivityOf(
   // Shards drop old steps at different times, and a sum over some would look like a lull.
   const latest = Math.max(...replicas.map(({ firstStep }) => firstStep))
   const from = replicas.length === 0 ? now : Math.min(now, latest)
-  let missingShardCount = node.topology.shards
-  const answers = await Promise.all(
-    byNode(replicas).map(async ({ id, groups }) => {
-      const answer = await node.cluster.tryCall(id, 'namespaceActivity', {
-        groups,
-        from,
-        namespace,
-      })
-      if (answer !== undefined) missingShardCount -= groups.length
-      return answer
-    }),
+  const { answers, answeredCount } = await readSteps(replicas, (id, groups) =>
+    node.cluster.tryCall(id, 'namespaceActivity', { groups, from, namespace }),
   )
+  const missingShardCount = node.topology.shards - answeredCount
   return { ...summed(answers, { from, now }), missingShardCount }
 }
 
@@ -60,6 +52,8 @@ interface Replica {
   readonly id: number
   readonly group: number
   readonly firstStep: number
+  /** The shard's leader, if that is another replica, which began to count later. */
+  readonly leader?: Replica | undefined
 }
 
 /** Chooses a replica per shard. Among those that cover the range, the leader is preferred. */
@@ -71,6 +65,7 @@ async function chooseReplicas(
   const now = stepOf(node.clock.wallMs())
   const earliest = Math.max(stepOf(sinceMs), now - activityLimits.stepsMax + 1)
   const best = new Map<number, Replica>()
+  const leaders = new Map<number, Replica>()
   for (const [id, { groups }] of await collectReports(node)) {
     for (const { group, leads, tasks } of groups) {
       const startMs = tasks?.[start]
@@ -78,23 +73,46 @@ async function chooseReplicas(
       const firstStep = Math.max(earliest, stepOf(startMs))
       const known = best.get(group)?.firstStep ?? Number.POSITIVE_INFINITY
       const isBetter = firstStep < known || (firstStep === known && leads)
+      if (leads) leaders.set(group, { id, group, firstStep })
       if (isBetter) best.set(group, { id, group, firstStep })
     }
   }
-  return { now, replicas: [...best.values()] }
+  const replicas = [...best.values()].map((replica) => {
+    const leader = leaders.get(replica.group)
+    return leader?.id === replica.id ? replica : { ...replica, leader }
+  })
+  return { now, replicas }
 }
 
-function byNode(replicas: readonly Replica[]): { id: number; groups: number[] }[] {
-  const nodes = Map.groupBy(replicas, ({ id }) => id)
-  return [...nodes].map(([id, own]) => ({ id, groups: own.map(({ group }) => group) }))
+/** Reads each step of each shard from one replica, and counts the shards that were read whole. */
+async function readSteps(
+  replicas: readonly Replica[],
+  ask: (id: number, groups: number[]) => Promise<ActivityAnswer | undefined>,
+): Promise<{ readonly answers: readonly ActivityAnswer[]; readonly answeredCount: number }> {
+  const parts = replicas.flatMap(({ id, group, leader }) => {
+    const until = leader === undefined ? Infinity : leader.firstStep + 1
+    const older = { id, group, from: 0, until }
+    return leader ? [older, { id: leader.id, group, from: until, until: Infinity }] : [older]
+  })
+  const calls = Map.groupBy(parts, ({ id, from, until }) => `${id} ${from} ${until}`)
+  const answered = new Set(replicas.map(({ group }) => group))
+  const reads = [...calls.values()].map(async (alike) => {
+    const { id, from, until } = defined(alike[0], 'a call asks for a shard')
+    const groups = alike.map(({ group }) => group)
+    const answer = await ask(id, groups)
+    if (answer === undefined) for (const group of groups) answered.delete(group)
+    return { steps: answer?.steps.filter(([step]) => step >= from && step < until) ?? [] }
+  })
+  const answers = await Promise.all(reads)
+  return { answers, answeredCount: answered.size }
 }
 
 function summed(
-  answers: readonly (ActivityAnswer | undefined)[],
+  answers: readonly ActivityAnswer[],
   { from, now }: { readonly from: number; readonly now: number },
 ): Output<'GetActivityResponse'> {
   const sums = new Map<number, Uint32Array>()
-  for (const [step, counts] of answers.flatMap((answer) => answer?.steps ?? [])) {
+  for (const [step, counts] of answers.flatMap((answer) => answer.steps)) {
     const sum = sums.get(step) ?? emptyCounts()
     sums.set(step, sum)
     addCounts(sum, counts)
