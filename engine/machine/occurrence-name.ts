@@ -3,12 +3,18 @@
 
 const dayMs = 86_400_000
 
-/** The runs of a peak all have the same time. */
-let last = { nominalMs: -1, suffix: '' }
+/**
+ * The runs of a peak all have the same time, and a step asks for its run's key more than once.
+ * Returning the same string saves a Map from copying and hashing it again.
+ */
+let last = { nominalMs: -1, suffix: '', scheduleKey: '', key: '' }
 
 export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
-  if (nominalMs !== last.nominalMs) last = { nominalMs, suffix: `@${basicUtc(nominalMs)}` }
-  return scheduleKey + last.suffix
+  const isSameTime = nominalMs === last.nominalMs
+  if (isSameTime && scheduleKey === last.scheduleKey) return last.key
+  const suffix = isSameTime ? last.suffix : `@${basicUtc(nominalMs)}`
+  last = { nominalMs, suffix, scheduleKey, key: scheduleKey + suffix }
+  return last.key
 }
 
 /** ISO 8601 basic format with milliseconds, for times from 1970 on. */

@@ -2,8 +2,10 @@
 //   AHEAD-1. It only fills the overlay. No timer is moved and nothing becomes due by it, and a
 //       pinned record is the live one, which an update or a cancel changes in place.
 
+import { Slab } from '#base/slab'
 import type { DueRow, ReadAhead } from './machine.ts'
 import { occurrenceKey } from './occurrence-name.ts'
+import { releaseRow } from './residency.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
 import type { State } from './state.ts'
 
@@ -14,9 +16,10 @@ const scheduleHeapBytes = 1_900
 
 export function readAheadOf(state: State): ReadAhead {
   const { tasks, schedules, timers } = state
+  const slab = new Slab()
   return {
     timers: (fromMs, untilMs) => timers.fire.between(fromMs, untilMs),
-    pin: (row, round) => pin(state, row, round),
+    pin: (row, round) => pin(state, row, round, slab),
     pinnedBytes: () => tasks.pinnedBytes + schedules.pinnedBytes,
     unpinBefore: (round) => {
       tasks.unpinBefore(round)
@@ -25,11 +28,18 @@ export function readAheadOf(state: State): ReadAhead {
   }
 }
 
-function pin({ tasks, schedules }: State, row: DueRow, round: number): ScheduleRecord | undefined {
+function pin(
+  { tasks, schedules }: State,
+  row: DueRow,
+  round: number,
+  slab: Slab,
+): ScheduleRecord | undefined {
   if (row.kind === 'FIRE') {
+    const wasInMemory = tasks.readMemory(row.key) !== undefined
     const task = tasks.pin(row.key, round, taskHeapBytes)
     // A task that was cancelled or moved has left its timer behind.
     if (task?.nextAttemptAtMs !== row.dueMs) tasks.unpin(row.key)
+    else if (!wasInMemory) releaseRow(task, slab)
     return undefined
   }
   const schedule = schedules.pin(row.key, round, scheduleHeapBytes)

@@ -31,6 +31,17 @@ export function cacheIfNear(
   return true
 }
 
+/**
+ * Lets go of the stored row that a task was read from. For a small task, the row and its buffer
+ * take several times as much memory as the spec, which is all that is still needed of them.
+ */
+export function releaseRow(task: TaskRecord, slab: Slab): void {
+  const { definition, attempts, extra } = task
+  const hasOtherViews = attempts.length > 0 || extra !== undefined
+  if (hasOtherViews || definition.spec.length > rowBytes) return
+  task.definition = detached(definition, (bytes) => slab.copy(bytes))
+}
+
 /** Whether the schedule changes again soon: a run of it will end, or it is due before `untilMs`. */
 export function cacheIfActive(schedule: ScheduleRecord, untilMs: number): boolean {
   const { life, spec, template } = schedule

@@ -8,6 +8,8 @@ const lengthBytes = 4
 const numberBytes = 8
 /** A compact number is one byte, or one of these followed by the number in that form. */
 const follows = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
+/** An empty view would still take 100 bytes of the heap, and keep its log entry in memory. */
+const noBytes = Buffer.alloc(0)
 
 export class PackedWriter {
   readonly #scratch = new Scratch()
@@ -132,7 +134,7 @@ export class PackedReader {
   /** A view, not a copy. */
   bytes(): Uint8Array {
     const from = this.#passOver()
-    return this.#bytes.subarray(from, this.#at)
+    return from === this.#at ? noBytes : this.#bytes.subarray(from, this.#at)
   }
 
   list<T>(count: number, read: (from: PackedReader) => T): T[] {

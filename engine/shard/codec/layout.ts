@@ -101,13 +101,19 @@ export function oneOf<T extends string>(names: readonly T[], what: string): Code
   }
 }
 
+/** Most lists of a record are empty, and each would take 32 bytes of the heap. */
+const noItems: readonly never[] = []
+
 export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
   const shape = { type: 'list', item } as const
   if (item.encode === same) return verbatim(shape)
   const addLevels = (levels: number, one: unknown): number => levels | item.levelsIn(one)
   return {
     encode: (values) => values.map(item.encode),
-    decode: (stored) => (stored as unknown[]).map(item.decode),
+    decode: (stored) => {
+      const items = stored as unknown[]
+      return items.length === 0 ? noItems : items.map(item.decode)
+    },
     levelsIn: (stored) => (stored as unknown[]).reduce(addLevels, 0),
     shape,
   }

@@ -29,6 +29,7 @@ import {
   optional,
   orNone,
   recordLayout,
+  sameIn,
   text,
 } from './layout.ts'
 
@@ -81,6 +82,21 @@ export const policy = recordLayout<SchedulePolicy>(13, {
   callbacks: listOf(scheduleCallback),
 })
 
+/** Makes consecutive records share one object for a part that is equal, and is never changed. */
+function shareRepeated<T>(codec: Codec<T>, isSame: (a: T, b: T) => boolean): Codec<T> {
+  let last: T | undefined
+  const decode = (stored: unknown): T => {
+    const value = codec.decode(stored)
+    if (last === undefined || !isSame(last, value)) last = value
+    return last
+  }
+  return { ...codec, decode }
+}
+
+function isSameList(a: readonly number[], b: readonly number[]): boolean {
+  return a.length === b.length && a.every((value, at) => value === b[at])
+}
+
 const backlog = orNone(
   recordLayout<Backlog>(3, { runFromMs: number, untilMs: number, missedUntilMs: number }),
 )
@@ -102,11 +118,11 @@ const counts = recordLayout<ScheduleCounts>(7, {
   failed: number,
   cancelled: number,
   missed: number,
-  skipped: listOf(number),
+  skipped: shareRepeated(listOf(number), isSameList),
 })
 
 export const life = recordLayout<ScheduleLife>(22, {
-  policy,
+  policy: shareRepeated(policy, sameIn(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
   pauses: listOf(recordLayout(2, { fromMs: number, untilMs: number })),
