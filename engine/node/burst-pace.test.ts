@@ -5,7 +5,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import {
-  batchShareMin,
   batchWaitMsMax,
   BurstPace,
   callersMs,
@@ -29,8 +28,6 @@ function run(options: {
   readonly shards: readonly { commitMs: number; due?: number; firstCommitMs?: number }[]
   readonly forMs: number
   readonly callsUntilMs?: number
-  /** The event loop works all the time until then, and never afterwards. */
-  readonly busyUntilMs?: number
   /** Schedules are due, and no tasks. */
   readonly stepsSchedules?: boolean
   /** The executor is full, and this many of its attempts end in a millisecond. */
@@ -60,7 +57,6 @@ function run(options: {
     areHostsFull: () => options.areHostsFull === true,
     slots: { reserve, release: () => {} },
     callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
-    busyMs: () => Math.min(nowMs, options.busyUntilMs ?? 0),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })
   wakeups.paceBy(pace)
@@ -115,31 +111,9 @@ test('a late batch is followed by a rest that grows with the delay, within a bou
   assert.equal(gapAfter(batchWaitMsMax - 1), batchWaitMsMax)
 })
 
-test('late batches shrink while the event loop is busy, and grow again when it is not', () => {
-  const shards = [{ commitMs: 20, firstCommitMs: 5 }]
-  const counts = run({ shards, forMs: 2_000, busyUntilMs: 1_000 }).map(({ count }) => count)
-  assert.deepEqual(counts.slice(0, 10), [100, 100, 80, 64, 52, 41, 33, 27, 25, 25])
-  assert.equal(counts.at(-1), batchSize)
-})
-
-test('small batches grow again even if each commit outlasts the wait for it', () => {
-  const shards = [{ commitMs: batchWaitMsMax / 2, firstCommitMs: 5 }]
-  const counts = run({ shards, forMs: 5_000, busyUntilMs: 2_500 }).map(({ count }) => count)
-  assert.equal(Math.min(...counts), batchSize * batchShareMin)
-  assert.equal(counts.at(-1), batchSize)
-})
-
-test('batches stay whole if they are punctual, or late because of a disk or the network', () => {
-  const punctual = run({ shards: alike(2, 20), forMs: 500, busyUntilMs: 500 })
-  const idle = run({ shards: [{ commitMs: 20, firstCommitMs: 5 }], forMs: 500 })
-  for (const { count } of [...punctual, ...idle]) assert.equal(count, batchSize)
-})
-
-test('however late and small the batches are, the rate has the same floor', () => {
-  const shards = [{ commitMs: 50, firstCommitMs: 1 }]
-  const [before, last] = run({ shards, forMs: 3_000, busyUntilMs: 3_000 }).slice(-2)
-  assert.ok(before && last && last.count < batchSize)
-  assert.ok(last.atMs - before.atMs <= Math.ceil((batchWaitMsMax * before.count) / batchSize))
+test('NODE-7: batches keep their size, however late they are', () => {
+  const grants = run({ shards: [{ commitMs: 100, firstCommitMs: 1 }], forMs: 3_000 })
+  assert.deepEqual([...new Set(grants.map(({ count }) => count))], [batchSize])
 })
 
 test('one quick refusal does not make every later commit of a slow network late', () => {

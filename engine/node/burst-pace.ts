@@ -1,6 +1,7 @@
 // Keeps a burst of due tasks from delaying clients: while they call, a node grants one batch at a
 // time. A batch is committed by the same event loops and disks as a client's write, so a late batch
-// means late calls: the node rests before the next one, and shrinks it if the time went into work.
+// means late calls: the node rests before the next one. Batches keep their size, because an entry
+// has a fixed cost on every replica, and smaller ones would make a busy node busier.
 // Reasons: docs/internals/decisions/0055-one-batch-at-a-time.md.
 //   NODE-7. While clients call, a scheduler step grants at most one batch, and steps half as many
 //       schedules. After a full batch of either the next step waits until it is applied, and never
@@ -17,12 +18,6 @@ export const batchWaitMsMax = 250
 export const lateAfterMs = 5
 /** The rest after a late batch, for each millisecond that it was late. */
 export const restPerLateMs = 4
-/** Smaller batches help only if the event loop worked for this share of a late batch's time. */
-export const busyShareMin = 0.3
-/** The factor by which a batch shrinks or grows. */
-export const batchGrowth = 1.25
-/** The smallest batch, as a share of the largest. Below it an entry's fixed costs dominate. */
-export const batchShareMin = 0.25
 /** The fastest batch is forgotten after this time: it may have been refused, not committed. */
 export const fastestForMs = 10_000
 /** A full executor or host is refilled when this share of the attempts has ended. */
@@ -41,8 +36,6 @@ interface BurstPaceOptions {
   readonly batchSize: () => number
   /** Calls of clients since the start. */
   readonly callCount: () => number
-  /** Time that the event loop has worked since the start. */
-  readonly busyMs: () => number
   /** The batch has been applied: the next step may follow at this monotonic time. */
   readonly resumeAt: (atMs: number) => void
 }
@@ -63,11 +56,8 @@ export class BurstPace implements Slots {
   private calledMs = Number.NEGATIVE_INFINITY
   /** Grants that this step may make. */
   private grantsMax = Number.POSITIVE_INFINITY
-  /** The next batch, as a share of `batchSize`. */
-  private share = 1
   private isWaiting = false
   private steppedMs = 0
-  private busyMsAtStep = 0
   /** What the network and the disks need, when nothing else keeps them busy. */
   private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
 
@@ -77,20 +67,15 @@ export class BurstPace implements Slots {
 
   beginStep(): void {
     const nowMs = this.options.clock.monotonicMs()
-    // The wait has run out, and the batch is still not applied.
-    if (this.isWaiting) this.resize(true, nowMs)
     const callCount = this.options.callCount()
     if (callCount > this.callCount) this.calledMs = nowMs
     this.callCount = callCount
     const hasCallers = nowMs - this.calledMs <= callersMs
-    this.grantsMax = hasCallers
-      ? Math.ceil(this.options.batchSize() * this.share)
-      : Number.POSITIVE_INFINITY
+    this.grantsMax = hasCallers ? this.options.batchSize() : Number.POSITIVE_INFINITY
     this.reservedBefore = this.reserved
     this.stepsBefore = this.steps
     this.isExecutorFull = false
     this.steppedMs = nowMs
-    if (hasCallers) this.busyMsAtStep = this.options.busyMs()
     this.isWaiting = false
   }
 
@@ -98,8 +83,7 @@ export class BurstPace implements Slots {
   endStep(): number {
     this.isWaiting = this.room <= 0 || this.roomForSteps <= 0
     const refillMs = this.refillWaitMs()
-    // Smaller batches wait less, so the lowest rate is the same for all.
-    return this.isWaiting ? batchWaitMsMax * this.share : refillMs
+    return this.isWaiting ? batchWaitMsMax : refillMs
   }
 
   /** Slots come free at the rate at which this step found them. */
@@ -151,15 +135,7 @@ export class BurstPace implements Slots {
       this.fastest = { tookMs, atMs: nowMs }
     }
     const lateMs = Math.max(0, tookMs - this.fastest.tookMs - lateAfterMs)
-    this.resize(lateMs > 0, nowMs)
     this.options.resumeAt(nowMs + lateMs * restPerLateMs)
-  }
-
-  private resize(isLate: boolean, nowMs: number): void {
-    const wasBusy =
-      this.options.busyMs() - this.busyMsAtStep >= (nowMs - this.steppedMs) * busyShareMin
-    const share = isLate && wasBusy ? this.share / batchGrowth : this.share * batchGrowth
-    this.share = Math.min(Math.max(share, batchShareMin), 1)
   }
 
   private get roomForSteps(): number {

@@ -45,8 +45,6 @@ export interface NodeEnvironment {
   readonly random: RandomInt
   /** The jitter of a retry, in [0, 65536). Absent: it is drawn from `random`. */
   readonly jitter?: number
-  /** How long the event loop has worked since the start. Absent: work takes no time. */
-  readonly busyMs?: () => number
   /** For notifications and calendar files. Absent: they connect directly. */
   readonly route?: Route
   /** Absent: no spans are recorded. */
@@ -74,7 +72,6 @@ export interface NodeEnvironment {
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
-  busyMs: () => performance.eventLoopUtilization().active,
   openDirectory: openDataDirectory,
   openState: ({ state, metadataCopyFile, nodeId }) =>
     openStateStore(state, { metadataCopyFile, node: nodeId }),

@@ -27,7 +27,8 @@ export async function shutDownGracefully(node: NodeParts, isHealthy: () => boole
   const leads = (): boolean => !isAlone && shards.handles().some(({ isLeader }) => isLeader)
   const isBusy = (): boolean => executing || shards.executing.hasWork || leads()
   while (isBusy() && isHealthy() && clock.monotonicMs() < untilMs) {
-    shards.maintain()
+    shards.sweepLeases()
+    shards.driveSessions()
     await pause(clock, pollMs)
   }
   await stopped

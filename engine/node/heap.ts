@@ -1,5 +1,6 @@
-// V8 garbage collector settings for a node. They do not bound memory; named limits do.
+// Settings of V8's garbage collector and compilers. They do not bound memory; named limits do.
 
+import { availableParallelism } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
 
 /** Call before starting a node. */
@@ -17,4 +18,14 @@ export function tuneHeap(): void {
   // When idle, V8 unmaps free pages one by one, pausing all threads each time. Replicas did so in
   // step, stalled for over a second and lost leaderships (bench: burst of a million).
   setFlagsFromString('--no-memory-reducer-favors-memory')
+  // V8 sizes the young generation by the machine's memory, up to 64 MiB. In a peak much of it
+  // survives, and scavenging all of it stopped calls for 30 to 100 ms. Scavenging it when it is a
+  // quarter full makes the pauses short, and leaves the other pages untouched (bench: midnight).
+  setFlagsFromString('--minor-gc-task-trigger=25')
+  // When a peak begins, V8 compiles hundreds of functions. By default its helper threads then take
+  // most of a small machine from the thread that serves calls.
+  const helperCount = Math.min(Math.ceil(availableParallelism() / 4), 4)
+  setFlagsFromString(`--concurrent-turbofan-max-threads=${helperCount}`)
+  setFlagsFromString(`--concurrent-maglev-max-threads=${helperCount}`)
+  setFlagsFromString(`--concurrent-marking-max-worker-num=${helperCount}`)
 }

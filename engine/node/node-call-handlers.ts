@@ -58,7 +58,10 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
       return nodeReport(node, await measured.usage)
     },
     transfer: ({ group, target }) => transfer(sourceOf(node, group).handle, target, clock),
-    digests: ({ group, from }) => digestsFrom(replicaOf(group)?.digests, from),
+    digests: async ({ group, from }) => {
+      await shards.locals.get(group as GroupId)?.handle.catchUp()
+      return digestsFrom(replicaOf(group)?.digests, from)
+    },
     activity: ({ groups, from }) =>
       summedActivity(groups, (group, sums) => replicaOf(group)?.rates.activity.addTo(sums, from)),
     namespaceActivity: ({ groups, from, namespace }) =>

@@ -130,8 +130,8 @@ export class NodeExecutor {
     })
   }
 
-  /** Called periodically: renews sessions and retries unacknowledged reports. */
-  maintain(): void {
+  /** Renews sessions and retries unacknowledged reports. */
+  reportToLeaders(): void {
     for (const group of this.sessions.keys()) if (!this.options.isLedHere(group)) this.report(group)
   }
 
@@ -153,7 +153,7 @@ export class NodeExecutor {
         if (session.hasResults) this.reportSoon(group)
       },
       () => {
-        // The next `maintain` retries.
+        // The next call of `reportToLeaders` retries.
         this.reporting.delete(group)
         session.reported(report, undefined)
       },

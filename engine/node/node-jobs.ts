@@ -21,7 +21,7 @@ interface Node extends NodeParts {
 
 export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[] {
   const { store, metadata, shards } = node
-  const jobs: BackgroundJob[] = [
+  return [
     {
       // The code that hit the failure may have caught it and carried on (STORAGE-8).
       name: 'stop if the store has failed',
@@ -39,15 +39,10 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
       everyMs: reconcileEveryMs,
       run: () => node.members.reconcile([metadata.handle, ...shards.handles()]),
     },
-    { name: 'maintain shards', run: () => shards.maintain() },
+    ...shards.backgroundJobs(),
     ...shards.history.backgroundJobs(node.background),
     ...node.scrubber.backgroundJobs(),
     ...node.leaderships.backgroundJobs(),
     { name: 'announce readiness', run: () => node.announceIfReady() },
   ]
-  // The shards detect peaks themselves, and do not report late starts to the scheduler.
-  return jobs.map((job) => {
-    const isEnabled = () => !shards.isInPeak() && job.isEnabled?.() !== false
-    return job.waitsForPeak === true ? { ...job, isEnabled } : job
-  })
 }

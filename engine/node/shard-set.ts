@@ -9,9 +9,9 @@ import { RetentionCounts } from '#engine/catalog/retention-counts'
 import type { Topology } from '#engine/cluster/metadata/topology'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { HostConnections } from '#engine/delivery/host-connections'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
-import { pacerOf } from '#engine/scheduler/forecast/pacer'
 import { NodeHistory } from '#engine/scheduler/history/node-history'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
@@ -38,11 +38,16 @@ import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { BurstPace } from './burst-pace.ts'
-import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
 import { NodeExecutor } from './node-executor.ts'
-import { prefetcherOf } from './prefetch.ts'
+import {
+  createBackfillJob,
+  createCatchUpJob,
+  createFlushJob,
+  createLoadJob,
+  createPrefetcher,
+} from './replica-jobs.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from './slow-start.ts'
 import { paceSteps } from './step-pacing.ts'
@@ -85,16 +90,11 @@ export class ShardSet {
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
   readonly history: NodeHistory
-  private readonly backfill: IndexBackfill
-  private sweptAtMs = 0
-  private flushFrom = 0
   private readonly flushScheduler = new FlushScheduler()
   private slotsCame = false
 
   constructor(options: NodeContext) {
     this.options = options
-    const replicas = (): ShardReplica[] => [...this.locals.values()].map(({ replica }) => replica)
-    this.backfill = new IndexBackfill(options, replicas)
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
     this.connections = new HostConnections({
       clock: options.clock,
@@ -122,7 +122,7 @@ export class ShardSet {
     this.holds = holds
     const view = (): ResourceView => new ResourceView(options.resources)
     this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
-    this.prefetcher = prefetcherOf(options, this.locals, this.schedules)
+    this.prefetcher = createPrefetcher(options, this.locals, this.schedules)
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.slowStart = slowStart
     const session = {
@@ -148,10 +148,11 @@ export class ShardSet {
       slowStart,
       locals: this.locals,
       areHostsFull: () =>
-        this.isInPeak() && [...this.shards.values()].some((one) => one.scheduler.waitsForResources),
+        [...this.shards.values()].some(
+          ({ local, scheduler }) => local.replica.isPostponed && scheduler.waitsForResources,
+        ),
       wakeWaiting: () => this.onSlotFree(),
     })
-    pacerOf(clock).isInPeak = this.isInPeak
     this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
@@ -168,9 +169,6 @@ export class ShardSet {
       },
     })
   }
-
-  /** Whether housekeeping should wait for late tasks. */
-  readonly isInPeak = (): boolean => this.flushScheduler.peak.isOn(this.options.clock.monotonicMs())
 
   /** Every shard placed here has started and has a leader. */
   areLed({ shards, placement }: Topology): boolean {
@@ -201,6 +199,7 @@ export class ShardSet {
       core: this.coreOf(id, restored),
       machine: replica,
       followsLazily: true,
+      mayPostpone: () => replica.isPostponed,
       onLeadership: ({ role, term }) => {
         const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
@@ -270,9 +269,9 @@ export class ShardSet {
 
   private openReplica(group: GroupId, bootstrap: Membership): Promise<ShardReplica> {
     const { options, flushScheduler } = this
-    const { clock, store, onFatal, stateFormat } = options
+    const { clock, store, onFatal, stateFormat, background } = options
     const parts = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
-    return ShardReplica.open({ ...parts, tracer: options.environment.tracer })
+    return ShardReplica.open({ ...parts, background, tracer: options.environment.tracer })
   }
 
   private readonly agingMsOf = (namespace: string, queue: string): number =>
@@ -484,30 +483,33 @@ export class ShardSet {
     }
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    const nowMs = this.options.clock.monotonicMs()
-    const sweep = nowMs - this.sweptAtMs >= sweepIntervalMs
-    if (sweep) this.sweptAtMs = nowMs
-    // One flush at a time, round robin: sixteen would block the event loop for half a second.
-    let mayFlush = true
-    const all = [...this.shards]
-    for (let i = 0; i < all.length; i += 1) {
-      const at = (this.flushFrom + i) % all.length
-      const replica = all[at]?.[1].local.replica
-      if (replica?.maintain(mayFlush) === true) {
-        mayFlush = false
-        this.flushFrom = at + 1
-      }
-    }
-    for (const [group, { scheduler, session, local }] of this.shards) {
-      if (sweep) scheduler.sweep()
+  backgroundJobs(): BackgroundJob[] {
+    const { options, locals } = this
+    return [
+      { name: 'sweep leases', everyMs: sweepIntervalMs, run: () => this.sweepLeases() },
+      { name: 'drive sessions', run: () => this.driveSessions() },
+      createLoadJob(options, locals),
+      this.prefetcher,
+      createFlushJob(options, locals),
+      createCatchUpJob(options, locals),
+      createBackfillJob(options, locals),
+    ]
+  }
+
+  /** Makes sure that results are reported and sessions renewed, even if nothing else happens. */
+  driveSessions(): void {
+    for (const { scheduler } of this.shards.values()) {
       if (scheduler.active) this.options.wakeups.soon(scheduler)
-      else if (sweep && session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
     }
-    this.prefetcher.maintain()
-    this.executing.maintain()
-    this.backfill.maintain()
+    this.executing.reportToLeaders()
+  }
+
+  /** Finds this node's leases that have no attempt, because the answer to their grant was lost. */
+  sweepLeases(): void {
+    for (const [group, { scheduler, session, local }] of this.shards) {
+      if (scheduler.active) scheduler.sweep()
+      else if (session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
+    }
   }
 
   async stop(): Promise<void> {

@@ -24,13 +24,9 @@ export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
     inFlight: () => node.executor.inFlight,
     areHostsFull,
     batchSize: () => node.config.webhook.batchSize,
-    // A write needs the node that takes it, its leader and a follower.
+    // A write needs both the node that takes it and its leader.
     callCount: () =>
-      [...locals.values()].reduce(
-        (sum, one) => sum + one.callCount + one.replica.callCount,
-        node.router.callCount,
-      ),
-    busyMs: node.environment.busyMs ?? (() => 0),
+      [...locals.values()].reduce((sum, one) => sum + one.callCount, node.router.callCount),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })
   wakeups.paceBy({

@@ -245,7 +245,7 @@ test('a result is reported until it is recorded (STEAL-1)', async (t) => {
   await nextTurn()
   assert.equal(task('a').state, 'RUNNING')
   assert.equal(executor.hasWork, true)
-  executor.maintain()
+  executor.reportToLeaders()
   await until(() => task('a').state === 'COMPLETED')
 })
 
@@ -263,7 +263,7 @@ test('LEADER-10: the backoff of a remote failure starts at its report', async (t
     // Nothing is due meanwhile, so nobody moves the shard's clock.
     clock.pass(tookMs)
     elsewhere.started[place]?.done(failure)
-    executor.maintain()
+    executor.reportToLeaders()
     await until(() => task(id).state === 'RETRYING')
     assert.equal(task(id).nextAttemptAtMs, clock.wallMs() + retryAfterMs)
   }

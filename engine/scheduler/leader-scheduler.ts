@@ -237,7 +237,7 @@ export class LeaderScheduler {
   private mayReportWait(due: WorkPlan | undefined, startedMs: number): boolean {
     const { replica, wakeAt, clock } = this.options
     const leftMs = this.reportedAtMs + resultsWaitMsMax - startedMs
-    if (!this.isWaitingItsTurn || leftMs <= 0 || !replica.isInPeak) return false
+    if (!this.isWaitingItsTurn || leftMs <= 0 || !replica.isPostponed) return false
     wakeAt(clock.wallMs() + Math.ceil(leftMs))
     return due === undefined || due.commands.length === 0
   }

@@ -282,7 +282,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async read(request: ReadRequest, timeoutMs: number): Promise<WriteAnswer> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     if (request.wait !== undefined) await this.waits.until(request.wait)
     const { machine } = this.replica
     const tasks = taskViews(machine, request.tasks, request.dedupeKeys)
@@ -299,7 +299,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async list(request: ListRequest, timeoutMs: number): Promise<ListAnswer> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     switch (request.kind) {
       case 'task':
         return await this.listTasks(request)
@@ -311,24 +311,24 @@ export class LocalShard implements ShardHandlers {
   }
 
   async count(request: RequestOf<'count'>, timeoutMs: number): Promise<CountedTasks> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     return await countTasks(this.source, request, () => this.replica.written())
   }
 
   async deadLetters(query: RequestOf<'deadLetters'>, timeoutMs: number): Promise<DeadLetterAnswer> {
-    if (!query.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(query, timeoutMs)
     const found = await findDeadLetters(this.source, query, this.written)
     return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
   async newest(query: RequestOf<'newest'>, timeoutMs: number): Promise<AnswerOf<'newest'>> {
-    if (!query.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(query, timeoutMs)
     const found = await findNewest(this.source, query, this.written)
     return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
   async failures(query: RequestOf<'failures'>, timeoutMs: number): Promise<FailureGroups> {
-    if (!query.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(query, timeoutMs)
     return await groupFailures(this.source, query, this.written)
   }
 
@@ -336,7 +336,7 @@ export class LocalShard implements ShardHandlers {
     query: RequestOf<'schedules'>,
     timeoutMs: number,
   ): Promise<AnswerOf<'schedules'>> {
-    if (!query.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(query, timeoutMs)
     await this.replica.written()
     const found = await this.scheduleIndex.search(this.source, query)
     return { ...found, clockMs: this.replica.machine.clockMs }
@@ -348,7 +348,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async queueStats(request: RequestOf<'queueStats'>, timeoutMs: number): Promise<ShardQueueStats> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     const { namespace, queue } = request
     const due = await this.dueTally.of(namespace, queue)
     const rates = this.replica.rates.of(namespace, queue, this.options.clock.wallMs())
@@ -362,7 +362,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async queueKeys(request: RequestOf<'queueKeys'>, timeoutMs: number): Promise<QueueKeys> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     const answer = await queueKeys(this.source, request, () => this.replica.written())
     const scope = joinKey(request.namespace, request.queue)
     for (const counts of answer.found) {
@@ -387,7 +387,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {
-    if (!request.stale) await this.readIndex(timeoutMs)
+    await this.prepareRead(request, timeoutMs)
     this.replica.flushPolicy.keepRecent()
     if (request.countsSchedules) await this.replica.flush()
     const scheduleCount = request.countsSchedules ? await countSchedules(this.source, request) : 0
@@ -413,9 +413,9 @@ export class LocalShard implements ShardHandlers {
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
     const { clock } = this.options
-    const { isInPeak } = this.replica
+    const { isPostponed } = this.replica
     return await scan.answer(
-      { ...this.source, nowMs: clock.wallMs(), clock, written, isInPeak },
+      { ...this.source, nowMs: clock.wallMs(), clock, written, isPostponed },
       request,
     )
   }
@@ -474,6 +474,11 @@ export class LocalShard implements ShardHandlers {
   private checkLeads(): void {
     const { handle } = this
     if (!handle.isLeader) throw readRefused(handle, 'notLeader', nodeOf(handle.leader))
+  }
+
+  /** Even a stale read must not be as old as the backlog that a follower builds up in a peak. */
+  private prepareRead({ stale }: Consistency, timeoutMs: number): Promise<void> {
+    return stale ? this.handle.catchUp() : this.readIndex(timeoutMs)
   }
 
   private readIndex(timeoutMs: number): Promise<void> {

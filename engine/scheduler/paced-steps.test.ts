@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
+import { peakLimits } from '#engine/kernel/background/peak'
 import { lateStartMs } from '#engine/shard/entry-summary'
-import { peakLimits } from '#engine/shard/peak'
 import { until } from '#engine/testing/solo-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
@@ -38,6 +38,7 @@ test('in a peak, results wait for their shard’s next grant, but not for long',
   }
   const keys = Array.from({ length: peakLimits.lateCount + 50 }, (_, i) => `default/${i}`)
   await Promise.all(keys.map((key) => create(fixture, key)))
+  fixture.replica.ledTerm = fixture.replica.appliedTerm
   clock.pass(lateStartMs)
   await step(fixture)
   assert.deepEqual([await endOne(), await endOne()], [true, true], 'before the peak')

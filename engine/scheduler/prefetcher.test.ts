@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Timer } from '#base/clock'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { MemoryRecords } from '#engine/machine/testing/memory-records'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
 import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
@@ -43,20 +43,20 @@ function schedule(key: string, cron = '0 0 * * *') {
   return { ...createPlainSchedule(fields), settledMs: dueMs - 60_000 }
 }
 
-class HandClock extends StandingClock {
-  readonly waiting: (() => void)[] = []
+class CountingClock extends StandingClock {
+  turnCount = 0
 
-  override after(_: number, act: () => void): Timer {
-    this.waiting.push(act)
-    return { cancel: () => {} }
+  override soon(act: () => void): void {
+    this.turnCount += 1
+    super.soon(act)
   }
 }
 
 /** A leader half a minute before midnight, with all records on disk, after its first round. */
-function beforeMidnight(stored: readonly Command[], bytesMax = Infinity) {
+async function beforeMidnight(stored: readonly Command[], bytesMax = Infinity, isLeader = true) {
   const records = new MemoryRecords()
   const machine = createMachine({ records, meta: emptyShardMeta })
-  const clock = new HandClock()
+  const clock = new CountingClock()
   clock.wall = dueMs - 30_000
   const apply = (...commands: Command[]): void => {
     machine.apply({ index: machine.appliedIndex + 1, term: 1 }, { atMs: clock.wall, commands })
@@ -76,17 +76,14 @@ function beforeMidnight(stored: readonly Command[], bytesMax = Infinity) {
     clock,
     bytesMax,
     steps: preparedStepsOf(cache),
-    shards: () => [{ machine, isLeader: true }],
-    onFatal: assert.ifError,
+    shards: () => [{ machine, isLeader }],
+    background: new BackgroundScheduler(clock, assert.ifError),
   })
-  /** Returns the turns that it took. */
-  const round = (): number => {
+  const round = async (): Promise<void> => {
     clock.pass(prefetchLimits.roundMs)
-    prefetcher.maintain()
-    let turns = 1
-    for (; clock.waiting.length > 0; turns += 1) clock.waiting.pop()?.()
-    return turns
+    await prefetcher.run()
   }
+  await round()
   const parts = { clock, cache, allowsOwedRuns: () => true, warn: () => {} }
   const driver = new ScheduleDriver({ machine: () => machine, ...parts })
   const dueAt = (clockMs: number) => {
@@ -97,12 +94,12 @@ function beforeMidnight(stored: readonly Command[], bytesMax = Infinity) {
     machine.collectDue(Infinity)
     return machine.takeReady(Infinity)
   }
-  return { records, machine, cache, prefetcher, apply, flush, round, dueAt, turns: round() }
+  return { records, machine, cache, prefetcher, apply, flush, round, dueAt, clock }
 }
 
-test('AHEAD-1: nothing is due early, and the peak neither reads nor evaluates', (t) => {
+test('AHEAD-1: nothing is due early, and the peak neither reads nor evaluates', async (t) => {
   const broken = schedule('n/broken', 'never')
-  const { records, cache, dueAt } = beforeMidnight([task('n/t'), broken, schedule('n/s')])
+  const { records, cache, dueAt } = await beforeMidnight([task('n/t'), broken, schedule('n/s')])
   const reads = [t.mock.method(records, 'readTask'), t.mock.method(records, 'readSchedule')]
   const evaluations = t.mock.method(cache, 'timesOf')
   assert.deepEqual(dueAt(dueMs - 1), [])
@@ -120,11 +117,11 @@ test('AHEAD-1: nothing is due early, and the peak neither reads nor evaluates', 
   )
 })
 
-test('AHEAD-1: a change in the last moment wins, flushed or not', () => {
+test('AHEAD-1: a change in the last moment wins, flushed or not', async () => {
   for (const isFlushed of [false, true]) {
     const tasks = ['n/updated', 'n/moved', 'n/cancelled'].map(task)
     const schedules = ['n/redefined', 'n/paused', 'n/removed'].map((key) => schedule(key))
-    const { machine, apply, flush, dueAt } = beforeMidnight([...tasks, ...schedules])
+    const { machine, apply, flush, dueAt } = await beforeMidnight([...tasks, ...schedules])
     const changed = { ...template, spec: changedSpec }
     const later = { ...template, fireAtMs: dueMs + 1 }
     apply(
@@ -148,25 +145,25 @@ test('AHEAD-1: a change in the last moment wins, flushed or not', () => {
   }
 })
 
-test('SCHEDULE-1: a run that was triggered for its time before the round is not made again', () => {
+test('SCHEDULE-1: a run that was triggered for its time before the round is not made again', async () => {
   const runs = [{ nominalMs: dueMs, fireAtMs: dueMs + 600_000 }]
   const trigger = { key: 'n/s', runs, isExact: true, source: 'MANUAL', ...unguarded } as const
-  const { dueAt } = beforeMidnight([schedule('n/s'), { type: 'TriggerSchedule', ...trigger }])
+  const { dueAt } = await beforeMidnight([schedule('n/s'), { type: 'TriggerSchedule', ...trigger }])
   assert.deepEqual(dueAt(dueMs), [])
 })
 
-test('AHEAD-3: it reads in slices up to its budget, and the rest is due all the same', () => {
+test('AHEAD-3: it reads in slices up to its budget, and the rest is due all the same', async () => {
   const bytesMax = 1 << 20
   const tasks = Array.from({ length: 2_000 }, (_, i) => task(`n/t${i}`))
-  const { prefetcher, turns, dueAt } = beforeMidnight(tasks, bytesMax)
+  const { prefetcher, clock, dueAt } = await beforeMidnight(tasks, bytesMax)
   assert.ok(Math.abs(prefetcher.pinnedBytes - bytesMax) < 2_000, `${prefetcher.pinnedBytes} bytes`)
-  assert.ok(turns > 1)
+  assert.ok(clock.turnCount > 0)
   assert.equal(dueAt(dueMs).length, tasks.length)
 })
 
-test('AHEAD-3: a record gives up its room when it ends, outgrows it or waits too long', () => {
+test('AHEAD-3: a record gives up its room when it ends, outgrows it or waits too long', async () => {
   const tasks = ['n/ends', 'n/grows', 'n/waits'].map(task)
-  const { prefetcher, apply, flush, round } = beforeMidnight(tasks)
+  const { prefetcher, apply, flush, round } = await beforeMidnight(tasks)
   const eachBytes = prefetcher.pinnedBytes / 3
   assert.ok(eachBytes > 0)
   const definition = { ...template, spec: new Uint8Array(100_000) }
@@ -174,12 +171,12 @@ test('AHEAD-3: a record gives up its room when it ends, outgrows it or waits too
   apply({ type: 'UpdateTask', key: 'n/grows', definition, ...unguarded })
   flush()
   assert.equal(prefetcher.pinnedBytes, eachBytes)
-  for (let i = 0; i <= prefetchLimits.pinnedRoundsMax; i += 1) round()
+  for (let i = 0; i <= prefetchLimits.pinnedRoundsMax; i += 1) await round()
   assert.equal(prefetcher.pinnedBytes, 0)
 })
 
-test('a run shares the bytes of its template, and an idle schedule leaves the memory', (t) => {
-  const { records, machine, apply, flush, dueAt } = beforeMidnight([schedule('n/s')])
+test('a run shares the bytes of its template, and an idle schedule leaves the memory', async (t) => {
+  const { records, machine, apply, flush, dueAt } = await beforeMidnight([schedule('n/s')])
   const [run] = dueAt(dueMs)
   assert.equal(run?.definition.spec, machine.readSchedule('n/s')?.template.spec)
   apply({ type: 'CancelTask', key: occurrenceKey('n/s', dueMs), ...unguarded })
@@ -187,4 +184,9 @@ test('a run shares the bytes of its template, and an idle schedule leaves the me
   const reads = t.mock.method(records, 'readSchedule')
   machine.readSchedule('n/s')
   assert.equal(reads.mock.callCount(), 1)
+})
+
+test('a follower reads nothing ahead', async () => {
+  const { prefetcher } = await beforeMidnight([task('n/t')], Infinity, false)
+  assert.equal(prefetcher.pinnedBytes, 0)
 })

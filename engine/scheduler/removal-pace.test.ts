@@ -21,8 +21,8 @@ test('PEAK-3: removals wait in a peak and come in slices, until they are long ov
   await driven.follow(log)
   const { machine } = driven.replica
   const limitsAt = (lagMs: number) =>
-    [true, false].map((isInPeak) =>
-      removalsMaxAt({ machine, isInPeak }, clock.wallMs() + 1_000 + lagMs),
+    [true, false].map((isPostponed) =>
+      removalsMaxAt({ machine, isPostponed }, clock.wallMs() + 1_000 + lagMs),
     )
   const none = [undefined, undefined]
   assert.deepEqual(limitsAt(0), none, 'older nodes would not know the limit')

@@ -1,6 +1,6 @@
 // The creation index: one index term per namespace that has every task, so that any filter can be
 // read in order of creation. An entry comes and goes with its record; no transition touches it.
-// Owns: when a state has this index, and its backfill.  Does not: pace it (node/index-backfill.ts).
+// Owns: when a state has this index, and its backfill.  Does not: pace it (node/replica-jobs.ts).
 //   INDEX-4. In state format 3 every stored task has its entry exactly once, except for those that
 //       the meta row's `backfill` has not reached. Entries and progress are written in one batch.
 

@@ -57,7 +57,7 @@ test('every task is found when it is due, once, never before', async (t) => {
       }
       advance(fixture, prng.pick([1, 100, 5_000, 59_999, 60_000, 400_000]))
       // Loading goes on while entries are applied: nobody waits for it here.
-      driven.replica.maintain(true)
+      driven.startBackgroundWork()
       await driven.follow(log)
       const { machine } = driven.replica
       machine.collectDue(10_000)
@@ -87,7 +87,7 @@ test('windows follow each other without a gap', async (t) => {
   const found = new Set<string>()
   for (let passed = 0; passed < seconds; passed += 20) {
     advance(fixture, 20_000)
-    driven.replica.maintain(true)
+    driven.startBackgroundWork()
     await driven.follow(log)
     driven.replica.machine.collectDue(10_000)
     for (const { key } of driven.replica.machine.takeReady(10_000)) found.add(key)

@@ -3,18 +3,18 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import type { Term } from '#base/brand'
+import { Peak, peakLimits } from '#engine/kernel/background/peak'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { nextTurn, StandingClock } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import type { MachineEvent, Measurement } from '#machine'
+import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
-import { EntrySummary, lateStartMs as lateMs } from './entry-summary.ts'
 import { eventsPerRow } from './event-log.ts'
 import { flushAgeMaxMs, FlushPolicy, flushRecordsMax, wideChangesMax } from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
-import { peakLimits } from './peak.ts'
 
-const { lateCount, windowMs, lengthMsMax, calmMs } = peakLimits
+const { lateCount, windowMs } = peakLimits
 const many = { dirtyCount: 2 * flushRecordsMax, dirtyBytes: 0 }
 const task = { key: 'default/a', queue: 'default' }
 
@@ -22,36 +22,17 @@ function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
   const clock = new StandingClock()
   const node = new FlushScheduler(heapBytes)
   for (let i = 0; i < shards; i += 1) node.replicas.add({})
-  /** Attempts start every second. */
-  const run = (forMs: number, count: number = lateCount, delayMs: number = lateMs): boolean => {
-    const starts = Array.from(
-      { length: count },
-      (): Measurement => ({ ...task, type: 'started', delayMs }),
-    )
+  const peak = new Peak()
+  /** Lets `count` attempts start late in every second. */
+  const run = (forMs: number, count: number = lateCount): void => {
     for (let ms = 0; ms < forMs; ms += 1_000) {
       clock.pass(1_000)
-      node.peak.note(new EntrySummary(0, starts).lateStartCount, clock.monotonicMs())
+      peak.noteLateStarts(count, clock.monotonicMs())
     }
-    return node.peak.isOn(clock.monotonicMs())
   }
-  return { run, policy: new FlushPolicy(clock, node) }
+  const isPostponed = () => peak.postpones('shard', clock.monotonicMs())
+  return { run, policy: new FlushPolicy(clock, node, isPostponed) }
 }
-
-test('neither many punctual attempts nor a trickle of late ones are a peak', () => {
-  assert.equal(nodeOf().run(1_000), true)
-  assert.equal(nodeOf().run(5_000, 10 * lateCount, lateMs - 1), false)
-  assert.equal(nodeOf().run(10_000, lateCount / 10), false)
-})
-
-test('PEAK-1: a lasting overload is no peak, and a short lull does not make it one', () => {
-  const { run } = nodeOf()
-  assert.equal(run(lengthMsMax), true)
-  assert.equal(run(1_000), false)
-  run(calmMs / 2, 0)
-  assert.equal(run(1_000), false)
-  run(windowMs + calmMs, 0)
-  assert.equal(run(1_000), true)
-})
 
 test('a flush waits for the end of the peak, and then for its turn', () => {
   const { run, policy } = nodeOf()
@@ -115,6 +96,7 @@ const taskCount = eventsPerRow + 500
 async function inPeak(t: TestContext) {
   const clock = new StandingClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
+  driven.replica.ledTerm = 1 as Term
   const log: Entry[] = []
   const keys = Array.from({ length: taskCount }, (_, i) => `default/${i}`)
   const definition = { ...anyDefinition, fireAtMs: clock.wallMs() }
@@ -143,9 +125,8 @@ async function inPeak(t: TestContext) {
 
 test('a replica writes nothing in a peak, survives a crash in it, and catches up in slices', async (t) => {
   const { clock, driven, log } = await inPeak(t)
-  driven.replica.maintain(true)
+  driven.startBackgroundWork()
   assert.equal(driven.replica.machine.dirtyCount, taskCount)
-  assert.equal(driven.replica.callCount, 1, 'it tells the entries of clients from the leader’s')
   const seen = async () => {
     const events = await driven.replica.events.after({ index: 0, place: 0 }, Infinity)
     return driven.digest + events.map((one) => [one.index, one.place, one.type, one.key]).join()
@@ -153,11 +134,12 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   const before = await seen()
   await driven.restart()
   assert.equal(driven.replica.appliedIndex, 1)
+  driven.replica.ledTerm = 1 as Term
   await driven.follow(log)
 
   const turns = t.mock.method(clock, 'soon')
   clock.pass(windowMs)
-  driven.replica.maintain(true)
+  driven.startBackgroundWork()
   assert.equal(driven.replica.machine.dirtyCount, 0)
   assert.ok((await seen()) === before, 'during the flush')
   await driven.replica.written()
@@ -165,4 +147,27 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   await driven.restart()
   assert.ok((await seen()) === before, 'from the store alone')
   assert.deepEqual(driven.fatal, [])
+})
+
+test('a background flush rests between its slices, until a caller waits for it', async (t) => {
+  const { clock, driven } = await inPeak(t)
+  const rests = t.mock.method(clock, 'after').mock
+  clock.pass(windowMs)
+  driven.startBackgroundWork()
+  await until(() => rests.callCount() >= 2)
+  const restCount = rests.callCount()
+  await driven.replica.written()
+  assert.ok(
+    rests.callCount() <= restCount + 2 && restCount < taskCount / 200,
+    `${rests.callCount()}`,
+  )
+})
+
+test('a replica that only follows or replays late starts is in no peak', async (t) => {
+  const { driven, log } = await inPeak(t)
+  assert.equal(driven.replica.isPostponed, true)
+  await driven.restart()
+  await driven.follow(log)
+  assert.equal(driven.replica.isPostponed, false)
+  await driven.replica.stop()
 })

@@ -1,5 +1,5 @@
-// Decides when a replica flushes: after a thousand changes or a few seconds, but in a peak only
-// when it must. The log holds every change meanwhile.
+// Decides when a replica flushes: after a thousand changes or a few seconds, but only when it
+// must while its flushes are postponed. The log holds every change meanwhile.
 //   PEAK-2. A flush waits only while the replica's unflushed records, events and log fit its share
 //       of the node's budget. That also bounds the replay after a crash.
 
@@ -29,10 +29,12 @@ type Dirty = Pick<Machine, 'dirtyCount' | 'dirtyBytes'>
 export class FlushPolicy {
   readonly #clock: Clock
   readonly #node: FlushScheduler
+  readonly #isPostponed: () => boolean
   /** These describe what was applied since the last flush began. */
   #since = nothingApplied()
 
-  constructor(clock: Clock, node: FlushScheduler) {
+  constructor(clock: Clock, node: FlushScheduler, isPostponed: () => boolean) {
+    this.#isPostponed = isPostponed
     this.#clock = clock
     this.#node = node
   }
@@ -48,21 +50,21 @@ export class FlushPolicy {
       const isPlain = type !== 'TASK_CREATED' && type !== 'TASK_UPDATED' && type !== 'TASK_REDRIVEN'
       if (!isPlain || attempt > 1) since.wideCount += 1
     }
-    if (this.#node.peak.isOn(nowMs) && this.#fits(dirty)) since.deferredCount = dirty.dirtyCount
+    if (this.#isPostponed() && this.#fits(dirty)) since.deferredCount = dirty.dirtyCount
   }
 
-  /** Whether a flush must begin now. After a peak the shards wait for `isWanted`, in turn. */
+  /** Whether a flush must begin now. One that was postponed is left to the background job. */
   isFull(dirty: Dirty): boolean {
     if (this.#since.deferredCount > 0 && this.#fits(dirty)) return false
     return isLarge(dirty)
   }
 
-  /** Whether a flush should begin when no other shard makes one. */
+  /** Whether a flush should begin in the background. */
   isWanted(dirty: Dirty): boolean {
     const { dirtyMs, entryCount, isRead } = this.#since
     const nowMs = this.#clock.monotonicMs()
     const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
-    if (this.#node.peak.isOn(nowMs) && this.#fits(dirty)) return isOld && isRead
+    if (this.#isPostponed() && this.#fits(dirty)) return isOld && isRead
     return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
   }
 
@@ -71,7 +73,7 @@ export class FlushPolicy {
     this.#since.isRead = true
   }
 
-  /** A flush or a snapshot takes all changes. Returns how many of them had waited for a peak. */
+  /** A flush or a snapshot takes all changes. Returns how many of them were postponed. */
   reset(): number {
     const { deferredCount } = this.#since
     this.#since = nothingApplied()

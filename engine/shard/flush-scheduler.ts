@@ -1,10 +1,9 @@
 // Flush scheduler: a first-in, first-out lock that lets one shard of a node encode a flush at a
 // time. Shards fill up at the same pace and so flush at the same moments. Encoding them
 // concurrently delayed the node's requests by up to 30 ms.
-// It also divides the memory that the shards may fill while their flushes wait for a peak.
+// It also divides the memory that the shards may fill while their flushes are postponed.
 
 import { getHeapStatistics } from 'node:v8'
-import { Peak } from './peak.ts'
 
 export const deferralLimits = {
   /** Of a node: about 250,000 small tasks, which a restart replays in seconds. */
@@ -16,19 +15,16 @@ export const deferralLimits = {
 } as const
 
 export class FlushScheduler {
-  readonly peak: Peak = new Peak()
   /** The node's open replicas. */
   readonly replicas = new Set<object>()
   private readonly budgetBytes: number
+  /** Counts the flushes that somebody waits for. The flushes ahead of them must hurry, too. */
+  urgentCount = 0
   private isTaken = false
   private readonly waiting: (() => void)[] = []
 
   constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
     this.budgetBytes = Math.min(deferralLimits.nodeBytesMax, heapBytes * deferralLimits.heapShare)
-  }
-
-  get isBusy(): boolean {
-    return this.isTaken
   }
 
   get shareBytes(): number {

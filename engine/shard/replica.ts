@@ -11,8 +11,8 @@
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
-  type Command,
   createMachine,
   emptyShardMeta,
   type Machine,
@@ -40,7 +40,7 @@ import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
 import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
-import { FlushPolicy, flushRecordsMax } from './flush-policy.ts'
+import { FlushPolicy } from './flush-policy.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
@@ -52,16 +52,6 @@ import type { TaskTracer } from './task-tracer.ts'
 const collectPerEntryMax = 500
 /** Due timers that a follower examines in one turn of the event loop. */
 const collectPerTurnMax = 2_000
-/** What clients ask for most, and no leader or executor proposes by itself. */
-const callerCommands = new Set<Command['type']>([
-  'CreateTask',
-  'UpdateTask',
-  'CancelTask',
-  'RescheduleTask',
-  'CreateGroup',
-  'CollectEvent',
-  'DefineSchedule',
-])
 
 export interface ReplicaOptions {
   readonly group: GroupId
@@ -70,7 +60,8 @@ export interface ReplicaOptions {
   /** The membership that the group was created with. */
   readonly bootstrap: Membership
   readonly onFatal: (error: unknown) => void
-  /** Shared by all shards of the node. Absent: this is the only shard. */
+  /** The shards of a node share these two. By default the replica makes its own. */
+  readonly background?: BackgroundScheduler
   readonly flushScheduler?: FlushScheduler
   readonly tracer?: TaskTracer | undefined
   /** The newest state format of a finalized upgrade. Absent: 1. */
@@ -101,6 +92,7 @@ export class ShardReplica implements StateMachine {
   private readonly clock: Clock
   private readonly onFatal: (error: unknown) => void
   private readonly flushScheduler: FlushScheduler
+  readonly background: BackgroundScheduler
   readonly flushPolicy: FlushPolicy
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
@@ -115,11 +107,10 @@ export class ShardReplica implements StateMachine {
   private onApplied: () => void = () => {}
   private readonly listeners: Partial<ApplyListener>[] = []
   private flushing: Promise<void> | undefined
+  private isFlushingFull = false
   private stopped = false
   private term = 0 as Term
   flushCount = 0
-  /** Entries with a client's write, by which a follower learns that clients are calling. */
-  callCount = 0
   /** The digests after the latest entries, by which replicas are compared. */
   readonly digests: DigestRing = new DigestRing()
   /** How fast attempts of each queue start and fail; outlives a snapshot. */
@@ -137,7 +128,10 @@ export class ShardReplica implements StateMachine {
     this.tracer = options.tracer
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
-    this.flushPolicy = new FlushPolicy(this.clock, this.flushScheduler)
+    this.background = options.background ?? new BackgroundScheduler(this.clock, this.onFatal)
+    // The job that works off a follower's backlog flushes at its own pace.
+    const isPostponed = (): boolean => this.isPostponed || this.handle?.hasBacklog === true
+    this.flushPolicy = new FlushPolicy(this.clock, this.flushScheduler, isPostponed)
   }
 
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
@@ -196,7 +190,7 @@ export class ShardReplica implements StateMachine {
       group: this.group,
       machine: this.current,
     })
-    this.watch(this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs())))
+    this.watch(this.loadAhead())
   }
 
   /** A state restored from a backup has no payload sums, so its tasks are scanned once. */
@@ -234,7 +228,6 @@ export class ShardReplica implements StateMachine {
         this.watch(this.window.ensure(needed).then(() => this.resume()))
         break
       }
-      if (batch.commands.some(({ type }) => callerCommands.has(type))) this.callCount += 1
       const { index, term } = entry
       const transitions: TaskTransition[] | undefined =
         this.tracer && term === this.ledTerm ? [] : undefined
@@ -246,7 +239,7 @@ export class ShardReplica implements StateMachine {
       const events = this.current.takeEvents()
       const summary = new EntrySummary(batch.atMs, this.current.measurements(), events)
       this.eventLog.append(entry.index, events)
-      this.flushScheduler.peak.note(summary.lateStartCount, this.clock.monotonicMs())
+      if (term === this.ledTerm) this.background.noteLateStarts(summary.lateStartCount)
       this.flushPolicy.applied(this.current, entry.payload.length, events)
       this.endedRuns.note(events, term === this.ledTerm ? 'leader' : 'follower')
       this.rates.note(summary)
@@ -260,47 +253,54 @@ export class ShardReplica implements StateMachine {
     this.onApplied()
     if (this.flushPolicy.isFull(this.current)) {
       // In a turn of its own: the host has to note the applied index first.
-      this.clock.soon(() => this.flushSoon())
+      this.clock.soon(() => this.flushIfFull())
     }
     return taken
   }
 
-  /**
-   * Called every fraction of a second: keeps the wheel filled, and flushes what is old enough
-   * unless another shard of the node has just done so. Returns whether it took that turn.
-   */
-  maintain(mayFlush: boolean): boolean {
-    if (this.stopped) return false
-    // A load begins with a pass over the unflushed records, so with many it takes a flush's turn.
-    const isCostly = this.current.dirtyCount >= 2 * flushRecordsMax
-    if (isCostly && !mayFlush) return false
-    const loading = this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
-    this.watch(loading)
-    if (isCostly && loading !== undefined) return true
-    // In line behind other large flushes, it would hold up those that a caller waits for.
-    if (isCostly && this.flushScheduler.isBusy) return false
-    if (!mayFlush || !this.flushPolicy.isWanted(this.current)) return false
-    this.flushSoon()
-    return true
+  /** Loads the next window of the timing wheel, if the current one is about to run out. */
+  loadAhead(): Promise<void> | undefined {
+    return this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
   }
 
-  /** Whether the node's housekeeping should wait. */
-  get isInPeak(): boolean {
-    return this.flushScheduler.peak.isOn(this.clock.monotonicMs())
+  /** Whether this replica's flushes, removals and, on a follower, entries should wait. */
+  get isPostponed(): boolean {
+    return this.background.postpones(`shard ${this.group}`)
   }
 
-  private flushSoon(): void {
-    if (this.flushing === undefined && !this.stopped) this.watch(this.flush())
+  get wantsFlush(): boolean {
+    return this.flushing === undefined && this.flushPolicy.isWanted(this.current)
   }
 
-  /** Writes the changes and the applied index as one batch. A shard's flushes never overlap. */
-  async flush(onDurable: () => void = () => {}): Promise<void> {
+  private flushIfFull(): void {
+    if (this.isFlushingFull || this.stopped || !this.flushPolicy.isFull(this.current)) return
+    this.isFlushingFull = true
+    this.watch(this.flush().finally(() => (this.isFlushingFull = false)))
+  }
+
+  /** Writes the changes and the applied index as one batch, as fast as possible. */
+  async flush(onDurable?: () => void): Promise<void> {
+    await this.hurry(this.flushInBackground(onDurable))
+  }
+
+  /** Flushes at the pace of background work. A shard's flushes never overlap. */
+  async flushInBackground(onDurable: () => void = () => {}): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
-    if (this.handle === undefined) return
+    if (this.handle === undefined || this.stopped) return
     this.flushing = this.flushNow(this.handle, onDurable).finally(() => {
       this.flushing = undefined
     })
     await this.flushing
+  }
+
+  /** Waits for a flush. Meanwhile the node's flushes take no rests. */
+  private async hurry(flushing: Promise<void>): Promise<void> {
+    this.flushScheduler.urgentCount += 1
+    try {
+      await flushing
+    } finally {
+      this.flushScheduler.urgentCount -= 1
+    }
   }
 
   /**
@@ -308,7 +308,7 @@ export class ShardReplica implements StateMachine {
    * progress, which are no longer dirty but not yet written.
    */
   async written(): Promise<void> {
-    while (this.flushing !== undefined) await this.flushing
+    while (this.flushing !== undefined) await this.hurry(this.flushing)
     if (this.current.dirtyCount > 0) await this.flush()
   }
 
@@ -385,13 +385,16 @@ export class ShardReplica implements StateMachine {
     const batch = this.store.batch()
     this.eventLog.flushInto(batch, set.meta.appliedIndex, stored.format)
     const deferredCount = this.flushPolicy.reset()
-    const { group, store, clock } = this
-    await encodeChanges(batch, set, { group, store, stored, clock, deferredCount })
+    const { group, store } = this
+    const nextSlice = (): Promise<void> =>
+      this.flushScheduler.urgentCount > 0 ? nextTurn(this.clock) : this.background.nextSlice()
+    await encodeChanges(batch, set, { group, store, stored, nextSlice, deferredCount })
     return { batch, stored, applied, changes: set.changes }
   }
 
   async cutSnapshot(): Promise<SnapshotCut | undefined> {
     let cut: SnapshotCut | undefined
+    if (this.handle?.hasBacklog === true) await this.handle.catchUp()
     await this.flush(() => {
       // In the turn in which the flush ended no other write of this shard is under way: the view
       // shows exactly the state that `stored` describes.
@@ -417,7 +420,7 @@ export class ShardReplica implements StateMachine {
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     this.window.close()
-    while (this.flushing !== undefined) await this.flushing
+    while (this.flushing !== undefined) await this.hurry(this.flushing)
     await installStream(this.store, this.group, meta)
     // The entries that the snapshot replaces were not counted here.
     this.rates.activity.sinceMs = this.clock.wallMs()

@@ -1,7 +1,6 @@
 // Maps a shard's records to rows of the state store: reads them, and encodes change sets.
 
 import type { GroupId } from '#base/brand'
-import { type Clock, nextTurn } from '#base/clock'
 import {
   type ChangeSet,
   isHolder,
@@ -63,8 +62,9 @@ interface FlushOptions {
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
-  readonly clock: Clock
-  /** Changes that waited for a peak. They are no sign that flushes lag, so they get more turns. */
+  /** Resolves when the next slice may be encoded. */
+  readonly nextSlice: () => Promise<void>
+  /** Changes that were postponed. They are no sign that flushes lag, so they get more turns. */
   readonly deferredCount: number
 }
 
@@ -84,7 +84,7 @@ export async function encodeChanges(
   { changes }: ChangeSet,
   options: FlushOptions,
 ): Promise<void> {
-  const { group, store, stored, clock } = options
+  const { group, store, stored, nextSlice } = options
   batch.put(keys.metaKey(group), encodeMeta(stored))
   const format: StateFormat = stored.format ?? 1
   const index = (keyOf: typeof keys.dueKey): IndexWriter =>
@@ -95,14 +95,14 @@ export async function encodeChanges(
   const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
   for (let from = 0; from < changes.length; from += perTurn) {
-    if (from > 0) await nextTurn(clock)
+    if (from > 0) await nextSlice()
     encodeSlice(to, changes.slice(from, from + perTurn))
   }
   for (const writer of [due, terms, to.dead.index]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
     writer.writeTo(batch, blocksPerTurn)
     while (writer.blocksLeft > 0 && !writer.isFull) {
-      await nextTurn(clock)
+      await nextSlice()
       writer.writeTo(batch, blocksPerTurn)
     }
     while (writer.blocksLeft > 0) {

@@ -115,6 +115,14 @@ export class DrivenReplica {
     return results
   }
 
+  /** Starts the load and the flush that a node's background jobs would start now. */
+  startBackgroundWork(): void {
+    const { replica } = this
+    const onError = (error: unknown): void => void this.fatal.push(error)
+    replica.loadAhead()?.catch(onError)
+    if (replica.wantsFlush) replica.flushInBackground().catch(onError)
+  }
+
   async install(from: DrivenReplica): Promise<boolean> {
     const cut = defined(await from.replica.cutSnapshot(), 'nothing is swapped in here')
     const { meta } = cut

@@ -1,13 +1,18 @@
 // Decides when committed entries are applied: after the round's messages and its write have left,
-// so that the network and the disk work meanwhile.
+// so that the network and the disk work meanwhile. Durability needs only the log, so a follower
+// whose state nobody reads can apply them much later.
 //   HOST-11. Entries that somebody may wait for are applied in the turn of their commit, as far as
-//       its time allows. Those of a lazy follower are due at the next tick.
+//       its time allows. Those of a lazy follower are due at the next tick, unless its owner lets
+//       it postpone them. They then form a backlog, which the owner works off when it has time.
 
 import type { Clock } from '#base/clock'
+import { BacklogBudget } from './backlog-budget.ts'
 import type { Group } from './group.ts'
 
 /** Time that one turn spends on lazy followers, beyond the first slice. */
 const lazyMsPerTurn = 1
+/** One slice of a backlog is applied this often, so that the speed of catching up is known. */
+export const sampleEveryTicks = 8
 
 export class Applier {
   readonly #clock: Clock
@@ -16,6 +21,12 @@ export class Applier {
   /** Lazy followers before and after their tick. */
   readonly #lazy = new Set<Group>()
   readonly #due = new Set<Group>()
+  /** A follower stays in here until its queue is empty, also when it may postpone no longer. */
+  readonly #backlogged = new Set<Group>()
+  readonly #budget = new BacklogBudget()
+  /** The bytes that each of those followers may leave in its queue. */
+  #shares = new Map<Group, number>()
+  #tickCount = 0
 
   constructor(clock: Clock, onApplied: (group: Group) => void) {
     this.#clock = clock
@@ -26,6 +37,10 @@ export class Applier {
     return this.#awaited.size > 0 || this.#due.size > 0
   }
 
+  hasBacklog(group: Group): boolean {
+    return this.#backlogged.has(group) && !group.applyQueue.isEmpty
+  }
+
   /** The group has queued entries. */
   add(group: Group): void {
     if (group.isAwaited) this.#awaited.add(group)
@@ -33,8 +48,28 @@ export class Applier {
   }
 
   tick(): void {
-    for (const group of this.#lazy) this.#due.add(group)
+    this.#tickCount += 1
+    for (const group of this.#lazy) {
+      if (group.mayPostpone()) this.#backlogged.add(group)
+      else if (!this.hasBacklog(group)) this.#due.add(group)
+    }
     this.#lazy.clear()
+    if (this.#backlogged.size > 0) this.#boundBacklogs()
+  }
+
+  #boundBacklogs(): void {
+    for (const group of this.#backlogged)
+      if (!this.hasBacklog(group)) this.#backlogged.delete(group)
+    this.#shares = this.#budget.divide(this.#backlogged)
+    for (const [group, shareBytes] of this.#shares) {
+      if (group.applyQueue.bytes > shareBytes) this.#due.add(group)
+    }
+    const [first] = this.#backlogged
+    if (first === undefined || this.#tickCount % sampleEveryTicks !== 0) return
+    this.#due.add(first)
+    // The group moves to the end of the set, so that the groups take turns.
+    this.#backlogged.delete(first)
+    this.#backlogged.add(first)
   }
 
   applyAwaited(untilMs: number): void {
@@ -45,14 +80,29 @@ export class Applier {
     if (this.#due.size > 0) this.#apply(this.#due, this.#clock.monotonicMs() + lazyMsPerTurn)
   }
 
-  /** Slice by slice and in turn, so that a long queue holds up neither calls nor others. */
+  /** Groups take turns slice by slice, so that a long queue holds up neither calls nor others. */
   #apply(groups: Set<Group>, untilMs: number): void {
     for (const group of groups) {
       groups.delete(group)
-      if (group.installing || group.isClosed) continue
-      if (group.applySlice()) groups.add(group)
-      this.#onApplied(group)
+      if (this.applySlice(group)) groups.add(group)
       if (this.#clock.monotonicMs() >= untilMs) return
     }
+  }
+
+  /** Returns whether another slice must follow. */
+  applySlice(group: Group): boolean {
+    if (group.installing || group.isClosed) return false
+    const hasMore = this.hasBacklog(group) ? this.#applyFromBacklog(group) : group.applySlice()
+    this.#onApplied(group)
+    return hasMore
+  }
+
+  #applyFromBacklog(group: Group): boolean {
+    const { bytes } = group.applyQueue
+    const fromMs = this.#clock.monotonicMs()
+    const hasMore = group.applySlice(group.isAwaited ? 0 : this.#shares.get(group))
+    this.#budget.noteApplied(bytes - group.applyQueue.bytes, this.#clock.monotonicMs() - fromMs)
+    if (group.applyQueue.isEmpty) this.#backlogged.delete(group)
+    return hasMore
   }
 }

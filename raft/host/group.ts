@@ -3,6 +3,7 @@
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, NodeId } from '#base/brand'
 import type { Entry, LeadershipChange, PeerMessage, RaftNode, RaftOutput } from '#raft/core'
+import { ApplyQueue, entryOverheadBytes } from './apply-queue.ts'
 import {
   PendingProposals,
   PendingReads,
@@ -36,7 +37,7 @@ export const catchUpMsMax = 120_000
 export const logBytesMax: number = 128 << 20
 /** Entries that one call applies, in bytes: a few milliseconds of work. */
 export const applySliceBytes: number = 8 << 10
-/** A call takes at least this share of the queue, so that no replica falls behind for good. */
+/** A call takes at least this share of what is due, so that no replica falls behind for good. */
 const applyShareMin = 1 / 32
 
 interface QueuedProposal {
@@ -51,6 +52,8 @@ export interface GroupOptions {
   readonly onLeadership: (change: LeadershipChange) => void
   /** Nobody waits for this group's followers: they may apply a tick late (HOST-11). */
   readonly followsLazily?: boolean
+  /** While this returns true, a lazy follower builds up a backlog of entries (HOST-12). */
+  readonly mayPostpone?: () => boolean
 }
 
 export class Group {
@@ -60,6 +63,7 @@ export class Group {
   readonly core: RaftNode
   readonly machine: StateMachine
   readonly onLeadership: (change: LeadershipChange) => void
+  readonly mayPostpone: () => boolean
   /** The monotonic clock. */
   readonly nowMs: () => number
 
@@ -69,7 +73,9 @@ export class Group {
   readonly pendingReads: PendingReads = new PendingReads()
 
   /** Committed entries that wait for their turn, or for the state machine to load records. */
-  applyQueue: Entry[] = []
+  readonly applyQueue: ApplyQueue = new ApplyQueue()
+  /** Callers who wait until the entries up to an index are applied, in the order of the indexes. */
+  private readonly appliedWaiters: { readonly index: number; readonly resolve: () => void }[] = []
   /** Outputs of this group that are not on disk yet. */
   writesInFlight = 0
   /** True while a snapshot is swapped in: the group stands still. */
@@ -112,6 +118,7 @@ export class Group {
     this.onLeadership = options.onLeadership
     this.nowMs = options.nowMs
     this.followsLazily = options.followsLazily === true
+    this.mayPostpone = options.mayPostpone ?? (() => false)
   }
 
   get isClosed(): boolean {
@@ -122,7 +129,7 @@ export class Group {
   get isIdle(): boolean {
     if (this.mailbox.length > 0 || this.proposals.length > 0) return false
     if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return false
-    if (this.applyQueue.length > 0 || this.writesInFlight > 0) return false
+    if (!this.applyQueue.isEmpty || this.writesInFlight > 0) return false
     return !this.installing && !this.staging && !this.announced
   }
 
@@ -196,22 +203,43 @@ export class Group {
   get isAwaited(): boolean {
     if (!this.followsLazily || this.core.role !== 'follower') return true
     if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return true
+    // A follower without a leader may be elected soon.
+    if (this.appliedWaiters.length > 0 || this.core.leader === 0) return true
     // A replica does not campaign until it has applied every committed membership.
-    return this.applyQueue.some(({ kind }) => kind === 'membership')
+    return this.applyQueue.hasMembershipChange
   }
 
-  /** Applies a slice of the queue. False: none is left, or the machine has to load records. */
-  applySlice(): boolean {
+  /** Resolves when the entries that are queued now have been applied or discarded. */
+  whenApplied(): Promise<void> {
+    return new Promise((resolve) =>
+      this.appliedWaiters.push({ index: this.core.committed, resolve }),
+    )
+  }
+
+  /** Discards the queue, because a snapshot replaces its entries or because the group ends. */
+  clearApplyQueue(): void {
+    this.applyQueue.clear()
+    this.resolveAppliedWaiters()
+  }
+
+  private resolveAppliedWaiters(): void {
+    const waiters = this.appliedWaiters
+    const applied = this.applyQueue.isEmpty ? Number.POSITIVE_INFINITY : this.core.applied
+    while (waiters[0] !== undefined && waiters[0].index <= applied) waiters.shift()?.resolve()
+  }
+
+  /**
+   * Applies a slice of the queue. Returns false if at most `keptBytes` are left, or if the machine
+   * has to load records before it can go on.
+   */
+  applySlice(keptBytes = 0): boolean {
     const queue = this.applyQueue
-    if (queue.length === 0) return false
-    let count = 0
-    for (let bytes = 0; count < queue.length && bytes < applySliceBytes; count += 1) {
-      bytes += (queue[count] as Entry).payload.length
-    }
-    count = Math.max(count, Math.ceil(queue.length * applyShareMin))
-    const taken = this.applyNow(count === queue.length ? queue : queue.slice(0, count))
-    this.applyQueue = this.applyQueue.slice(taken)
-    return taken === count && this.applyQueue.length > 0
+    if (queue.isEmpty) return false
+    const entries = queue.peek(Math.max(applySliceBytes, (queue.bytes - keptBytes) * applyShareMin))
+    const taken = this.applyNow(entries)
+    queue.removeOldest(taken)
+    this.resolveAppliedWaiters()
+    return taken === entries.length && queue.bytes > keptBytes
   }
 
   private applyNow(entries: readonly Entry[]): number {
@@ -238,7 +266,7 @@ export class Group {
       this.retainedBytes -= this.sizes.pop()?.bytes ?? 0
     }
     for (const entry of entries) {
-      const bytes = entry.payload.length + 64
+      const bytes = entry.payload.length + entryOverheadBytes
       this.sizes.push({ index: entry.index, bytes })
       this.retainedBytes += bytes
     }
@@ -310,6 +338,7 @@ export class Group {
 
   close(): void {
     this.closed = true
+    this.clearApplyQueue()
     for (const { waiter } of this.proposals) {
       waiter.settle({ type: 'refused', reason: 'stopping', leader: 0 })
     }

@@ -22,6 +22,12 @@ export interface GroupHandle {
   beforeRound(act: () => void): void
   /** Linearizable: `ready` once the local state has all writes acknowledged before the call. */
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
+  /** Whether this replica has postponed entries as a follower, and not applied them all since. */
+  readonly hasBacklog: boolean
+  /** Applies a few milliseconds' worth of the backlog. */
+  applyFromBacklog(): void
+  /** Applies the backlog as fast as possible. Await this before reading a follower's state. */
+  catchUp(): Promise<void>
   campaign(): void
   transferLeadership(target: NodeId): void
   proposeMembership(change: MembershipChange): ProposeResult
@@ -89,6 +95,20 @@ export class HostedGroup implements GroupHandle {
 
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void {
     this.#rouse().queueRead({ deadlineMs, settle })
+  }
+
+  get hasBacklog(): boolean {
+    return this.#host.runner.applier.hasBacklog(this.#group)
+  }
+
+  applyFromBacklog(): void {
+    const { runner } = this.#host
+    runner.guard(() => runner.applier.applySlice(this.#group))
+    runner.flushSoon()
+  }
+
+  async catchUp(): Promise<void> {
+    if (this.hasBacklog) await this.#rouse().whenApplied()
   }
 
   campaign(): void {

@@ -45,7 +45,7 @@ export class RoundRunner {
   private readonly snapshots: SnapshotMover
   private readonly onFatal: (error: unknown) => void
 
-  private readonly applier: Applier
+  readonly applier: Applier
   private readonly dirty = new Set<Group>()
   private before: (() => void)[] = []
   private scheduled = false
@@ -164,7 +164,7 @@ export class RoundRunner {
         this.handleOutput(group, group.core.takeOutput())
       }
       group.announced = false
-      if (group.applyQueue.length > 0) this.applier.add(group)
+      if (!group.applyQueue.isEmpty) this.applier.add(group)
     }
     this.outgoing.flush()
     this.startWrite()
@@ -257,7 +257,7 @@ export class RoundRunner {
     assert(snapshot !== undefined, 'called with a snapshot')
     assert(output.committed.length === 0, 'nothing is applied together with a snapshot')
     group.installing = true
-    group.applyQueue = []
+    group.clearApplyQueue()
     const finish = (): void => {
       group.installing = false
       group.core.appliedTo(snapshot.index)

@@ -5,6 +5,7 @@ import { hash } from 'node:crypto'
 import { apiMutants } from './api-mutants.ts'
 import { archiveMutants } from './archive-mutants.ts'
 import { backgroundMutants } from './background-mutants.ts'
+import { backlogMutants } from './backlog-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
@@ -49,6 +50,7 @@ export const mutants: readonly Mutant[] = [
   ...pairMutants,
   ...backgroundMutants,
   ...peakMutants,
+  ...backlogMutants,
   ...raftCoreMutants,
   ...raftHostMutants,
   ...scheduleMutants,

@@ -232,7 +232,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'read-without-index',
     rule: 'PITFALL-14',
     file: 'engine/scheduler/local-shard.ts',
-    find: `    if (!request.stale) await this.readIndex(timeoutMs)
+    find: `    await this.prepareRead(request, timeoutMs)
     if (request.wait`,
     replace: '    if (request.wait',
     effect: 'a deposed leader answers reads from the past',

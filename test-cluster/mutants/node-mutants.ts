@@ -76,14 +76,6 @@ export const nodeMutants: readonly Mutant[] = [
     effect: 'a shard without a quorum stops the due tasks of all others',
   },
   {
-    id: 'slow-disk-shrinks-batches',
-    rule: 'NODE-7',
-    file: 'engine/node/burst-pace.ts',
-    find: 'isLate && wasBusy',
-    replace: 'isLate',
-    effect: 'with a jittery disk a burst drains at a quarter of its rate, and calls are no faster',
-  },
-  {
     id: 'same-shard-first',
     rule: 'NODE-7',
     file: 'engine/node/wakeup-scheduler.ts',

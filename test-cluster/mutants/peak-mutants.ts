@@ -36,14 +36,6 @@ export const peakMutants: readonly Mutant[] = [
     effect: 'a flush exceeds a batch of the store, and the node stops',
   },
   {
-    id: 'peak-never-ends',
-    rule: 'PEAK-1',
-    file: 'engine/shard/peak.ts',
-    find: 'if (nowMs - this.#untilMs >= calmMs) ',
-    replace: '',
-    effect: 'an overloaded node never does its housekeeping',
-  },
-  {
     id: 'catch-up-in-large-slices',
     rule: 'PEAK-2',
     file: 'engine/shard/state-rows.ts',
@@ -142,18 +134,10 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'backfill-in-peak',
     rule: 'PEAK-1',
-    file: 'engine/node/index-backfill.ts',
-    find: ' && !one.isInPeak',
+    file: 'engine/node/replica-jobs.ts',
+    find: ' || background.postpones(name)',
     replace: '',
     effect: 'the backfill takes the time of late tasks',
-  },
-  {
-    id: 'backfill-ends-at-peak',
-    rule: 'PEAK-1',
-    file: 'engine/node/index-backfill.ts',
-    find: 'this.isRunning = false',
-    replace: '',
-    effect: 'lists of the newest tasks are refused until a restart',
   },
   {
     id: 'forwarded-write-not-paced',
@@ -183,8 +167,8 @@ export const peakMutants: readonly Mutant[] = [
     id: 'rest-of-queue-forgotten',
     rule: 'HOST-11',
     file: 'raft/host/applier.ts',
-    find: 'if (group.applySlice()) groups.add(group)',
-    replace: 'group.applySlice()',
+    find: 'if (this.applySlice(group)) groups.add(group)',
+    replace: 'this.applySlice(group)',
     effect: 'a replica applies one slice for each message or tick',
   },
   {

@@ -130,8 +130,8 @@ export const raftHostMutants: readonly Mutant[] = [
     id: 'stalled-entries-dropped',
     rule: 'PITFALL-33',
     file: 'raft/host/group.ts',
-    find: 'this.applyQueue = this.applyQueue.slice(taken)',
-    replace: 'this.applyQueue = []',
+    find: 'queue.removeOldest(taken)',
+    replace: 'queue.clear()',
     effect: 'a shard that has to load facts first loses the entries that waited for them',
   },
   {

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
-import { peakLimits } from '#engine/shard/peak'
+import { peakLimits } from '#engine/kernel/background/peak'
 import { type Settings, VirtualCluster } from '../pairs/cluster.ts'
 import { reportOf } from './receivers.ts'
 import { duration, timestamp } from './workload/wire.ts'
@@ -51,13 +51,13 @@ test('a scrub that falls due in a peak starts after it', async () => {
     let scrubCount = 0
     // The simulated store has no files to scrub.
     node().store.scrub = () => new Promise(() => void (scrubCount += 1))
-    await create(peakLimits.lateCount + 100, due)
+    await create(3 * peakLimits.lateCount, due)
     await cluster.until(due - 4)
     node().scrubber.hasten()
     await cluster.until(due + 2)
-    assert.deepEqual([node().shards.isInPeak(), scrubCount], [true, 0])
+    assert.deepEqual([node().background.postpones('scrub'), scrubCount], [true, 0])
     await cluster.until(due + 4)
-    assert.deepEqual([node().shards.isInPeak(), scrubCount], [false, 1])
+    assert.deepEqual([node().background.postpones('scrub'), scrubCount], [false, 1])
   })
 })
 

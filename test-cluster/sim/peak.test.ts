@@ -1,11 +1,12 @@
 // If this breaks: housekeeping takes the time that late tasks need, or is never caught up.
 // Run: slow
-// Covers: engine/shard/peak engine/shard/flush- engine/scheduler/removal- engine/scheduler/stats/
+// Covers: engine/kernel/background/ engine/shard/flush- engine/node/replica-jobs raft/host/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { Executor } from '#engine/delivery/attempt'
+import { peakLimits } from '#engine/kernel/background/peak'
 import { SchedulerError } from '#engine/kernel/errors'
 import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
@@ -49,13 +50,15 @@ function slowExecutors(seen: Set<string>): (clock: Clock) => Executor {
   }
 }
 
-function sceneOf(nodeCount: number) {
+function sceneOf(nodeCount: number, shardCount = 1) {
   const seen = new Set<string>()
-  const cluster = new VirtualCluster(nodeCount, slowExecutors(seen))
-  const replicas = (): ShardReplica[] =>
-    cluster.machines.flatMap(({ process }) =>
-      [...(process?.node?.shards.locals.values() ?? [])].map(({ replica }) => replica),
-    )
+  const cluster = new VirtualCluster(nodeCount, slowExecutors(seen), shardCount)
+  const locals = () =>
+    cluster.machines.flatMap(({ process }) => [...(process?.node?.shards.locals.values() ?? [])])
+  const replicas = (): ShardReplica[] => locals().map(({ replica }) => replica)
+  const backlogged = () => locals().filter(({ handle }) => handle.hasBacklog)
+  /** The number of different states among the replicas. */
+  const stateCount = () => new Set(replicas().map(({ machine }) => machine.meta().digestLow)).size
   const create = async (prefix: string, count: number, atSecond: number, more = {}) => {
     const scheduleTime = timestamp(atSecond * 1_000)
     for (const batch of batchesOf(prefix, count, { scheduleTime, ...more })) {
@@ -67,7 +70,7 @@ function sceneOf(nodeCount: number) {
     assert.deepEqual(cluster.violations, [])
   }
   const storedCounts = (): number[] => replicas().map(({ machine }) => machine.meta().taskCount)
-  return { seen, cluster, replicas, create, live, storedCounts }
+  return { seen, cluster, replicas, create, live, storedCounts, backlogged, stateCount }
 }
 
 const briefly = { retention: duration(60_000) }
@@ -81,7 +84,7 @@ test('flushes, retention and the forecast wait for the end of a peak, and then c
     await create('counted', 200, due - 57, { queue: 'few' })
     await cluster.until(due + 2)
     const [replica] = replicas()
-    assert.ok(replica?.isInPeak)
+    assert.ok(replica?.isPostponed)
     const { flushCount, appliedIndex } = replica
     await cluster.until(due + 11)
     assert.equal(replica.flushCount, flushCount)
@@ -123,7 +126,7 @@ test('a power loss of all nodes in a peak loses nothing that had waited', async 
     const finished = [...seen]
     await cluster.until(due + 4)
     await cluster.call('TaskService/CancelTask', { taskId: `now-${taskCount - 1}` })
-    for (const { machine } of replicas()) assert.ok(machine.dirtyCount > 1_000)
+    assert.ok(replicas().some(({ machine }) => machine.dirtyCount > 1_000))
     for (const machine of cluster.machines) machine.end('lost power')
     for (const taskId of finished) seen.delete(taskId)
     for (const machine of cluster.machines) machine.startLater(1_000)
@@ -136,5 +139,82 @@ test('a power loss of all nodes in a peak loses nothing that had waited', async 
     assert.equal(finished.length + seen.size, taskCount + 200 - 1)
     assert.deepEqual(storedCounts(), [taskCount, taskCount, taskCount])
     assert.equal(new Set(replicas().map(({ machine }) => machine.meta().digestLow)).size, 1)
+  })
+})
+
+test('followers postpone entries in a peak, and catch up by themselves after it', async () => {
+  const { seen, cluster, replicas, live, backlogged, stateCount } = sceneOf(3, 3)
+  await live(async () => {
+    await cluster.until(due + 4)
+    assert.equal(backlogged().length, 6)
+    for (const { handle, replica } of backlogged()) {
+      assert.ok(handle.status().commit - replica.appliedIndex > 20)
+    }
+    await cluster.until(due + 12)
+    assert.deepEqual([seen.size, backlogged().length, stateCount()], [taskCount, 0, 3])
+    for (const { machine } of replicas()) assert.equal(machine.dirtyCount, 0)
+  })
+})
+
+test('a stale read, a snapshot and a comparison each make a follower catch up first', async () => {
+  const { cluster, live, backlogged } = sceneOf(3, 3)
+  await live(async () => {
+    await cluster.until(due + 3)
+    const [read, cut] = backlogged()
+    assert.ok(read && cut)
+    const [readCommit, cutCommit] = [read.handle.status().commit, cut.handle.status().commit]
+    await read.read({ tasks: [], schedules: [], stale: true }, 1_000)
+    assert.ok(read.replica.appliedIndex >= readCommit - 1)
+    const snapshot = await cut.replica.cutSnapshot()
+    assert.ok(snapshot && snapshot.meta.index >= cutCommit - 1)
+    await snapshot.close()
+
+    const compared = backlogged().at(-1)
+    assert.ok(compared)
+    const { commit } = compared.handle.status()
+    const answer = await cluster.call('ClusterService/CompareShardDigests', {
+      shardId: compared.group,
+    })
+    assert.ok(answer.equal && Number(answer.index) >= commit - 1, `${answer.index} of ${commit}`)
+  })
+})
+
+test('a follower with a backlog takes over, and neither loses nor repeats what was recorded', async () => {
+  const { seen, cluster, live, backlogged, stateCount } = sceneOf(3, 3)
+  await live(async () => {
+    await cluster.until(due + 2)
+    const finished = [...seen]
+    await cluster.until(due + 3)
+    assert.equal(backlogged().length, 6)
+    // These cancels are in the followers' logs, but not yet in their states.
+    const cancelled = Array.from({ length: 12 }, (_, i) => `now-${taskCount - 1 - i}`)
+    for (const taskId of cancelled) await cluster.call('TaskService/CancelTask', { taskId })
+    cluster.machines[0]?.end('lost power')
+    for (const taskId of finished) seen.delete(taskId)
+    await cluster.until(due + 30)
+    assert.deepEqual(
+      [...finished, ...cancelled].filter((taskId) => seen.has(taskId)),
+      [],
+    )
+    assert.equal(finished.length + cancelled.length + seen.size, taskCount)
+    assert.equal(stateCount(), 3)
+  })
+})
+
+test('PEAK-1: in a peak that never ends, the followers of one shard after another keep pace', async () => {
+  const { cluster, create, live, backlogged } = sceneOf(3, 3)
+  await live(async () => {
+    const counts = new Set<number>()
+    for (let second = due; second < due + 5 + peakLimits.postponeMsMax / 1_000; second += 1) {
+      await cluster.until(second)
+      for (const { process } of cluster.machines) {
+        process?.node?.background.noteLateStarts(peakLimits.lateCount)
+      }
+      await create(`at-${second}`, 200, 86_400)
+      await cluster.until(second + 0.9)
+      if (second > due + 5) counts.add(backlogged().length)
+    }
+    assert.deepEqual([[...counts][0], backlogged().length], [6, 0])
+    assert.ok(counts.size > 2, [...counts].join())
   })
 })

@@ -226,7 +226,7 @@ test('slow start, pauses and tasks that are due already add to the delay', async
 test('equal times are computed once, a large plan is reused, and an estimate is named', async (t) => {
   const { fixture, schedules, forecast } = await start(t)
   await schedules('each-minute', 1_000, { spec: { cron: ['* * * * *'] } }, 'default')
-  const pacer = pacerOf(fixture.shard.clock)
+  const pacer = pacerOf(fixture.shard.replica.background)
   assert.equal((await forecast()).runCounts[700], 1_000)
   const firstWork = pacer.workCount
   assert.ok(firstWork < 1_000 * workCosts.schedule + 2_000 * workCosts.nextTime, String(firstWork))

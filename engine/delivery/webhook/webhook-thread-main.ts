@@ -1,5 +1,6 @@
 // Entry point of the webhook thread: runs the main thread's orders and posts the reports back.
 
+import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, defined } from '#base/assert'
 import { clockSince } from '#base/clock'
@@ -24,6 +25,8 @@ import { createWebhookExecutor } from './webhook.ts'
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
+
+lowerThreadPriority()
 
 const secrets = new ReceivedSecrets()
 const deadlines = new Map<number, SessionDeadline>()
@@ -68,6 +71,20 @@ port.on('message', (message: ToThread) => {
   if (message.limits !== undefined) executor.configure(message.limits)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
 })
+
+/**
+ * Where cores are scarce, a client's call on the main thread should run before a burst of webhooks.
+ * Five steps of niceness give this thread a third of the main thread's weight, and cost nothing
+ * while a core is free. Only Linux has a priority for each thread.
+ */
+function lowerThreadPriority(): void {
+  if (process.platform !== 'linux') return
+  try {
+    setPriority(Math.min(getPriority() + 5, 19))
+  } catch {
+    // A sandbox may refuse the call. Webhooks work at any priority.
+  }
+}
 
 function start(fields: StartFields): void {
   const [run] = fields

@@ -60,6 +60,10 @@ export class BackgroundScheduler {
     this.#onFatal = onFatal
   }
 
+  get clock(): Clock {
+    return this.#clock
+  }
+
   /** Jobs that are due at the same tick start in the order in which they were added. */
   add(...jobs: readonly BackgroundJob[]): void {
     const nowMs = this.#clock.monotonicMs()

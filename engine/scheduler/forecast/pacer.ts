@@ -1,7 +1,7 @@
-// Paces the forecast's background work on a node: short slices, with rests between them that all
-// shards share, so that Raft and dispatch keep the event loop.
+// Divides the forecast's work into slices for the background scheduler, by its estimated cost.
 
-import { type Clock, pause } from '#base/clock'
+import type { Clock } from '#base/clock'
+import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { memoized } from '#engine/kernel/caches'
 
 /** The cost of each kind of work, in about microseconds. */
@@ -18,23 +18,19 @@ export const workCosts = {
 export const paceLimits = {
   /** Work in one turn of the event loop, in the unit of `workCosts`. */
   sliceMax: 2_000,
-  /** Between two slices. On a busy node a rest lasts longer, since all other work goes first. */
-  restMs: 2,
-  /** The same while tasks are late. */
-  restInPeakMs: 30,
 } as const
 
 export class Pacer {
+  readonly #background: BackgroundScheduler
   readonly #clock: Clock
   #sliceWork = 0
-  #lastRest: Promise<void> = Promise.resolve()
   #lastExclusive: Promise<unknown> = Promise.resolve()
   /** All work since the start. */
   workCount = 0
-  isInPeak: () => boolean = () => false
 
-  constructor(clock: Clock) {
-    this.#clock = clock
+  constructor(background: BackgroundScheduler) {
+    this.#background = background
+    this.#clock = background.clock
   }
 
   /** Counts work. True: the slice is used up, and the caller has to `rest`. */
@@ -58,9 +54,7 @@ export class Pacer {
   /** Callers go on one at a time, in the order in which they came. */
   rest(): Promise<void> {
     this.#sliceWork = 0
-    const restMs = this.isInPeak() ? paceLimits.restInPeakMs : paceLimits.restMs
-    this.#lastRest = this.#lastRest.then(() => pause(this.#clock, restMs))
-    return this.#lastRest
+    return this.#background.nextSlice()
   }
 
   /** Runs one such job at a time: each holds a view of the store, and views are limited. */
@@ -71,5 +65,7 @@ export class Pacer {
   }
 }
 
-/** The shards of a node have the same clock, and so the same pacer. */
-export const pacerOf: (clock: Clock) => Pacer = memoized((clock: Clock) => new Pacer(clock))
+/** The shards of a node share one pacer. */
+export const pacerOf: (background: BackgroundScheduler) => Pacer = memoized(
+  (background: BackgroundScheduler) => new Pacer(background),
+)

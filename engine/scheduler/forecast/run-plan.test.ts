@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec } from '#proto'
 import { plainSources } from '../schedules/schedule-times.ts'
@@ -32,7 +33,7 @@ test('FORECAST-2: a plan rests after each search that takes far longer than esti
     byOffset: new Map([[0, { count: 1, ids: ['hourly'] }]]),
   }
   const grouped = { groups: [group], changedIds: [], changedCount: 0, scheduleCount: 1 }
-  const pacer = new Pacer(clock)
+  const pacer = new Pacer(new BackgroundScheduler(clock, assert.ifError))
   const rests = t.mock.method(pacer, 'rest')
   const hours = 5
   await RunPlan.build(grouped, clock.wallMs() + hours * 3_600_000, { sources: plainSources, pacer })

@@ -123,7 +123,7 @@ export class ShardForecaster {
     this.#askedMs = clock.monotonicMs()
     await replica.written()
     if (this.#tasks?.isValid !== true || this.#isRecountDue(this.#tasks, query)) {
-      this.#tasks = new TaskHistogram({ replica, store, pacer: pacerOf(clock) })
+      this.#tasks = new TaskHistogram({ replica, store, pacer: pacerOf(replica.background) })
       this.#countedFromMs = query.fromMs
     }
     const tasks = this.#tasks
@@ -160,10 +160,13 @@ export class ShardForecaster {
   }
 
   #hasBlockedTasks(query: ForecastQuery): Promise<boolean> {
-    const { replica, store, clock } = this.#options
+    const { replica, store } = this.#options
     const queues = busyQueues(replica.durable.shard.counts ?? []).map(({ name }) => name)
     const namespaces = new Set(queues.filter((name) => matches(query, name)).map(namespaceOf))
-    return hasBlockedTasks({ view: store, group: replica.group, pacer: pacerOf(clock) }, namespaces)
+    return hasBlockedTasks(
+      { view: store, group: replica.group, pacer: pacerOf(replica.background) },
+      namespaces,
+    )
   }
 
   #hostRatesOf(queues: readonly QueueThroughput[]): [string, number][] {
@@ -213,7 +216,7 @@ export class ShardForecaster {
   async #build(query: ForecastQuery): Promise<BuiltPlan> {
     const { replica, store, clock, timeSources: sources = plainSources } = this.#options
     const { freshWorkMax, reuseMsPerWork, reuseMaxMs } = shardForecastLimits
-    const pacer = pacerOf(clock)
+    const pacer = pacerOf(replica.background)
     const span = { fromMs: clock.wallMs(), untilMs: query.untilMs + reuseMaxMs }
     const source = { store, group: replica.group, machine: replica.machine }
     const grouped = await groupSchedules(source, query, { nowMs: span.fromMs, pacer })

@@ -46,7 +46,12 @@ test('FORECAST-1: the histogram equals the waiting tasks, however scans and flus
       const shard = await startSoloShard(t)
       const { replica, store, clock } = shard
       const fromMs = clock.wallMs()
-      const histogram = new TaskHistogram({ replica, store, pacer: new Pacer(clock), limits })
+      const histogram = new TaskHistogram({
+        replica,
+        store,
+        pacer: new Pacer(replica.background),
+        limits,
+      })
       replica.listen({ flushed: (changes) => histogram.flushed(changes) })
       const pending: Promise<void>[] = []
       for (const [at, { type, key, queue, afterMs, next }] of all.entries()) {
@@ -161,7 +166,7 @@ test('tasks are read once: a further forecast reads none, and still sees a new o
 test('FORECAST-2: the first count gives up the event loop after every slice', async (t) => {
   const place: Placed = (at) => ({ queue: at % 2 ? 'mail' : 'default', afterMs: pageMs + at })
   const { shard, count } = await filledShard(t, countLimits.recordsMax, place)
-  const pacer = pacerOf(shard.clock)
+  const pacer = pacerOf(shard.replica.background)
   let [seen, mostInTurn, isDone] = [0, 0, false]
   const look = (): void => {
     mostInTurn = Math.max(mostInTurn, pacer.workCount - seen)
@@ -215,7 +220,12 @@ test('FORECAST-1: a scan that ends early, to begin anew, does not claim its span
   const { replica, store, clock } = shard
   const fromMs = clock.wallMs()
   const limits = { recordsMax: 0, listedMax: 0, sampleEvery: 1 }
-  const histogram = new TaskHistogram({ replica, store, pacer: new Pacer(clock), limits })
+  const histogram = new TaskHistogram({
+    replica,
+    store,
+    pacer: new Pacer(replica.background),
+    limits,
+  })
   for (let hour = 0; hour < sampledSpansMax; hour += 1) {
     await histogram.extend({ fromMs, untilMs: fromMs + hour * pageMs + 1 })
   }

@@ -64,7 +64,7 @@ interface Moment extends TaskSource {
   /** Wall clock: the shard clock stands still while nothing is due. */
   readonly nowMs: number
   readonly clock: Clock
-  readonly isInPeak: boolean
+  readonly isPostponed: boolean
   /** Resolves when everything applied is on disk. */
   readonly written: () => Promise<void>
 }
@@ -91,9 +91,9 @@ export class RetainedScan {
   }
 
   private async crowds(source: Moment, shardCount: number): Promise<RetentionScope[]> {
-    const { machine, clock, isInPeak } = source
+    const { machine, clock, isPostponed } = source
     // Dead letters do not wait for a peak to end, since too many of them may have to stop a queue.
-    const types = isInPeak ? (['dead'] as const) : (['dead', 'queue'] as const)
+    const types = isPostponed ? (['dead'] as const) : (['dead', 'queue'] as const)
     const found: RetentionScope[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
       for (const type of types) {
@@ -104,7 +104,7 @@ export class RetainedScan {
       }
       if (found.length >= retainedLimits.crowdsMax) return found
     }
-    if (isInPeak) return found
+    if (isPostponed) return found
     const { schedulesMax, schedulesPerTurn, schedulePercent } = retainedLimits
     for (const [at, key] of this.runs.oldest(schedulesMax).entries()) {
       if ((at + 1) % schedulesPerTurn === 0) await nextTurn(clock)

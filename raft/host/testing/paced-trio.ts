@@ -47,6 +47,7 @@ export class PacedTrio {
   readonly nodes: TrioNode[]
   /** Their ticks do not come. */
   readonly stalled: Set<number> = new Set()
+  mayPostpone = false
   private readonly clocks: readonly PacedClock[]
 
   constructor(seed: number, followsLazily = false) {
@@ -57,6 +58,7 @@ export class PacedTrio {
         seed,
         electionTicks: pacedElectionTicks,
         followsLazily,
+        mayPostpone: () => this.mayPostpone,
       }),
     )
   }

@@ -35,6 +35,7 @@ export interface TrioOptions {
   /** A tick takes a millisecond. */
   readonly electionTicks?: number
   readonly followsLazily?: boolean
+  readonly mayPostpone?: () => boolean
   readonly keptAfter?: () => number
 }
 
@@ -44,7 +45,12 @@ export function startNode(
   options: TrioOptions & { readonly disk?: HeldLog },
 ): TrioNode {
   const disk = options.disk ?? new HeldLog()
-  const { electionTicks = 100, clock = systemClock, followsLazily = false } = options
+  const {
+    electionTicks = 100,
+    clock = systemClock,
+    followsLazily = false,
+    mayPostpone = () => false,
+  } = options
   const machine = new ListMachine()
   const fatal: unknown[] = []
   const core = createRaftNode(
@@ -68,7 +74,14 @@ export function startNode(
     keptAfter: options.keptAfter ?? (() => Infinity),
     onFatal: (error) => fatal.push(error),
   })
-  const handle = host.addGroup({ id: group1, core, machine, followsLazily, onLeadership: () => {} })
+  const handle = host.addGroup({
+    id: group1,
+    core,
+    machine,
+    followsLazily,
+    mayPostpone,
+    onLeadership: () => {},
+  })
   machine.bind(handle)
   host.start()
   return { id, disk, core, machine, host, handle, fatal }

@@ -1,0 +1,39 @@
+// If this breaks, the backfill takes the time that late tasks need, or a peak ends it for good.
+// The other jobs need whole nodes, and are tested in test-cluster/sim/peak.test.ts.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { peakLimits } from '#engine/kernel/background/peak'
+import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
+import { append, DrivenReplica } from '#engine/testing/driven-replica'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Entry } from '#raft/core'
+import { createBackfillJob } from './replica-jobs.ts'
+
+test('a backfill stops for a peak, and goes on after it', async (t) => {
+  const clock = new StandingClock()
+  const driven = await DrivenReplica.open(await temporaryStore(t), clock)
+  const { replica } = driven
+  const { background } = replica
+  const node = { clock, background, stateFormat: () => driven.stateFormat }
+  const job = createBackfillJob(node, new Map([[1, { replica }]]))
+  const log: Entry[] = []
+  driven.stateFormat = 2
+  append(log, [{ type: 'CreateTask', key: 'default/a', definition: anyDefinition, requestHash: 0 }])
+  await driven.follow(log)
+  await replica.written()
+  assert.equal(job.isEnabled?.(), false)
+
+  driven.stateFormat = creationIndexFormat
+  // The peak begins during the job's first step, which is a flush.
+  replica.listen({ flushed: () => background.noteLateStarts(peakLimits.lateCount) })
+  await job.run()
+  await job.run()
+  assert.equal(replica.durable.backfill?.afterKey, '', 'it neither goes on nor starts again')
+
+  clock.pass(peakLimits.windowMs)
+  assert.equal(job.isEnabled?.(), true)
+  await job.run()
+  assert.equal(lacksEntries(replica.durable), false)
+})
