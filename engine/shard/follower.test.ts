@@ -32,7 +32,7 @@ async function openFollower(t: TestContext, count: number) {
   return { driven, machine: driven.replica.machine, keys, grant, dueMs }
 }
 
-test('READY-5: a replica fills its lanes only while it leads, and misses no task', async (t) => {
+test('LANES-1: a replica fills its lanes only while it leads, and misses no task', async (t) => {
   const { driven, machine, keys, grant } = await openFollower(t, 900)
   await grant(keys.slice(0, 100))
   assert.equal(machine.readyCount, 0)
@@ -50,7 +50,7 @@ test('READY-5: a replica fills its lanes only while it leads, and misses no task
   )
 })
 
-test('READY-5: a flush drops the timers of started tasks, also behind one that waits', async (t) => {
+test('LANES-1: a flush drops the timers of started tasks, also behind one that waits', async (t) => {
   const { driven, machine, keys, grant } = await openFollower(t, 4_500)
   await grant(keys.slice(1))
   await driven.replica.flush()

@@ -5,7 +5,7 @@
 //       state and applied index can not disagree after a crash.
 //   FORMAT-1. A replica writes a newer state format only once no node can roll back to an older
 //       build, or after it has installed such a state, and never returns to an older format.
-//   READY-5. Only a leader fills the ready lanes as it applies entries. A follower leaves its due
+//   LANES-1. Only a leader fills the ready lanes as it applies entries. A follower leaves its due
 //       timers in the wheel until its next flush, when most of their tasks have started.
 
 import { assert } from '#base/assert'

@@ -37,7 +37,7 @@ export const countingMutants: readonly Mutant[] = [
   },
   {
     id: 'follower-fills-lanes',
-    rule: 'READY-5',
+    rule: 'LANES-1',
     file: 'engine/shard/replica.ts',
     find: 'if (this.handle?.isLeader === true) this.current.collectDue',
     replace: 'this.current.collectDue',
@@ -45,7 +45,7 @@ export const countingMutants: readonly Mutant[] = [
   },
   {
     id: 'follower-keeps-stale-timers',
-    rule: 'READY-5',
+    rule: 'LANES-1',
     file: 'engine/shard/replica.ts',
     find: 'while (!handle.isLeader && ',
     replace: 'while (false && ',
