@@ -18,7 +18,9 @@ export class EndedRuns {
       this.counts.clear()
       this.resting.clear()
     }
-    for (const { key, state } of events) {
+    for (const { type, key, state } of events) {
+      // The update may have lowered its limit, so the schedule is checked however few have ended.
+      if (type === 'SCHEDULE_UPDATED') this.add(key, Infinity)
       if (state === undefined || !taskStates[state].isTerminal) continue
       const schedule = scheduleKeyOf(key)
       if (schedule !== undefined) this.add(schedule, 1)
