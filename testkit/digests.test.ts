@@ -70,3 +70,26 @@ test('its count makes a digest due; its size only begins the next; bad events ar
   await assert.rejects(send(event('1, 2')), /payload: must be JSON/)
   await assert.rejects(send(event('1', { delay: null })), /delay: is required/)
 })
+
+test('an event needs room under a quota if it begins a digest', async (t) => {
+  const { client, send } = await started(t)
+  await client.queues.create({ queueId: 'small', maxTasks: 1 })
+  const one = event('1', { queue: 'small', dedupe: { ...dedupe, maxCount: 2 } })
+  const atOnce = { deadlineMs: 500 }
+  await send(one)
+  await assert.rejects(client.call('BatchCreateTasks', { tasks: [one, one] }, atOnce), /max_tasks/)
+  await client.call('PauseQueue', { queueId: 'small' })
+  await send(one)
+  await assert.rejects(client.call('CreateTask', { task: one }, atOnce), /max_tasks/)
+})
+
+test('COLLECT-1: a draining queue answers the repetition of a stored event', async (t) => {
+  const { client, send } = await started(t)
+  await client.queues.create({ queueId: 'old' })
+  const one = event('1', { queue: 'old' })
+  const taskId = await send(one, 'first')
+  await send(one, 'second')
+  await client.call('DrainQueue', { queueId: 'old' })
+  assert.equal(await send(one, 'second'), taskId)
+  await assert.rejects(send(one, 'third'), { code: 'QUEUE_DRAINING' })
+})

@@ -19,6 +19,7 @@ import { isCompletedBy, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
+import { failAbandonedGroups } from './open-groups.ts'
 import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
 import {
@@ -187,6 +188,7 @@ function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
     t.lease = undefined
     editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
   })
+  failAbandonedGroups(state, task, attempt.token)
   settleWait(state, task)
   // The schedule's next run has asked it to make room.
   if (!hasEnded(task) && task.extra?.isReplaced === true && task.origin !== undefined) {

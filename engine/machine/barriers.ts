@@ -3,6 +3,8 @@
 //       entry that ends or redrives one of them, however often an attempt of that one ran.
 //   GROUP-2. A task passes a barrier only if that is sealed, none of its tasks is unfinished and
 //       the failures are tolerated; or by RunTask. Otherwise it ends by its deadline.
+//   GROUP-7. No attempt begins while an awaited task is unfinished, unless RunTask ended the wait.
+//       That also holds for a retry, and for an awaited task that was redriven.
 
 import { defined } from '#base/assert'
 import { childAt, isBelowCancelled, parentOf } from './ancestors.ts'
@@ -12,12 +14,14 @@ import {
   columnOf,
   isBlocked,
   isTolerable,
+  reviseBarrier,
   type Stage,
   stageOf,
   type Tally,
   totalOf,
 } from './family-records.ts'
 import { exclusiveKeyOf, holderOf, reserve } from './idempotency.ts'
+import { follows } from './level.ts'
 import { editedDueMs, keepDoubt } from './lost-period.ts'
 import type { EndReason, TaskRecord } from './records.ts'
 import {
@@ -38,24 +42,39 @@ export function countEnd(state: State, task: TaskRecord): void {
   })
 }
 
-/** Those that failed for the task's sake wait again, and so do those behind them. */
+/**
+ * Undoes the effect of a task's failure when it is redriven. Tasks that tolerated the failure wait
+ * for it again. Tasks that failed because of it go back to waiting, and so do their own dependents.
+ */
 export function countRedrive(state: State, redriven: TaskRecord): void {
   const revived = [redriven]
   for (const task of revived) {
     forEachWaiter(state, task, (waiter, stage) => {
       const barrier = recount(state, waiter, stage, ['failed', 'unfinished'])
-      if (barrier.state === 'PASSED' && waiter.state === 'PENDING' && waiter.attemptCount === 0) {
-        // It has tolerated the failure, but not begun yet.
-        keepDoubt(state, waiter)
-        const again = { state: 'SEALED', sinceMs: nowMs(state) } as const
-        changeTask(state, waiter, 'PENDING', (t) => editBarrier(t, stage, again))
-      } else if (hasFailedWaiting(waiter) && stageOf(waiter) === stage && isTolerable(barrier)) {
-        // Any sooner, it would fail and be reported again after each of many redrives.
+      if (stage === 'before') waitAgain(state, waiter)
+      // Revive the waiter only once its failures are tolerable again. Otherwise it would fail, and
+      // alert, once for every child that is redriven.
+      if (isRevivable(state, waiter) && stageOf(waiter) === stage && isTolerable(barrier)) {
         revive(state, waiter)
         revived.push(waiter)
       }
     })
   }
+}
+
+/** Closes the barrier of a task that has passed it, and is waiting for an attempt (GROUP-7). */
+function waitAgain(state: State, waiter: TaskRecord): void {
+  const before = reviseBarrier(waiter, nowMs(state))
+  const isUntried = waiter.state === 'PENDING' && waiter.attemptCount === 0
+  if (before === undefined || !(isUntried || follows(state, 'retriesWaitAgain'))) return
+  keepDoubt(state, waiter)
+  changeTask(state, waiter, waiter.state, (t) => addFamily(t, { before }))
+}
+
+/** After a timeout it may be too late to run, so that decision is left to a client. */
+function isRevivable(state: State, waiter: TaskRecord): boolean {
+  if (follows(state, 'timeoutsNeedOwnRedrive')) return waiter.endReason === 'DEPENDENCY_FAILED'
+  return hasFailedWaiting(waiter)
 }
 
 function forEachWaiter(
@@ -118,7 +137,12 @@ export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean 
   return true
 }
 
-function endWaiter(state: State, task: TaskRecord, reason: EndReason, endNote: string): void {
+export function endWaiter(
+  state: State,
+  task: TaskRecord,
+  reason: EndReason,
+  endNote: string,
+): void {
   keepDoubt(state, task)
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, reason)
@@ -135,11 +159,11 @@ export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): 
     return
   }
   keepDoubt(state, task)
-  changeTask(state, task, 'PENDING', (t) => {
+  changeTask(state, task, task.state, (t) => {
     editBarrier(t, 'before', { state: how })
     // The wait counts neither for its start deadline and maximum age, nor as dispatch delay.
     t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
-    t.nextAttemptAtMs = editedDueMs(state, t.definition)
+    t.nextAttemptAtMs = Math.max(t.nextAttemptAtMs, editedDueMs(state, t.definition))
   })
 }
 

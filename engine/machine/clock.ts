@@ -18,8 +18,9 @@ import { limits } from './limits.ts'
 import { closeLostPeriod } from './lost-period.ts'
 import type { DueRow } from './machine.ts'
 import { expireSessions, spareSessions } from './sessions.ts'
+import { unlinkChild } from './siblings.ts'
 import { amendTask, ok, removeTask, type State } from './state.ts'
-import { sweepChildren } from './sweep.ts'
+import { resumeSweep, sweepChildren } from './sweep.ts'
 import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from './tasks.ts'
 
 export function advanceClock(state: State, command: AdvanceClock): Outcome {
@@ -58,14 +59,17 @@ function actOn(state: State, row: DueRow, spared?: SparedLeases): boolean {
     const reservation = state.reservations.read(row.key)
     if (reservation === undefined || !isSameRow(timerOfReservation(reservation), row)) return false
     removeReservation(state, reservation)
+    resumeSweep(state, reservation)
     return true
   }
   const task = state.tasks.read(row.key)
   if (task === undefined || !isTimerOf(task, row)) return false
   if (row.kind === 'WAIT') timeOutWait(state, task)
   else if (row.kind === 'SWEEP') sweepChildren(state, task)
-  else if (keeperOf(state.tasks, task) === undefined) removeTask(state, task)
-  else amendTask(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
+  else if (keeperOf(state.tasks, task) === undefined) {
+    unlinkChild(state, task)
+    removeTask(state, task)
+  } else amendTask(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
   return true
 }
 

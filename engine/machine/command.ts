@@ -155,6 +155,8 @@ export interface RetryTask extends ConditionalWrite {
   readonly fireAtMs: number
   /** Absent: unchanged. Its `fireAtMs` is ignored. */
   readonly definition?: TaskDefinition | undefined
+  /** The client has named `fireAtMs`. Otherwise that is the time of the request. */
+  readonly isTimeChosen?: boolean | undefined
 }
 
 /** Removes the record of a task before its retention has passed. */
@@ -473,7 +475,7 @@ export type Outcome =
       readonly ok: false
       readonly code: RefusalCode
       readonly version: number
-      /** DEDUPE_KEY_HELD, STILL_NEEDED: by this task. */
+      /** DEDUPE_KEY_HELD, STILL_NEEDED, LEFTOVER: by this task. */
       readonly heldBy?: string
       /** GROUP_REFUSED: why, and for which of the command's children. */
       readonly fault?: GroupFault

@@ -21,6 +21,14 @@ export interface Family {
   readonly keptUntilMs: number
   /** RESTORED-2. */
   readonly isInDoubt: boolean
+  /** The groups that its attempts have begun to fill. Some may be sealed by now (GROUP-9). */
+  readonly openGroups?: readonly OpenGroup[] | undefined
+}
+
+export interface OpenGroup {
+  readonly key: string
+  /** The lease token of the last attempt that added the group, or children to it. */
+  readonly token: number
 }
 
 export const stages = ['before', 'started'] as const
@@ -41,6 +49,13 @@ export interface Link {
   readonly after: readonly string[]
   /** The keys of the siblings that run after it. */
   readonly followers: readonly string[]
+  /**
+   * A task has a lower rank than all that it waits for, and a root counts as 0. The rank never
+   * changes. It is absent in children that were added below feature level 11.
+   */
+  readonly rank?: number | undefined
+  /** The key of the child that was added after it, if that happened at level 11 or above. */
+  readonly next?: string | undefined
 }
 
 export interface WaitPolicy {
@@ -102,9 +117,27 @@ export function barrierOf(task: Member): Barrier | undefined {
   return stage && task.extra?.family?.[stage]
 }
 
-/** Whether it waits for other tasks. It is PENDING then, and has no next attempt. */
+/**
+ * Whether it waits for other tasks. If it is PENDING, it has no time for its next attempt. If it is
+ * RETRYING, it keeps that time, since its backoff or snooze still holds when the wait ends.
+ */
 export function isBlocked(task: Member): boolean {
-  return task.state === 'PENDING' && stageOf(task) !== undefined
+  return stageOf(task) !== undefined && (task.state === 'PENDING' || task.state === 'RETRYING')
+}
+
+/**
+ * Returns the barrier that a task must have before its next attempt, if that differs from the one
+ * it has. This closes a passed barrier again when one of its tasks has been redriven (GROUP-7).
+ */
+export function reviseBarrier(task: Member, nowMs: number): Barrier | undefined {
+  const { before, started } = task.extra?.family ?? noFamily
+  if (task.state === 'COMPLETED' || (started !== undefined && started.state !== 'OPEN')) {
+    // An attempt has succeeded, so no other follows. Its result may have come after the closing.
+    return before?.state === 'SEALED' ? { ...before, state: 'PASSED' } : undefined
+  }
+  if (task.state !== 'PENDING' && task.state !== 'RETRYING') return undefined
+  if (before?.state !== 'PASSED' || before.unfinished === 0) return undefined
+  return { ...before, state: 'SEALED', sinceMs: nowMs }
 }
 
 export function columnOf(state: TaskState): keyof Tally {

@@ -18,9 +18,12 @@ import {
   type WaitPolicy,
 } from './family-records.ts'
 import { wasCreated, withRequest } from './idempotency.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import { mayStartAgain } from './lost-period.ts'
+import { trackOpenGroups } from './open-groups.ts'
 import type { TaskDefinition, TaskRecord } from './records.ts'
+import { linkChild } from './siblings.ts'
 import { amendTask, insertTask, nowMs, ok, removeTask, type State } from './state.ts'
 import { previousOutcome } from './task-commands.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from './tasks.ts'
@@ -63,7 +66,9 @@ export function addChildren(state: State, command: AddChildren): Outcome {
   const fresh = freshChildren(state, place, command.children)
   if ('ok' in fresh) return fresh
   if (place.barrier.state !== 'OPEN') {
-    return fresh.length === 0 ? ok(parent.version, true) : refusal('SEALED')
+    if (fresh.length > 0) return refusal('SEALED')
+    trackOpenGroups(state, parent, command)
+    return ok(parent.version, true)
   }
   if (hasEnded(parent)) return { ok: false, code: 'TASK_ENDED', version: parent.version }
   if (isBelowCancelled(state.tasks, parent)) return refusal('CANCELLED_ABOVE')
@@ -72,7 +77,9 @@ export function addChildren(state: State, command: AddChildren): Outcome {
   const depth = ancestorsOf(state.tasks, parent).length + levels
   if (depth > limits.familyDepthMax) return refusal('TOO_DEEP')
   const seals = command.seals && place.stage === 'before'
-  return adopt(state, parent, place, { fresh, seals })
+  const outcome = adopt(state, parent, place, { fresh, seals })
+  trackOpenGroups(state, parent, command)
+  return outcome
 }
 
 function placeIn(state: State, parent: TaskRecord, command: AddChildren): Place | Outcome {
@@ -113,7 +120,8 @@ function freshChildren(
       if (child.keepsExisting || link.contentHash === child.contentHash) continue
       return refusal('NAME_TAKEN', at)
     }
-    if (found !== undefined && !isDisposable(state, found)) return refusal('LEFTOVER', at)
+    const heldBy = found && findLeftoverKeeper(state, found)?.key
+    if (heldBy !== undefined) return { ...refusal('LEFTOVER', at), heldBy }
     if (!child.after.every(isSibling)) return refusal('NO_PREDECESSOR', at)
     if (dueAtMs(child.definition) >= deadlineMs) return refusal('AFTER_DEADLINE', at)
     edgeCount += child.after.length
@@ -124,9 +132,9 @@ function freshChildren(
   return [...fresh.values()]
 }
 
-/** For the child of an earlier parent with the same id. */
-function isDisposable(state: State, task: TaskRecord): boolean {
-  return hasEnded(task) && task.lease === undefined && keeperOf(state.tasks, task) === undefined
+/** Returns the task for whose sake the child of an earlier parent with the same id must stay. */
+function findLeftoverKeeper(state: State, task: TaskRecord): TaskRecord | undefined {
+  return hasEnded(task) && task.lease === undefined ? keeperOf(state.tasks, task) : task
 }
 
 function adopt(
@@ -140,12 +148,16 @@ function adopt(
   const isInDoubt = mayStartAgain(state, parent, stage)
   let { lastChild: previous, edgeCount } = place.family
   const waiters: TaskRecord[] = []
+  const depth = ancestorsOf(state.tasks, parent).length + 1
   for (const child of fresh) {
     const { key, definition, name, contentHash } = child
     const leftover = state.tasks.read(key)
     if (leftover !== undefined) removeTask(state, leftover)
     const { before, after } = linkPredecessors(state, place, child)
-    const link = { parentKey, parentNumber, stage, name, contentHash, previous, after, followers }
+    const plain = { parentKey, parentNumber, stage, name, contentHash, previous, after, followers }
+    const isRanked = follows(state, 'childrenAreRanked')
+    const link = isRanked ? { ...plain, rank: rankChild(state, child, depth) } : plain
+    linkChild(state, key, link)
     const extra = { ...plainTask, family: { ...noFamily, link, before, isInDoubt } }
     const task = insertTask(state, { key, definition, requests: [], origin: undefined, extra })
     if (after.length > 0) waiters.push(task)
@@ -162,6 +174,13 @@ function adopt(
 
 const followers: readonly string[] = []
 
+/** Each generation has enough ranks for its longest possible chain, which counts downwards. */
+function rankChild(state: State, { after }: NewChild, depth: number): number {
+  const highest = depth * (limits.edgesPerParentMax + 1)
+  const ranks = after.map((key) => state.tasks.read(key)?.extra?.family?.link?.rank ?? highest)
+  return Math.min(highest + 1, ...ranks) - 1
+}
+
 /** Makes the child a follower of each. Returns its barrier, and their names. */
 function linkPredecessors(
   state: State,
@@ -171,8 +190,10 @@ function linkPredecessors(
   if (child.after.length === 0) {
     return { before: child.group && newBarrier(state, child.group), after: [] }
   }
-  // It waits at least as long as its parent.
-  const timeoutMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
+  // The children of a parent that has timed out go on, so this wait must outlast the parent's.
+  const parentMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
+  const outlasts = follows(state, 'followersOutlastParents')
+  const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)
   const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
   const before = { ...newBarrier(state, policy), state: 'SEALED' as const }
   const after = child.after.map((key) => {
@@ -190,7 +211,7 @@ function newBarrier(state: State, { toleratedFailures, timeoutMs }: WaitPolicy):
   return { toleratedFailures, timeoutMs, state: 'OPEN', sinceMs: nowMs(state), ...tally }
 }
 
-function refusal(fault: GroupFault, position?: number): Outcome {
+function refusal(fault: GroupFault, position?: number): Extract<Outcome, { ok: false }> {
   const refused = { ok: false, code: 'GROUP_REFUSED', version: 0, fault } as const
   return position === undefined ? refused : { ...refused, position }
 }

@@ -60,7 +60,17 @@ export function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
 
 /** Reserves a dedupe key for a task. */
 export function reserve(state: State, reservation: Reservation, task: string): void {
-  hold(state, { key: reservation.key, task }, reservation.windowMs)
+  const { key, windowMs } = reservation
+  hold(state, { key, task }, windowMs === 0 ? 0 : nowMs(state) + windowMs)
+}
+
+/** Makes a reservation whose only purpose is to expire, which gives a task a second timer. */
+export function setReminder(
+  state: State,
+  reminder: Pick<ReservationRecord, 'key' | 'task'>,
+  dueMs: number,
+): void {
+  hold(state, reminder, dueMs)
 }
 
 /** Remembers a request after the record that it changed has ended or was removed. */
@@ -81,7 +91,7 @@ export function rememberRequest(
 ): void {
   const { key, hash, memoryMs, task = key, attempt = 0, cancelled = 0 } = request
   if (hash === 0 || memoryMs === 0) return
-  hold(state, { key: requestName(key, hash), task, attempt, cancelled }, memoryMs)
+  hold(state, { key: requestName(key, hash), task, attempt, cancelled }, nowMs(state) + memoryMs)
 }
 
 /** The result that `rememberRequest` stored for this request. */
@@ -134,10 +144,9 @@ export function removeReservation(state: State, reservation: ReservationRecord):
 function hold(
   state: State,
   holder: Omit<ReservationRecord, 'number' | 'untilMs'>,
-  windowMs: number,
+  untilMs: number,
 ): void {
   const { key, task, attempt = 0, cancelled = 0 } = holder
-  const untilMs = windowMs === 0 ? 0 : nowMs(state) + windowMs
   const old = state.reservations.read(key)
   if (old !== undefined) removeReservation(state, old)
   const plain: ReservationRecord = { key, number: takeNumber(state), task, untilMs }
@@ -150,6 +159,7 @@ function hold(
   if (timer !== undefined) state.timers.set(timer)
 }
 
-function requestName(key: string, hash: number): string {
+/** The key of the reservation that remembers a request. */
+export function requestName(key: string, hash: number): string {
   return `${key}\n${hash}`
 }

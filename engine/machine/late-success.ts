@@ -4,7 +4,6 @@
 //       that attempt has been granted, or the task has ended, the success is only recorded on its
 //       own attempt. It never changes a final state.
 
-import { isBlocked } from './family-records.ts'
 import type { AttemptRecord, TaskRecord } from './records.ts'
 import type { AttemptOutcome } from './states.ts'
 import { isWaiting } from './tasks.ts'
@@ -20,8 +19,8 @@ export function maySucceedLate({ outcome, details, lateSuccessAtMs }: AttemptRec
 
 /** Whether a late success of this attempt completes the task. */
 export function isCompletedBy(task: TaskRecord, attempt: AttemptRecord): boolean {
-  // A task that waits for other tasks again has to run with their new results.
-  if (!isWaiting(task) || isBlocked(task)) return false
+  // That includes a retry that waits for a redriven member: a success in time would have counted.
+  if (!isWaiting(task)) return false
   return attempt.token === task.attempts.at(-1)?.token && !mayHaveHadOtherContent(task, attempt)
 }
 

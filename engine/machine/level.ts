@@ -3,8 +3,13 @@
 //       by a command once every node knows it, and older entries replay as they were applied.
 
 import type { Outcome, RaiseLevel } from './command.ts'
-import { mix } from './digest.ts'
-import { ok, type State } from './state.ts'
+import { type Digest, mix } from './digest.ts'
+
+/** The part of a shard's state that this file needs. `state.ts` follows rules too. */
+interface State {
+  level: number
+  readonly digest: Digest
+}
 
 /** From which level on each rule holds. The levels are those of `feature-levels.ts`. */
 const rulesSince = {
@@ -34,6 +39,24 @@ const rulesSince = {
   doubtsOutlastMoves: 10,
   /** LEASE-8. */
   successesPrecedeExpiry: 11,
+  /** Every attempt waits for redriven members, and not only the first (GROUP-7). */
+  retriesWaitAgain: 11,
+  /** A redrive does not bring forward the time of a task whose wait has failed. */
+  redrivenWaitersKeepTime: 11,
+  /** The redrive of a member does not revive a task that has timed out. */
+  timeoutsNeedOwnRedrive: 11,
+  /** A child with predecessors goes on waiting after its parent has timed out. */
+  followersOutlastParents: 11,
+  /** Children are linked in both directions, so that a removal leaves no gap (GROUP-8). */
+  siblingsStayLinked: 11,
+  /** Children have a rank, by which bulk calls order them. */
+  childrenAreRanked: 11,
+  /** A sweep does not wait until the cancelled parent's handler has stopped. */
+  sweepsIgnoreLeases: 11,
+  /** A success fails the groups that earlier attempts left open (GROUP-9). */
+  abandonedGroupsFail: 11,
+  /** A full digest loses its jitter, and is not overtaken by the next one (COLLECT-3). */
+  fullDigestsAreDue: 11,
 } as const
 
 /** The highest level whose rules this build knows. */
@@ -52,5 +75,5 @@ export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
   }
   state.level = Math.max(state.level, level)
   mix(state.digest, state.level)
-  return ok(0)
+  return { ok: true, version: 0, repeated: false }
 }

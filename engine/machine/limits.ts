@@ -54,6 +54,8 @@ export const limits = {
   edgesPerParentMax: 1_000,
   /** Generations below a root; each is a read when a lease is granted. */
   familyDepthMax: 8,
+  /** Open groups of a handler that its record lists (GROUP-9). Others wait until they time out. */
+  openGroupsTrackedMax: 100,
   /** How long a task waits for others, unless its policy says otherwise. */
   waitTimeoutMsDefault: 30 * 24 * 60 * 60 * 1_000,
   /** A record that its family needs is looked at again after this long. */

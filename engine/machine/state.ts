@@ -15,8 +15,9 @@ import {
   emitScheduleChanged,
   type MachineEvent,
 } from './events.ts'
-import { type Family, isBlocked, noFamily } from './family-records.ts'
+import { type Family, isBlocked, noFamily, reviseBarrier } from './family-records.ts'
 import { LeaseIndex } from './leases.ts'
+import { follows } from './level.ts'
 import type { limits } from './limits.ts'
 import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
 import { measureChanged, measureCreated, type Measurement } from './measurements.ts'
@@ -207,7 +208,7 @@ export function changeTask(
   const copy = state.transitions && { ...task }
   change(task)
   task.state = to
-  if (isBlocked(task)) task.nextAttemptAtMs = 0
+  if (task.extra?.family !== undefined) holdAtBarrier(state, task)
   task.version += 1
   task.updatedAtMs = state.atMs
   const order = tasks.orderOf(task)
@@ -240,6 +241,13 @@ export function changeTask(
   }
   wakeNext(state, wasOrder)
   if (order !== wasOrder) wakeNext(state, order)
+}
+
+/** Every way back to waiting passes here: a retry, a snooze, a lost lease, a redrive (GROUP-7). */
+function holdAtBarrier(state: State, task: TaskRecord): void {
+  const before = reviseBarrier(task, nowMs(state))
+  if (before !== undefined && follows(state, 'retriesWaitAgain')) addFamily(task, { before })
+  if (task.state === 'PENDING' && isBlocked(task)) task.nextAttemptAtMs = 0
 }
 
 /**

@@ -4,12 +4,16 @@
 
 import { childAt } from './ancestors.ts'
 import type { Sweep } from './family-records.ts'
-import type { TaskRecord } from './records.ts'
+import { setReminder } from './idempotency.ts'
+import { follows } from './level.ts'
+import type { ReservationRecord, TaskRecord } from './records.ts'
 import { amendTask, type State } from './state.ts'
 import { cancelNow } from './task-commands.ts'
 import { hasEnded } from './tasks.ts'
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
+/** Ends the key of a reservation that serves as a sweep's timer. */
+const timerSuffix = '@sweep'
 
 /** Begins or continues. The newest go first, so a follower goes before its predecessor. */
 export function sweepChildren(state: State, parent: TaskRecord): void {
@@ -27,4 +31,17 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
   }
   const rest: Sweep = { next, dueMs: Math.max(state.clockMs, 1) }
   amendTask(state, parent, { sweep: next === '' ? undefined : rest })
+  // A record has one timer (TASK-2), and the lease needs it until the parent's handler has stopped,
+  // which may take hours (LEASE-7). So a reservation that expires at once stands in for the timer.
+  if (next !== '' && parent.lease !== undefined && follows(state, 'sweepsIgnoreLeases')) {
+    setReminder(state, { key: parent.key + timerSuffix, task: parent.key }, rest.dueMs)
+  }
+}
+
+/** Continues the sweep, if any, for which an expired reservation was the timer. */
+export function resumeSweep(state: State, { key, task }: ReservationRecord): void {
+  const parent = key.endsWith(timerSuffix) ? state.tasks.read(task) : undefined
+  if (parent?.extra?.family?.sweep !== undefined && key === task + timerSuffix) {
+    sweepChildren(state, parent)
+  }
 }

@@ -46,6 +46,7 @@ import type {
   TaskDefinition,
   TaskRecord,
 } from './records.ts'
+import { unlinkChild } from './siblings.ts'
 import {
   addExtra,
   amendTask,
@@ -310,7 +311,7 @@ export function runTask(state: State, command: RunTask): Outcome {
   return ok(task.version)
 }
 
-function withoutJitter(definition: TaskDefinition): TaskDefinition {
+export function withoutJitter(definition: TaskDefinition): TaskDefinition {
   const { extra } = definition
   return extra === undefined ? definition : { ...definition, extra: { ...extra, jitterMs: 0 } }
 }
@@ -373,7 +374,7 @@ function cutAttempt(task: TaskRecord): number {
 export function retryTask(state: State, command: RetryTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
-  const { requestHash: hash, fireAtMs } = command
+  const { requestHash: hash } = command
   const repeated = previousOutcome(task, hash)
   if (repeated !== undefined) return repeated
   if (task.state !== 'FAILED') return { ok: false, code: 'TASK_NOT_FAILED', version: task.version }
@@ -383,6 +384,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     cancelledRefusal(state, task) ??
     failingRefusal(task)
   if (refused !== undefined) return refused
+  const fireAtMs = chooseRedriveTime(state, task, command)
   const definition = { ...(command.definition ?? task.definition), fireAtMs }
   assertDefinition(definition)
   changeTask(state, task, 'PENDING', (t) => {
@@ -396,6 +398,13 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   countRedrive(state, task)
   settleWait(state, task)
   return ok(task.version)
+}
+
+/** A wait can fail long before the task's own time, and a redrive must not make it run early. */
+function chooseRedriveTime(state: State, task: TaskRecord, command: RetryTask): number {
+  const keepsTime = hasFailedWaiting(task) && follows(state, 'redrivenWaitersKeepTime')
+  if (!keepsTime || command.isTimeChosen === true) return command.fireAtMs
+  return Math.max(command.fireAtMs, task.definition.fireAtMs)
 }
 
 function cancelledRefusal(state: State, task: TaskRecord): Outcome | undefined {
@@ -446,6 +455,7 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   }
   const { version } = task
   releaseUnused(state, task)
+  unlinkChild(state, task)
   removeTask(state, task)
   rememberRequest(state, { key, hash, memoryMs, attempt })
   // The create request is unknown once `idempotencyRecordsMax` later ones have displaced it.

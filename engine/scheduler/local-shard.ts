@@ -139,6 +139,8 @@ export interface WriteAnswer {
   readonly clockMs: number
   /** Set by the router: an earlier try of this write may have been applied. */
   readonly isResent?: boolean
+  /** For each of a read's `dedupeKeys`, even if its task is gone. A 0.6.0 node leaves it out. */
+  readonly areReserved?: readonly boolean[]
   /** For a read on the leader: the reason each task waits. */
   readonly holds?: readonly (TaskHold | undefined)[]
 }
@@ -286,10 +288,12 @@ export class LocalShard implements ShardHandlers {
     if (request.wait !== undefined) await this.waits.until(request.wait)
     const { machine } = this.replica
     const tasks = taskViews(machine, request.tasks, request.dedupeKeys)
+    const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
     const describe = request.explains === true ? explainedHold : holdOf
     return {
       outcomes: [],
       tasks,
+      ...(areReserved && { areReserved }),
       schedules: request.schedules.map((key) => machine.readSchedule(key)),
       clockMs: machine.clockMs,
       ...(this.handle.isLeader

@@ -50,6 +50,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | Name of a child | {childNameBytesMax} |
 | Predecessors | {predecessorCountMax} of one child |
 | Predecessors of all children of a task | {machine/limits#edgesPerParentMax} |
+| Abandoned groups that a success fails | {machine/limits#openGroupsTrackedMax}; others time out |
 | Timeout of a wait | {groupTimeoutMsMin} to {groupTimeoutMsMax}; no child may be due later |
 | Digest | {machine/limits#collectedEventsMax} events and {machine/limits#collectedBytesMax} |
 

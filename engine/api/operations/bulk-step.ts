@@ -41,8 +41,11 @@ export interface BulkKind<R> {
   readonly isDone?: ((record: R | undefined, listedVersion: number) => boolean) | undefined
 }
 
-interface Listed<R> {
+export interface Listed<R> {
+  /** They are changed in this order. */
   readonly records: readonly R[]
+  /** How many other records were selected, and need no change. */
+  readonly skipped?: number
   /** Undefined: the shard has no more. */
   readonly nextAfterId: string | undefined
 }
@@ -94,10 +97,10 @@ async function visit<R extends Versioned>(
   kind: BulkKind<R>,
   page: BulkPage,
 ): Promise<string | null> {
-  const { records, nextAfterId = null } = await kind.list(page)
+  const { records, skipped = 0, nextAfterId = null } = await kind.list(page)
   const nowMs = clock.wallMs()
   const wanted = records.filter((record) => kind.commandFor(record, page.request, nowMs))
-  const unchanged = records.length - wanted.length
+  const unchanged = skipped + records.length - wanted.length
   page.tally.unchanged += unchanged
   if (page.onlyCounts) page.tally.succeeded += wanted.length
   if (page.onlyCounts || wanted.length === 0) return nextAfterId

@@ -28,10 +28,7 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
       'it works on, or set if_exists to KEEP',
     'name',
   ],
-  LEFTOVER: [
-    'is that of an unfinished child of an earlier task with this id; wait, or choose another id',
-    'name',
-  ],
+  LEFTOVER: ['is that of a child of an earlier task with this id', 'name'],
   NO_PREDECESSOR: ['names a sibling that does not exist yet; add that one first', 'after'],
   AFTER_DEADLINE: ["is not before the group's deadline; raise its timeout", 'task.schedule_time'],
 }
@@ -42,7 +39,8 @@ export function groupRefusal(
   key: string,
 ): SchedulerError | undefined {
   if (fault === undefined) return undefined
-  const [description, name] = sentences[fault]
+  const [sentence, name] = sentences[fault]
+  const description = fault === 'LEFTOVER' ? sentence + adviseOnLeftover(heldBy) : sentence
   const metadata = { task: key, rule: fault }
   if (name !== undefined) {
     const field = `children[${position}].${name}`
@@ -51,6 +49,15 @@ export function groupRefusal(
   }
   const message = `task ${key} ${description}${heldBy === undefined ? '' : neededBy(heldBy, key)}`
   return new SchedulerError('GROUP_REFUSED', message, { metadata })
+}
+
+/** A leader of version 0.6.0 does not say which task is in the way. */
+function adviseOnLeftover(keeper: string | undefined): string {
+  const task = keeper === undefined ? 'a task of that group' : `task ${idOf(keeper)}`
+  return (
+    `, which stays because ${task} still has work to do or is a dead letter; let it end, delete ` +
+    'it if it has failed, or choose another id'
+  )
 }
 
 function neededBy(keeper: string, key: string): string {

@@ -81,7 +81,8 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     const fireAtMs = fireAt({ scheduleTime }, { violations: v, path: '', ...momentOf(context) })
     await admitOverrides(context, v, { ...name, overrides }, call)
     context.quotas.admitChanges(name.namespace)
-    const retry = { type: 'RetryTask', key: name.key, fireAtMs, requestHash } as const
+    const isTimeChosen = scheduleTime === null ? undefined : true
+    const retry = { type: 'RetryTask', key: name.key, fireAtMs, isTimeChosen, requestHash } as const
     for (let attempt = 1; ; attempt += 1) {
       let command: Command = { ...retry, expectedVersion: etag }
       if (overrides !== null) {

@@ -10,8 +10,18 @@ import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { deadlineOf, guardsOf, hashOf, isRefused, writeOf } from '../request/shard-calls.ts'
+import {
+  deadlineOf,
+  guardsOf,
+  hashOf,
+  isRefused,
+  type Located,
+  readShard,
+  writeOf,
+} from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
+import { familyPrefix } from './child-id.ts'
+import { waitersFirst } from './family-order.ts'
 import {
   accepted,
   changeReply,
@@ -30,6 +40,9 @@ import { fireAt, momentOf } from './task-input.ts'
 
 /** Only the engine retries a delete without a request id, and soon if at all. */
 const unnamedMemoryMs = 60_000
+
+/** Records in one read between nodes. */
+const readPerCallMax = 100
 
 export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   async RescheduleTask(context, request, call) {
@@ -50,7 +63,9 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   async RetryTask(context, request, call) {
     const { v, base, submit } = beginAction(context, 'retry', request, call)
     const fireAtMs = fireAt(request, { violations: v, path: '', ...momentOf(context) })
-    return { task: changeReply(await submit({ type: 'RetryTask', ...base, fireAtMs })).task }
+    const isTimeChosen = request.scheduleTime === null ? undefined : true
+    const written = await submit({ type: 'RetryTask', ...base, fireAtMs, isTimeChosen })
+    return { task: changeReply(written).task }
   },
 
   async DeleteTask(context, request, call) {
@@ -84,25 +99,46 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
     const { namespace, byShard } = locateBatch(context, v, request)
     context.quotas.admitChanges(namespace, request.taskIds.length)
     const results: Output<'BatchCancelTasksResult'>[] = []
-    const writes = [...byShard].map(async ([shard, group]) => {
-      const commands = group.map(({ id, key, position }) => {
-        const ownId = requestId === '' ? '' : `${requestId} ${position}`
-        const requestHash = hashOf(context, 'cancel', ownId, contentBits(id, reason))
-        return cancellation(key, { expectedVersion: 0, requestHash }, reason)
-      })
-      const write = { ...writeOf(commands), returnTasks: group.map(({ key }) => key) }
+    const commandFor = ({ id, key, position }: Located & { position: number }): Command => {
+      const ownId = requestId === '' ? '' : `${requestId} ${position}`
+      const requestHash = hashOf(context, 'cancel', ownId, contentBits(id, reason))
+      return cancellation(key, { expectedVersion: 0, requestHash }, reason)
+    }
+    const writes = [...byShard].map(async ([shard, names]) => {
       try {
+        const group = await sortForCancel(context, names, call)
+        const write = {
+          ...writeOf(group.map(commandFor)),
+          returnTasks: group.map(({ key }) => key),
+        }
         const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
         for (const [at, name] of group.entries()) {
           results[name.position] = cancelResult(name.id, writtenAt(answer, at, name), returnTasks)
         }
       } catch (error) {
-        for (const { position, id } of group) results[position] = notCancelled(id, error)
+        for (const { position, id } of names) results[position] = notCancelled(id, error)
       }
     })
     await Promise.all(writes)
     return { results }
   },
+}
+
+/** Sorts the tasks of one shard by GROUP-10. Only children are read, and their ids tell them. */
+async function sortForCancel<Name extends Located>(
+  context: TaskContext,
+  names: readonly Name[],
+  call: CallContext,
+): Promise<Name[]> {
+  const children = names.filter(({ id }) => id.startsWith(familyPrefix(id)))
+  const passes = new Map<string, number>()
+  while (children[0] !== undefined) {
+    const { shard } = children[0]
+    const keys = children.splice(0, readPerCallMax).map(({ key }) => key)
+    const { tasks } = await readShard(context, shard, { tasks: keys }, call)
+    for (const task of tasks) if (task !== undefined) passes.set(task.key, waitersFirst(task))
+  }
+  return names.toSorted((a, b) => (passes.get(a.key) ?? 0) - (passes.get(b.key) ?? 0))
 }
 
 /** Checks the fields that all actions have. `submit` throws the violations, or writes. */

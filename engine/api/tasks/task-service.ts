@@ -9,14 +9,7 @@ import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/local-shard'
 import { payloadLengthOf } from '#engine/shard/codec/spec-parts'
 import { taskToWire } from '#engine/shard/task-output'
-import {
-  hasEnded,
-  idOf,
-  initialTask,
-  isWaiting,
-  type TaskDefinition,
-  type TaskRecord,
-} from '#machine'
+import { idOf, initialTask, type TaskDefinition, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -31,6 +24,7 @@ import {
 import { checkRequestId, required, tooMany } from '../request/validate.ts'
 import { distinct } from '../request/warnings.ts'
 import { newTask, type NewTask, referencesOf } from './new-task.ts'
+import { findAdditions } from './task-additions.ts'
 import {
   accepted,
   bytesOfCommand,
@@ -194,25 +188,10 @@ async function admit(context: TaskContext, tasks: NewTask[], call: CallContext):
     const code = error instanceof SchedulerError ? error.code : undefined
     const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'
     if (!isClosed || tasks.length > repetitionsLookedAt) throw error
-    const fresh = (await Promise.all(tasks.map((task) => unlessKnown(context, task, call)))).flat()
+    const fresh = await findAdditions(context, tasks, call)
     if (fresh.filter(({ isDuplicate }) => !isDuplicate).length === tasks.length) throw error
     await admitAll(fresh)
   }
-}
-
-/** What the task adds to the quotas: nothing if it exists. */
-async function unlessKnown(context: TaskContext, task: NewTask, call: CallContext) {
-  const { name, command, origin } = task
-  const { reservation } = command
-  const read = { tasks: [name.key], dedupeKeys: reservation === undefined ? [] : [reservation.key] }
-  const [own, holder] = (await readShard(context, name.shard, read, call)).tasks
-  // An edit or event that comes too late for the holder becomes a task of its own.
-  const mayFollow = reservation?.onConflict === 'DEBOUNCE' || command.type === 'CollectEvent'
-  const isDuplicate = holder && (!mayFollow || isWaiting(holder))
-  if (own !== undefined && command.type === 'CreateTask' && command.replaces === true) {
-    return [{ ...origin.references, isDuplicate: !hasEnded(own) }]
-  }
-  return own === undefined ? [{ ...origin.references, isDuplicate: isDuplicate === true }] : []
 }
 
 /** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */

@@ -5,7 +5,7 @@ import type { OperationKind, OperationRequest } from '#engine/catalog/operation-
 import { Violations } from '#engine/kernel/violations'
 import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import type { TaskRecord } from '#machine'
+import { isBlocked, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkKind,
@@ -16,6 +16,7 @@ import {
   deletionMemory,
   failureOf,
   isDeleted,
+  type Listed,
   reasonOf,
   unconditional,
 } from '../operations/bulk-step.ts'
@@ -30,6 +31,13 @@ import { selectionOf } from '../operations/selection.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
+import {
+  type FamilyOrder,
+  hasPutOff,
+  listInOrder,
+  waitersFirst,
+  waitersLast,
+} from './family-order.ts'
 import { filterOf, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { checkDifferences } from './redrive-differences.ts'
@@ -124,13 +132,13 @@ export function taskSteps(context: ShardContext): OperationSteps {
     OPERATION_KIND_DELETE_TASKS: stepOf(context, deleteCommand, isDeleted),
     OPERATION_KIND_PURGE_DEAD_LETTERS: stepOf(context, deleteCommand, isDeleted),
     OPERATION_KIND_RUN_TASKS: stepOf(context, runCommand),
-    OPERATION_KIND_REDRIVE: stepOf(context, redriveCommand),
+    OPERATION_KIND_REDRIVE: stepOf(context, redriveCommand, undefined, waitersLast),
     OPERATION_KIND_UPDATE_TASK_LABELS: labelsStep(context),
   }
 }
 
 export function cancelStep(context: ShardContext): OperationStep {
-  return stepOf(context, cancelCommand, (task) => task?.state === 'CANCELLED')
+  return stepOf(context, cancelCommand, (task) => task?.state === 'CANCELLED', waitersFirst)
 }
 
 /** An attempt changes the version too, so the labels themselves say whether a task is done. */
@@ -146,15 +154,22 @@ function stepOf(
   context: ShardContext,
   commandFor: CommandFor<TaskRecord>,
   isDone?: BulkKind<TaskRecord>['isDone'],
+  order?: FamilyOrder,
 ): OperationStep {
   return bulkStep(context, {
     commandFor,
     isDone,
-    async list({ request: { namespace, details }, shard, afterId, limit, deadlineMs }) {
-      const query = { kind: 'task', namespace, filter: details['filter'] as TaskFilter } as const
-      const list = { ...query, afterId, limit, scanMax: scanPerPageMax, stale: false }
-      const { tasks, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
-      return { records: tasks, nextAfterId }
+    list(page) {
+      const list = (afterId: string, idPrefix = '') =>
+        listTasks(context, { ...page, afterId }, idPrefix)
+      if (order === undefined || page.onlyCounts) return list(page.afterId)
+      const needsChange = (task: TaskRecord): boolean =>
+        commandFor(task, page.request, context.clock.wallMs()) !== undefined
+      // An older node could not continue from the cursor of a later pass.
+      const isOrdered = context.router.allows('familyOrder') || hasPutOff(page.afterId)
+      return isOrdered
+        ? listInOrder({ list, needsChange, order }, page.afterId)
+        : list(page.afterId)
     },
     read: (page, keys) => readTasks(context, page, keys),
     async change(page, tasks) {
@@ -163,6 +178,21 @@ function stepOf(
       else page.tally.unchanged += conflicts.length
     },
   })
+}
+
+async function listTasks(
+  { router }: ShardContext,
+  page: BulkPage,
+  idPrefix: string,
+): Promise<Listed<TaskRecord>> {
+  const { request, shard, afterId, limit, deadlineMs } = page
+  const { namespace, details } = request
+  const given = details['filter'] as TaskFilter
+  const filter = idPrefix.length > (given.idPrefix?.length ?? 0) ? { ...given, idPrefix } : given
+  const query = { kind: 'task', namespace, filter } as const
+  const list = { ...query, afterId, limit, scanMax: scanPerPageMax, stale: false }
+  const { tasks, nextAfterId } = await router.call(shard, 'list', list, deadlineMs)
+  return { records: tasks, nextAfterId }
 }
 
 async function readTasks(
@@ -185,26 +215,26 @@ async function relabel(context: ShardContext, page: BulkPage, conflicts: string[
   page.tally.failures.push(...keys.map((key) => failureOf(key, 'it was refused: VERSION_MISMATCH')))
 }
 
-const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
+export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
   return cancellation(task.key, unconditional, reasonOf(request))
 }
 
 /** Only tasks that have ended are deleted; the others must be cancelled first. */
-const deleteCommand: CommandFor<TaskRecord> = (task) => {
+export const deleteCommand: CommandFor<TaskRecord> = (task) => {
   if (task.endedAtMs === 0) return undefined
   return { type: 'DeleteTask', key: task.key, ...unconditional, force: false, ...deletionMemory }
 }
 
-const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
+export const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
   const waits = task.state === 'PENDING' || task.state === 'RETRYING'
-  if (!waits || task.nextAttemptAtMs <= nowMs) return undefined
+  if (!waits || isBlocked(task) || task.nextAttemptAtMs <= nowMs) return undefined
   // A member may have begun to wait for others by then, and RunTask would end that wait.
   const expectedVersion = task.extra?.family === undefined ? 0 : task.version
   return { type: 'RunTask', key: task.key, ...unconditional, expectedVersion, atMs: nowMs }
 }
 
-const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
+export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
   // One that has failed for the sake of others goes on when those are redriven.
   if (task.state !== 'FAILED' || task.endReason === 'DEPENDENCY_FAILED') return undefined
   // The version keeps a repeated command from redriving a task that has failed again.

@@ -38,6 +38,8 @@ const shardsSince = {
   owedRuns: 10,
   /** Tasks have children, and filters name a parent. */
   groups: 10,
+  /** Bulk operations scan a shard in several passes, in the order of its families (GROUP-10). */
+  familyOrder: 11,
   /** Requests may set all fields of this build (api/request/field-levels.ts). */
   allFields: commandLevel,
 } as const

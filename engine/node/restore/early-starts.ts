@@ -54,10 +54,12 @@ export class EarlyStarts {
         return
       }
       case 'CollectEvent': {
-        // The event may have filled its digest.
+        // The event may have filled its digest, or begun the next one (COLLECT-3).
         const holder = this.machine.readReservation(command.reservation.key)?.task
-        if (holder && this.machine.peekTask(holder)?.extra?.collected?.countMax)
-          this.move(holder, 0)
+        const digest = holder === undefined ? undefined : this.machine.peekTask(holder)
+        if (digest?.extra?.collected === undefined) return
+        const isOrdered = digest.definition.extra?.orderingKey !== undefined
+        if (digest.extra.collected.countMax > 0 || isOrdered) this.move(digest.key, 0)
         return
       }
       case 'TriggerSchedule': {
@@ -81,6 +83,7 @@ export class EarlyStarts {
       // RunTask would end its wait.
       if (task !== undefined && isBlocked(task) && toMs <= untilMs) {
         yield { type: 'RescheduleTask', key, fireAtMs: fromMs, ...unconditional }
+        continue
       }
       const dueMs = task?.nextAttemptAtMs ?? 0
       if (dueMs <= fromMs || toMs > untilMs) continue

@@ -120,6 +120,8 @@ const declared: Declarations = {
     fireAtMs: number,
     definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
+    // Below its level the machine takes every time for a chosen one.
+    isTimeChosen: optional(flag, { since: 11, isDroppable: true, none: 0 }),
   },
   DeleteTask: { code: 23, since: 0, ...target, force: flag, ...removal },
   TouchLeases: {

@@ -6,12 +6,23 @@ import {
   type Family,
   type Link,
   type NewChild,
+  type OpenGroup,
   stages,
   type Sweep,
   type WaitPolicy,
 } from '#machine'
 import { definition } from './definition-codec.ts'
-import { flag, layout, listOf, number, oneOf, orNone, recordLayout, text } from './layout.ts'
+import {
+  flag,
+  layout,
+  listOf,
+  number,
+  oneOf,
+  optional,
+  orNone,
+  recordLayout,
+  text,
+} from './layout.ts'
 
 const policyFields = { toleratedFailures: number, timeoutMs: number }
 export const waitPolicy = layout<WaitPolicy>(policyFields)
@@ -26,7 +37,7 @@ const barrier = recordLayout<Barrier>(8, {
   cancelled: number,
 })
 
-const link = recordLayout<Link>(8, {
+const link = recordLayout<Link>(10, {
   parentKey: text,
   parentNumber: number,
   stage: oneOf(stages, 'stage'),
@@ -35,9 +46,13 @@ const link = recordLayout<Link>(8, {
   previous: text,
   after: listOf(text),
   followers: listOf(text),
+  rank: optional(number, { since: 11 }),
+  next: optional(text, { since: 11 }),
 })
 
-export const family = recordLayout<Family>(8, {
+const openGroup = recordLayout<OpenGroup>(2, { key: text, token: number })
+
+export const family = recordLayout<Family>(9, {
   link: orNone(link),
   before: orNone(barrier),
   started: orNone(barrier),
@@ -46,6 +61,7 @@ export const family = recordLayout<Family>(8, {
   sweep: orNone(recordLayout<Sweep>(2, { next: text, dueMs: number })),
   keptUntilMs: number,
   isInDoubt: flag,
+  openGroups: optional(listOf(openGroup), { since: 11 }),
 })
 
 export const newChild = layout<NewChild>({

@@ -14,7 +14,12 @@ import {
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import { groupCommands, groupParts } from '../testing/golden-groups.ts'
+import {
+  groupCommands,
+  groupParts,
+  rankedParts,
+  redriveCommands,
+} from '../testing/golden-groups.ts'
 import { metas } from '../testing/golden-metas.ts'
 import {
   livedSchedule,
@@ -194,23 +199,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
       requestHash: hash,
     },
   ],
-  RetryTask: [
-    {
-      type: 'RetryTask',
-      key: 'default/a',
-      expectedVersion: 0,
-      fireAtMs: 1_800_000_000_500,
-      requestHash: hash,
-    },
-    {
-      type: 'RetryTask',
-      key: 'default/a',
-      expectedVersion: 9,
-      fireAtMs: 1_800_000_000_500,
-      definition: once,
-      requestHash: 0,
-    },
-  ],
+  RetryTask: redriveCommands(once, hash),
   DeleteTask: [
     {
       type: 'DeleteTask',
@@ -425,6 +414,7 @@ const firstCases: readonly Case[] = [
     return ofTask(endReason, { ...task, ...plain, state: 'CANCELLED', endReason, extra })
   }),
   ofTask('family', { ...task, endReason: 'WAIT_TIMEOUT', extra: { ...plainTask, ...groupParts } }),
+  ofTask('ranked', { ...task, extra: { ...plainTask, ...rankedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
   { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
   ...metas.map(([name, meta]) => {

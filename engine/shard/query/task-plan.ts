@@ -9,7 +9,7 @@ import type { TaskFilter } from './task-filter.ts'
 
 export type AccessPath =
   /** The rows of one index term, in ascending order of task numbers. */
-  | { readonly type: 'term'; readonly term: number }
+  | { readonly type: 'term'; readonly term: number; readonly leavesOut?: TaskState }
   /** Attempts under way. */
   | { readonly type: 'leases' }
   /** Waiting tasks, in order of due time. */
@@ -145,7 +145,7 @@ function byDueTime(namespace: string, filter: TaskFilter, nowMs: number): Plan {
     { type: 'due', fromMs: 0, untilMs: nowMs + 1, leavesOut },
     { type: 'due', fromMs: Math.max(fromMs, nowMs + 1), untilMs: lastMs, leavesOut },
     termPath(indexTermOf.state(namespace, 'RETRYING')),
-    termPath(indexTermOf.blocked(namespace)),
+    { type: 'term', term: indexTermOf.blocked(namespace), leavesOut },
   ]
 }
 

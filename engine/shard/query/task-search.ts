@@ -42,6 +42,7 @@ export async function searchTasks(
 }
 
 type DuePath = Extract<AccessPath, { type: 'due' }>
+type TermPath = Extract<AccessPath, { type: 'term' }>
 
 class IndexSearch {
   readonly page: TaskPage
@@ -66,7 +67,7 @@ class IndexSearch {
   async walk(path: AccessPath, after: string): Promise<string | undefined> {
     switch (path.type) {
       case 'term':
-        return await this.walkTerm(path.term, after)
+        return await this.walkTerm(path, after)
       case 'leases':
         return this.walkLeases(after)
       case 'due':
@@ -78,11 +79,11 @@ class IndexSearch {
     }
   }
 
-  private async walkTerm(term: number, after: string): Promise<string | undefined> {
+  private async walkTerm(path: TermPath, after: string): Promise<string | undefined> {
     const { store, group } = this.source
     let from = after === '' ? 0 : Number(after) + 1
     for (;;) {
-      const range = keys.indexTermRange(group, term, from)
+      const range = keys.indexTermRange(group, path.term, from)
       const limitRows = this.readSize
       let rows = 0
       const fills = (row: Row): boolean => {
@@ -90,7 +91,7 @@ class IndexSearch {
         if (key === undefined) return false
         rows += 1
         from = key.number + 1
-        this.take(keys.decodeLeaseValue(row.value), key.number)
+        this.take(keys.decodeLeaseValue(row.value), key.number, path)
         return this.page.isFull
       }
       for await (const page of scanIndex(store, { ...range, limitRows })) {
@@ -147,13 +148,13 @@ class IndexSearch {
   }
 
   /** The row's `number` must match: a key that was deleted and reused is another task. */
-  private take(key: string, number: number, due?: DuePath): void {
+  private take(key: string, number: number, path?: DuePath | TermPath): void {
     this.page.scanned += 1
     if (!key.startsWith(this.prefix) || this.seen.has(key)) return
     const { machine } = this.source
     // A range of due times may hold thousands of other tasks, a term mostly those that are meant.
-    const task = due === undefined ? machine.readTask(key) : machine.peekTask(key)
-    if (task === undefined || task.number !== number || task.state === due?.leavesOut) return
+    const task = path?.type === 'due' ? machine.peekTask(key) : machine.readTask(key)
+    if (task === undefined || task.number !== number || task.state === path?.leavesOut) return
     if (this.page.addIfMatches(task)) this.seen.add(key)
   }
 }

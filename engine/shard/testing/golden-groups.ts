@@ -6,6 +6,7 @@ import type {
   CollectEvent,
   CreateGroup,
   NewChild,
+  RetryTask,
   TaskDefinition,
   TaskExtra,
 } from '#machine'
@@ -14,7 +15,7 @@ const policy = { toleratedFailures: -1, timeoutMs: 60_000 }
 const tally = { unfinished: 1, completed: 2, failed: 3, cancelled: 4 }
 const barrier: Barrier = { ...policy, state: 'FORCED', sinceMs: 1_800_000_000_000, ...tally }
 
-export const groupParts: Pick<TaskExtra, 'family' | 'collected'> = {
+export const groupParts = {
   family: {
     link: {
       parentKey: 'default/p',
@@ -35,6 +36,24 @@ export const groupParts: Pick<TaskExtra, 'family' | 'collected'> = {
     isInDoubt: true,
   },
   collected: { events: [Buffer.from('1'), Buffer.from('{}')], countMax: 10 },
+} satisfies Partial<TaskExtra>
+
+/** A member with the fields of feature level 11. */
+export const rankedParts: Partial<TaskExtra> = {
+  family: {
+    ...groupParts.family,
+    link: { ...groupParts.family.link, rank: 1_000, next: 'default/p@c-3' },
+    openGroups: [{ key: 'default/p@c-5', token: 11 }],
+  },
+}
+
+export function redriveCommands(definition: TaskDefinition, requestHash: number): RetryTask[] {
+  const redrive = { type: 'RetryTask', key: 'default/a', fireAtMs: 1_800_000_000_500 } as const
+  return [
+    { ...redrive, expectedVersion: 0, requestHash },
+    { ...redrive, expectedVersion: 9, definition, requestHash: 0 },
+    { ...redrive, expectedVersion: 0, requestHash: 0, isTimeChosen: true },
+  ]
 }
 
 export function groupCommands(definition: TaskDefinition): {

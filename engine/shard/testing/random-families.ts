@@ -11,7 +11,7 @@ import {
   type TaskDefinition,
   type WaitPolicy,
 } from '#machine'
-import { complete, list, natural, orUndefined, record, text } from './random-values.ts'
+import { complete, list, maybe, natural, orUndefined, record, text } from './random-values.ts'
 
 const policyFields = { toleratedFailures: fc.integer({ min: -1 }), timeoutMs: natural }
 export const waitPolicy: fc.Arbitrary<WaitPolicy> = complete(policyFields)
@@ -35,6 +35,8 @@ const link = complete<Link>({
   previous: text,
   after: list(text),
   followers: list(text),
+  rank: maybe(natural),
+  next: maybe(text),
 })
 
 export const family: fc.Arbitrary<Family> = complete({
@@ -46,6 +48,7 @@ export const family: fc.Arbitrary<Family> = complete({
   sweep: orUndefined(record({ next: text, dueMs: natural })),
   keptUntilMs: natural,
   isInDoubt: fc.boolean(),
+  openGroups: maybe(list(record({ key: text, token: natural }))),
 })
 
 export function childOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<NewChild> {

@@ -200,6 +200,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     ...write,
     fireAtMs: natural,
     definition: maybe(definition),
+    isTimeChosen: maybe(yes),
   }),
   DeleteTask: complete({
     type: typed('DeleteTask'),
