@@ -1,0 +1,102 @@
+// Bulk operations on a random selection of tasks. They use the server's own order and commands, in
+// pages of a few tasks, so that a small family spans as many pages as a large one in a cluster.
+
+import assert from 'node:assert/strict'
+import { defined } from '#base/assert'
+import type { CommandFor } from '#engine/api/operations/bulk-step'
+import {
+  type FamilyOrder,
+  listInOrder,
+  waitersFirst,
+  waitersLast,
+} from '#engine/api/tasks/family-order'
+import {
+  cancelCommand,
+  deleteCommand,
+  redriveCommand,
+  runCommand,
+} from '#engine/api/tasks/task-steps'
+import type { OperationRequest } from '#engine/catalog/operation-record'
+import type { Command, TaskRecord } from '#machine'
+import type { Comparison } from './comparison.ts'
+import type { Task } from './model.ts'
+import type { Step } from './steps.ts'
+
+const request = { details: {} } as OperationRequest
+
+function select({ model, prng }: Comparison): Task[] {
+  const share = prng.range(1, 5)
+  return model.tasks.filter(() => prng.range(0, 4) < share)
+}
+
+/** Yields the commands of an operation, each with its task. The caller applies them. */
+async function* operate(
+  run: Comparison,
+  selected: readonly Task[],
+  commandFor: CommandFor<TaskRecord>,
+  order: FamilyOrder = () => 0,
+): AsyncGenerator<[Task, Command]> {
+  const limit = run.prng.pick([1, 2, 5, 200])
+  const keys = selected.map(({ key }) => key).sort()
+  const list = (afterId: string, idPrefix: string) => {
+    const left = keys.filter((key) => key > afterId && key.startsWith(`n/${idPrefix}`))
+    const records = left.slice(0, limit).flatMap((key) => run.read(key) ?? [])
+    return Promise.resolve({ records, nextAfterId: left[limit - 1] })
+  }
+  const toCommand = (task: TaskRecord) => commandFor(task, request, run.model.nowMs)
+  const scan = { list, order, needsChange: (task: TaskRecord) => toCommand(task) !== undefined }
+  let count = 0
+  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+    const { records, skipped = 0, nextAfterId } = await listInOrder(scan, cursor)
+    for (const command of records.flatMap((record) => toCommand(record) ?? [])) {
+      yield [defined(run.model.find(command.key), 'the model has the task'), command]
+    }
+    count += records.length + skipped
+    cursor = nextAfterId
+  }
+  assert.equal(count, selected.length, 'OPERATION-4: each selected task is counted once')
+}
+
+/** In the model all are cancelled at one moment, so none starts or fails because of another. */
+const bulkCancel: Step = async (run) => {
+  const selected = select(run)
+  const waiters = selected.filter((task) => task.waitsSinceMs !== undefined)
+  for (const task of selected.filter((one) => one.isUnfinished)) run.model.cancel(task)
+  for await (const [, command] of operate(run, selected, cancelCommand, waitersFirst)) {
+    run.apply(command)
+    for (const { key } of waiters.filter((task) => run.read(task.key)?.state !== 'CANCELLED')) {
+      assert.ok(!run.grant(key), `GROUP-10: the cancel has started ${key}`)
+    }
+  }
+}
+
+/** Any order will do in which a task comes after those that it waits for. */
+const bulkRedrive: Step = async (run) => {
+  const selected = select(run)
+  const left = new Set(selected.filter(({ failure }) => failure && failure !== 'DEPENDENCY_FAILED'))
+  const awaitsLeft = ({ wait }: Task): boolean =>
+    wait?.tasks.some((task) => left.has(task) || (task.hasFailedWaiting && awaitsLeft(task))) ??
+    false
+  for await (const [task, command] of operate(run, selected, redriveCommand, waitersLast)) {
+    assert.ok(left.delete(task) && !awaitsLeft(task), `GROUP-10: ${task.key} is out of turn`)
+    run.expect(run.model.redrive(task), command)
+    run.model.settle()
+  }
+  assert.equal(left.size, 0, 'a dead letter was left out')
+}
+
+const bulkRun: Step = async (run) => {
+  const selected = select(run)
+  for (const task of selected) {
+    if (task.dueMs > run.model.nowMs && task.dueMs < Infinity) run.model.runNow(task)
+  }
+  for await (const [, command] of operate(run, selected, runCommand)) run.apply(command)
+}
+
+const bulkDelete: Step = async (run) => {
+  for await (const [task, command] of operate(run, select(run), deleteCommand)) {
+    run.expect(run.model.delete(task, false), command)
+  }
+}
+
+export const bulkSteps: readonly Step[] = [bulkCancel, bulkRedrive, bulkRun, bulkDelete]

@@ -1,0 +1,31 @@
+// One run of the comparison: a seed chooses the steps, and both sides are compared after each.
+
+import { bulkSteps } from './bulk-steps.ts'
+import { Comparison } from './comparison.ts'
+import { basicSteps, otherSteps } from './steps.ts'
+
+export const stepsPerRun = 200
+
+/** The fields of commands that a report shows. */
+const shown = `type key keys clockMs fireAtMs definition retentionMs startDeadlineMs children after
+  runsIfFailed group policy toleratedFailures timeoutMs seals token results task outcome force
+  countMax isTimeChosen`.split(/\s+/)
+
+/** Rejects at the first difference, with the commands that led to it. */
+export async function play(seed: number): Promise<void> {
+  const run = new Comparison(seed)
+  // Each run leaves out some kinds of step. With all, cancels would end most families early.
+  const chosen = [...otherSteps, ...bulkSteps].filter(() => run.prng.range(0, 2) === 0)
+  const steps = [...basicSteps, ...basicSteps, ...chosen]
+  try {
+    for (let count = 0; count < stepsPerRun; count += 1) {
+      await run.prng.pick(steps)(run)
+      run.settle()
+      run.compare()
+    }
+  } catch (cause) {
+    const history = run.commands.map((command) => JSON.stringify(command, shown)).join('\n')
+    const replay = `npm run fuzz:families -- --seed ${seed} --seconds 0`
+    throw new Error(`${history}\n${String(cause)}\nReplay it with: ${replay}`, { cause })
+  }
+}
