@@ -28,4 +28,9 @@ export function tuneHeap(): void {
   setFlagsFromString(`--concurrent-turbofan-max-threads=${helperCount}`)
   setFlagsFromString(`--concurrent-maglev-max-threads=${helperCount}`)
   setFlagsFromString(`--concurrent-marking-max-worker-num=${helperCount}`)
+  // The optimizing compiler took a tenth of the CPU of a peak, much of it for code that runs only
+  // once per round or call. It now waits for 20,000 calls instead of 3,000, and inlines 200 bytes
+  // instead of 920. Either change alone saved a third of the helper threads' time.
+  setFlagsFromString('--invocation-count-for-turbofan=20000')
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200')
 }
