@@ -180,7 +180,10 @@ function handOver(
   const candidates = peers.filter(
     ({ node, recentActive, learner }) => recentActive && !learner && mayLead(nodeOf(node)),
   )
-  const [target] = candidates.sort((a, b) => b.match - a.match || a.node - b.node)
+  const match = Math.max(...candidates.map((peer) => peer.match))
+  const best = candidates.filter((peer) => peer.match === match).sort((a, b) => a.node - b.node)
+  // Shards go to equal candidates in turn, so that no single node has to catch up in all of them.
+  const target = best[Math.max(0, handle.id - 1) % best.length]
   if (target === undefined || lastIndex - target.match > lagMax) return false
   handle.transferLeadership(target.node)
   return true

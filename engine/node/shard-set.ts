@@ -199,7 +199,7 @@ export class ShardSet {
       core: this.coreOf(id, restored),
       machine: replica,
       followsLazily: true,
-      mayPostpone: () => replica.isPostponed,
+      mayPostpone: () => replica.isPostponed && !this.executing.sessionWith(group).hasWork,
       onLeadership: ({ role, term }) => {
         const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
@@ -498,8 +498,10 @@ export class ShardSet {
 
   /** Makes sure that results are reported and sessions renewed, even if nothing else happens. */
   driveSessions(): void {
-    for (const { scheduler } of this.shards.values()) {
+    for (const { scheduler, session, local } of this.shards.values()) {
       if (scheduler.active) this.options.wakeups.soon(scheduler)
+      // A follower that runs stolen attempts learns from its replica when they are cancelled.
+      else if (session.hasWork) void local.handle.catchUp()
     }
     this.executing.reportToLeaders()
   }

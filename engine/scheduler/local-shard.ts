@@ -413,6 +413,8 @@ export class LocalShard implements ShardHandlers {
   }
 
   async retained(request: RetainedRequest): Promise<RetainedTasks> {
+    // A new leader's counts lag by its backlog, and the trimmer deletes tasks by them.
+    await this.handle.catchUp()
     this.checkLeads()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
@@ -426,6 +428,7 @@ export class LocalShard implements ShardHandlers {
 
   async forecast(query: ForecastQuery): Promise<ShardForecast> {
     this.checkLeads()
+    await this.handle.catchUp()
     return await this.forecaster.answer(query)
   }
 
