@@ -21,7 +21,8 @@ const task = { key: 'default/a', queue: 'default' }
 function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
   const clock = new StandingClock()
   const node = new FlushScheduler(heapBytes)
-  for (let i = 0; i < shards; i += 1) node.replicas.add({})
+  const others = Array.from({ length: shards - 1 }, () => new FlushPolicy(clock, node, () => true))
+  for (const other of others) other.applied(many, 0, [])
   const peak = new Peak()
   /** Lets `count` attempts start late in every second. */
   const run = (forMs: number, count: number = lateCount): void => {
@@ -31,7 +32,7 @@ function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
     }
   }
   const isPostponed = () => peak.postpones('shard', clock.monotonicMs())
-  return { run, policy: new FlushPolicy(clock, node, isPostponed) }
+  return { run, others, policy: new FlushPolicy(clock, node, isPostponed) }
 }
 
 test('a flush waits for the end of the peak, and then for its turn', () => {
@@ -71,13 +72,22 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
     records: { dirty: { ...many, dirtyCount: 50_000 } },
     payloads: { dirty: { ...many, dirtyBytes: shardBytesMax } },
     log: { logBytes: shardBytesMax / 2 },
-    events: { events: eventsOf({}, 400_000) },
+    events: { events: eventsOf({}, 700_000) },
     creations: { events: eventsOf({ type: 'TASK_CREATED' }) },
     retries: { events: eventsOf({ attempt: 2 }) },
     shards: { node: { shards: 256 } },
     heap: { node: { shards: 16, heapBytes: 128 << 20 } },
   }
   for (const [name, load] of Object.entries(beyond)) assert.equal(waits(load), false, name)
+})
+
+test('a shard that flushes makes room for the others to wait', () => {
+  const { run, policy, others } = nodeOf({ shards: 2, heapBytes: 20 << 20 })
+  run(1_000)
+  policy.applied(many, 0, [])
+  assert.equal(policy.isWanted(many), true)
+  others[0]?.reset()
+  assert.equal(policy.isWanted(many), false)
 })
 
 test('a state that a quota is counted from stays recent in a peak', () => {

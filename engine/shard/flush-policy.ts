@@ -1,11 +1,11 @@
 // Decides when a replica flushes: after a thousand changes or a few seconds, but only when it
 // must while its flushes are postponed. The log holds every change meanwhile.
-//   PEAK-2. A flush waits only while the replica's unflushed records, events and log fit its share
-//       of the node's budget. That also bounds the replay after a crash.
+//   PEAK-2. A flush waits only while the unflushed records, events and log fit the budgets of the
+//       shard and of the node. That also bounds the replay after a crash.
 
 import type { Clock } from '#base/clock'
 import type { Machine, MachineEvent } from '#machine'
-import type { FlushScheduler } from './flush-scheduler.ts'
+import { deferralLimits, type FlushScheduler } from './flush-scheduler.ts'
 
 /** Changed records that trigger a flush. */
 export const flushRecordsMax = 1_000
@@ -50,12 +50,15 @@ export class FlushPolicy {
       const isPlain = type !== 'TASK_CREATED' && type !== 'TASK_UPDATED' && type !== 'TASK_REDRIVEN'
       if (!isPlain || attempt > 1) since.wideCount += 1
     }
-    if (this.#isPostponed() && this.#fits(dirty)) since.deferredCount = dirty.dirtyCount
+    const heldBytes = since.bytes + dirty.dirtyBytes + dirty.dirtyCount * weights.record
+    this.#node.heldBytes += heldBytes - since.heldBytes
+    since.heldBytes = heldBytes
+    if (this.#isPostponed() && this.#fits()) since.deferredCount = dirty.dirtyCount
   }
 
   /** Whether a flush must begin now. One that was postponed is left to the background job. */
   isFull(dirty: Dirty): boolean {
-    if (this.#since.deferredCount > 0 && this.#fits(dirty)) return false
+    if (this.#since.deferredCount > 0 && this.#fits()) return false
     return isLarge(dirty)
   }
 
@@ -64,7 +67,7 @@ export class FlushPolicy {
     const { dirtyMs, entryCount, isRead } = this.#since
     const nowMs = this.#clock.monotonicMs()
     const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
-    if (this.#isPostponed() && this.#fits(dirty)) return isOld && isRead
+    if (this.#isPostponed() && this.#fits()) return isOld && isRead
     return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
   }
 
@@ -75,15 +78,17 @@ export class FlushPolicy {
 
   /** A flush or a snapshot takes all changes. Returns how many of them were postponed. */
   reset(): number {
-    const { deferredCount } = this.#since
+    const { deferredCount, heldBytes } = this.#since
+    this.#node.heldBytes -= heldBytes
     this.#since = nothingApplied()
     return deferredCount
   }
 
-  #fits({ dirtyCount, dirtyBytes }: Dirty): boolean {
-    const { bytes, wideCount } = this.#since
-    const heldBytes = bytes + dirtyBytes + dirtyCount * weights.record
-    return heldBytes < this.#node.shareBytes && wideCount < wideChangesMax
+  /** When the node's budget is used up, one shard flushes, which lets the others wait longer. */
+  #fits(): boolean {
+    const { heldBytes, wideCount } = this.#since
+    if (this.#node.heldBytes >= this.#node.budgetBytes) return false
+    return heldBytes < deferralLimits.shardBytesMax && wideCount < wideChangesMax
   }
 }
 
@@ -93,5 +98,13 @@ function isLarge({ dirtyCount, dirtyBytes }: Dirty): boolean {
 
 function nothingApplied() {
   const dirtyMs = undefined as number | undefined
-  return { dirtyMs, entryCount: 0, bytes: 0, wideCount: 0, deferredCount: 0, isRead: false }
+  return {
+    dirtyMs,
+    entryCount: 0,
+    bytes: 0,
+    heldBytes: 0,
+    wideCount: 0,
+    deferredCount: 0,
+    isRead: false,
+  }
 }

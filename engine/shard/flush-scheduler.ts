@@ -1,7 +1,7 @@
 // Flush scheduler: a first-in, first-out lock that lets one shard of a node encode a flush at a
 // time. Shards fill up at the same pace and so flush at the same moments. Encoding them
 // concurrently delayed the node's requests by up to 30 ms.
-// It also divides the memory that the shards may fill while their flushes are postponed.
+// It also accounts for the memory that the shards may fill while their flushes are postponed.
 
 import { getHeapStatistics } from 'node:v8'
 
@@ -11,13 +11,13 @@ export const deferralLimits = {
   /** A smaller heap allows less. */
   heapShare: 0.2,
   /** Of a shard, whose flush is one batch of the store and whose log is bounded. */
-  shardBytesMax: 32 << 20,
+  shardBytesMax: 64 << 20,
 } as const
 
 export class FlushScheduler {
-  /** The node's open replicas. */
-  readonly replicas = new Set<object>()
-  private readonly budgetBytes: number
+  /** The estimated memory of the unflushed changes of all shards. Their policies update it. */
+  heldBytes = 0
+  readonly budgetBytes: number
   /** Counts the flushes that somebody waits for. The flushes ahead of them must hurry, too. */
   urgentCount = 0
   private isTaken = false
@@ -25,10 +25,6 @@ export class FlushScheduler {
 
   constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
     this.budgetBytes = Math.min(deferralLimits.nodeBytesMax, heapBytes * deferralLimits.heapShare)
-  }
-
-  get shareBytes(): number {
-    return Math.min(this.budgetBytes / this.replicas.size, deferralLimits.shardBytesMax)
   }
 
   /** Acquires the lock: at once if the result is undefined, otherwise when it resolves. */

@@ -137,7 +137,6 @@ export class ShardReplica implements StateMachine {
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
     const replica = new ShardReplica(options)
     await replica.restore(options.bootstrap)
-    replica.flushScheduler.replicas.add(replica)
     return replica
   }
 
@@ -440,7 +439,7 @@ export class ShardReplica implements StateMachine {
   async stop(): Promise<void> {
     await this.flush()
     this.stopped = true
-    this.flushScheduler.replicas.delete(this)
+    this.flushPolicy.reset()
     this.window.close()
     while (this.flushing !== undefined) await this.flushing
   }

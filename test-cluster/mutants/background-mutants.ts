@@ -47,8 +47,8 @@ export const backgroundMutants: readonly Mutant[] = [
     id: 'job-ends-at-peak',
     rule: 'PEAK-1',
     file: 'engine/kernel/background/scheduler.ts',
-    find: 'this.postpones(job.name)) return',
-    replace: 'this.postpones(job.name)) return void (scheduled.dueMs = Infinity)',
+    find: 'this.#isBeforeCalm(job)) return',
+    replace: 'this.#isBeforeCalm(job)) return void (scheduled.dueMs = Infinity)',
     effect: 'after its first peak a node never scrubs again',
   },
   {

@@ -91,4 +91,28 @@ export const backlogMutants: readonly Mutant[] = [
     replace: 'false',
     effect: 'a list waits for the rests of a background flush',
   },
+  {
+    id: 'trimmer-counts-old-state',
+    rule: 'HOST-11',
+    file: 'engine/scheduler/local-shard.ts',
+    find: 'await this.handle.catchUp()\n    this.checkLeads()',
+    replace: 'this.checkLeads()',
+    effect: 'a new leader lets the trimmer delete too many dead letters',
+  },
+  {
+    id: 'lease-holder-keeps-backlog',
+    rule: 'HOST-11',
+    file: 'engine/node/shard-set.ts',
+    find: 'else if (session.hasWork)',
+    replace: 'else if (false)',
+    effect: 'a stolen attempt goes on after its cancel',
+  },
+  {
+    id: 'node-flush-budget-ignored',
+    rule: 'PEAK-2',
+    file: 'engine/shard/flush-policy.ts',
+    find: 'this.#node.heldBytes >= this.#node.budgetBytes',
+    replace: 'false',
+    effect: 'many shards together fill the heap',
+  },
 ]

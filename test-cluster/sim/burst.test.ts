@@ -56,7 +56,7 @@ test('a scrub that falls due in a peak starts after it', async () => {
     node().scrubber.hasten()
     await cluster.until(due + 2)
     assert.deepEqual([node().background.postpones('scrub'), scrubCount], [true, 0])
-    await cluster.until(due + 4)
+    await cluster.until(due + 4 + peakLimits.calmMs / 1_000)
     assert.deepEqual([node().background.postpones('scrub'), scrubCount], [false, 1])
   })
 })

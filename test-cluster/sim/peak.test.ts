@@ -179,6 +179,27 @@ test('a stale read, a snapshot and a comparison each make a follower catch up fi
   })
 })
 
+test('a follower catches up before it counts for the trimmer, and while it holds a lease', async () => {
+  const { cluster, live, backlogged } = sceneOf(3, 3)
+  await live(async () => {
+    await cluster.until(due + 3)
+    const [asked, holder] = backlogged()
+    assert.ok(asked && holder)
+    const [askedCommit, holderCommit] = [
+      asked.handle.status().commit,
+      holder.handle.status().commit,
+    ]
+    await assert.rejects(asked.retained({ type: 'crowds', shardCount: 3 }), SchedulerError)
+    assert.ok(asked.replica.appliedIndex >= askedCommit - 1)
+
+    const shards = cluster.machines[0]?.process?.node?.shards
+    shards?.executing.sessionWith(holder.group).releaseLease(1, 1)
+    shards?.driveSessions()
+    await cluster.until(cluster.now + 0.1)
+    assert.ok(holder.replica.appliedIndex >= holderCommit - 1)
+  })
+})
+
 test('a follower with a backlog takes over, and neither loses nor repeats what was recorded', async () => {
   const { seen, cluster, live, backlogged, stateCount } = sceneOf(3, 3)
   await live(async () => {

@@ -36,9 +36,12 @@ export class Peak {
     this.#untilMs = nowMs + windowMs
   }
 
-  /** Returns whether the kind of work with this name has to wait now (PEAK-1). */
-  postpones(name: string, nowMs: number): boolean {
-    if (nowMs >= this.#untilMs) return false
+  /**
+   * Returns whether the kind of work with this name has to wait now (PEAK-1).
+   * It may ask to wait for `afterMs` beyond the end of the peak.
+   */
+  postpones(name: string, nowMs: number, afterMs = 0): boolean {
+    if (nowMs >= this.#untilMs + afterMs) return false
     const { postponeMsMin, postponeMsMax } = peakLimits
     const beyondMinMs = nowMs - this.#fromMs - postponeMsMin
     return beyondMinMs < 0 || beyondMinMs < crc32(name) % (postponeMsMax - postponeMsMin)

@@ -130,9 +130,9 @@ test('BACKGROUND-2: long jobs take turns, and together use a third of the time',
 test('PEAK-1: a peak slows long work, and postpones only the jobs that wait for it', async () => {
   const { loop, add, scheduler, beginLongWork } = start()
   scheduler.noteLateStarts(peakLimits.lateCount)
-  const jobs = [add({ everyMs: 5_000 }), add({ everyMs: 5_000, waitsForPeak: true })]
+  const jobs = [add({ everyMs: 60_000 }), add({ everyMs: 60_000, waitsForPeak: true })]
   const slicesMs = beginLongWork(1)
-  await loop.runUntil(peakLimits.windowMs)
-  assert.deepEqual(jobs, [[100], [peakLimits.windowMs]])
+  await loop.runUntil(peakLimits.windowMs + peakLimits.calmMs)
+  assert.deepEqual(jobs, [[100], [peakLimits.windowMs + peakLimits.calmMs]])
   assert.deepEqual(slicesMs, [0, 1 + backgroundLimits.restMsMax])
 })

@@ -6,7 +6,7 @@
 //       follows it. So long work takes at most a third of the time, however much of it is waiting.
 
 import type { Clock, Timer } from '#base/clock'
-import { Peak } from './peak.ts'
+import { Peak, peakLimits } from './peak.ts'
 
 export const backgroundLimits = {
   /** The scheduler looks for jobs that are due this often. */
@@ -27,7 +27,7 @@ export interface BackgroundJob {
   readonly everyMs?: number
   /** The time from adding the job to its first run. By default it runs at the next tick. */
   readonly firstAfterMs?: number
-  /** If true, no run starts in a peak. */
+  /** If true, no run starts in a peak, nor in the calm after it, when the shards flush. */
   readonly waitsForPeak?: boolean
   /** While this returns false, the job stays due and does not run. */
   isEnabled?(): boolean
@@ -138,7 +138,7 @@ export class BackgroundScheduler {
     }
     try {
       if (job.isEnabled?.() === false) return
-      if (job.waitsForPeak === true && this.postpones(job.name)) return
+      if (job.waitsForPeak === true && this.#isBeforeCalm(job)) return
       scheduled.dueMs = Number.POSITIVE_INFINITY
       const running = job.run()
       if (running === undefined) scheduleNext()
@@ -146,6 +146,10 @@ export class BackgroundScheduler {
     } catch (error) {
       this.#fail(error)
     }
+  }
+
+  #isBeforeCalm({ name }: BackgroundJob): boolean {
+    return this.#peak.postpones(name, this.#clock.monotonicMs(), peakLimits.calmMs)
   }
 
   /** A node that stops closes its store and its connections, which makes running jobs fail. */
