@@ -4,11 +4,11 @@
 //   PROTO-9. A request that is decoded has a bounded number of entries, in each list and in all.
 
 import protobuf from 'protobufjs'
-import { wireType } from './codec-source.ts'
 import { camelCase, snakeCase } from './field-path.ts'
 import { isObject, type JsonProblem, JsonProblems, type JsonValue } from './json-input.ts'
 import { apiLimits } from './limits.ts'
 import { type MessageName, messageType } from './schema.ts'
+import { type WireField, type WireFields, wireFieldsOf } from './wire-fields.ts'
 
 /** The limits that the services enforce, by a field's name in any message. */
 const ownLimits: Readonly<Record<string, number>> = {
@@ -54,7 +54,7 @@ export function checkWireBounds(name: MessageName, bytes: Uint8Array): void {
   if (bytes.length <= toleratedCount) return
   const reader = protobuf.Reader.create(bytes)
   try {
-    scan(typeOf(name), reader.len, { reader, path: [], left: requestEntriesMax })
+    scan(wireFieldsOf(messageType(name)), reader.len, { reader, path: [], left: requestEntriesMax })
   } catch (error) {
     if (error instanceof JsonProblems) throw error
     // The decoder would build everything that stands before the fault.
@@ -64,15 +64,7 @@ export function checkWireBounds(name: MessageName, bytes: Uint8Array): void {
 
 /** Throws {@link JsonProblems}. JSON that does not fit the schema passes: `fromJson` refuses it. */
 export function checkJsonBounds(name: MessageName, json: JsonValue): void {
-  walk(typeOf(name), json, { path: [], left: requestEntriesMax })
-}
-
-const types = new Map<MessageName, protobuf.Type>()
-
-function typeOf(name: MessageName): protobuf.Type {
-  const type = types.get(name) ?? messageType(name)
-  types.set(name, type)
-  return type
+  walk(messageType(name), json, { path: [], left: requestEntriesMax })
 }
 
 interface Scan extends Budget {
@@ -80,13 +72,13 @@ interface Scan extends Budget {
   readonly path: Path
 }
 
-function scan(type: protobuf.Type, end: number, state: Scan): void {
+function scan(fields: WireFields, end: number, state: Scan): void {
   const { reader, path } = state
-  let counts: Map<protobuf.Field, number> | undefined
+  let counts: Map<WireField, number> | undefined
   while (reader.pos < end) {
     const tag = reader.uint32()
-    const field = type.fieldsById[tag >>> 3]
-    const isList = field !== undefined && (field.repeated || field.map)
+    const field = fields[tag >>> 3]
+    const isList = field !== undefined && field.isList
     const before = (isList && counts?.get(field)) || 0
     let count = 1
     if (field !== undefined) checkWireType(field, tag & 7)
@@ -95,11 +87,11 @@ function scan(type: protobuf.Type, end: number, state: Scan): void {
       const until = reader.uint32() + reader.pos
       if (until > end) throw new RangeError('field reaches beyond its message')
       // Past a bound only the counting goes on, so that the refusal can name the list.
-      if (field.resolvedType instanceof protobuf.Type && state.left >= 0) {
+      if (field.fields !== undefined && state.left >= 0) {
         path.push(field.name)
-        scanElement(field.resolvedType, until, state, isList ? before : undefined)
+        scanElement(field.fields, until, state, isList ? before : undefined)
         path.pop()
-      } else if (wireType(field) !== 2) count = varintCount(reader, until)
+      } else if (field.wireType !== 2) count = varintCount(reader, until)
       reader.pos = until
     }
     if (!isList) continue
@@ -107,21 +99,21 @@ function scan(type: protobuf.Type, end: number, state: Scan): void {
     counts.set(field, before + count)
     state.left -= count
   }
-  for (const [field, count] of counts ?? []) checkList(field, count, path)
+  if (counts !== undefined) for (const [field, count] of counts) checkList(field, count, path)
   if (path.length === 0) checkBudget(state)
 }
 
 /** `position` is that in a list; a message that stands alone has none. */
-function scanElement(type: protobuf.Type, end: number, state: Scan, position?: number): void {
+function scanElement(fields: WireFields, end: number, state: Scan, position?: number): void {
   if (position !== undefined) state.path.push(position)
-  scan(type, end, state)
+  scan(fields, end, state)
   if (position !== undefined) state.path.pop()
 }
 
 /** proto-loader reads a field by its number alone, and would find entries that were not counted. */
-function checkWireType(field: protobuf.Field, given: number): void {
-  if (given === wireType(field) || (given === 2 && field.repeated)) return
-  throw new RangeError(`field ${field.id} has the wire type ${given}`)
+function checkWireType({ wireType, declared }: WireField, given: number): void {
+  if (given === wireType || (given === 2 && declared.repeated)) return
+  throw new RangeError(`field ${declared.id} has the wire type ${given}`)
 }
 
 function varintCount({ buf, pos }: protobuf.Reader, until: number): number {
@@ -175,7 +167,7 @@ function checkDepth(json: JsonValue, path: Path, depth = 1): void {
   for (const one of values) checkDepth(one, path, depth + 1)
 }
 
-function checkList({ name }: protobuf.Field, count: number, path: Path): void {
+function checkList({ name }: { readonly name: string }, count: number, path: Path): void {
   if (count <= toleratedCount) return
   const max = ownLimits[name] ?? listEntriesMax
   if (count > max) refuse([...path, name], `has ${count} entries, at most ${max} are allowed`)

@@ -24,8 +24,14 @@ export function schemaRoot(): protobuf.Root {
   return loaded
 }
 
+const messageTypes = new Map<MessageName, protobuf.Type>()
+
 export function messageType(name: MessageName): protobuf.Type {
-  return schemaRoot().lookupType(`${publicPackage}.${name}`)
+  const known = messageTypes.get(name)
+  if (known !== undefined) return known
+  const type = schemaRoot().lookupType(`${publicPackage}.${name}`)
+  messageTypes.set(name, type)
+  return type
 }
 
 /** Codecs by the name after `prefix`, each compiled on first use. A lookup builds no text. */
@@ -59,12 +65,14 @@ export function apiCodec<Name extends MessageName>(
   return codec as Codec<MessageInputs[Name], MessageOutputs[Name]>
 }
 
+const noBytes = Buffer.alloc(0)
+
 /** A message of sched.v1 with the given fields, and all others at their defaults. */
 export function wholeMessage<Name extends MessageName>(
   name: Name,
   fields: Partial<MessageOutputs[Name]> = {},
 ): MessageOutputs[Name] {
-  return { ...apiCodec(name).decode(new Uint8Array(0)), ...fields }
+  return Object.assign(apiCodec(name).decode(noBytes), fields)
 }
 
 /** A fast codec for a message of sched.internal.v1; longs and enums are numbers (PROTO-3). */

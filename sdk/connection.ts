@@ -17,6 +17,8 @@ import { Slots } from './slots.ts'
 const channelOptions: ChannelOptions = {
   // The SDK does its own retries: gRPC knows neither request ids nor leaders.
   'grpc.enable_retries': 0,
+  // The SDK serves no channelz, whose bookkeeping would cost time in every call.
+  'grpc.enable_channelz': 0,
   'grpc.use_local_subchannel_pool': 1,
   'grpc.keepalive_time_ms': 20_000,
   'grpc.keepalive_timeout_ms': 5_000,
