@@ -72,7 +72,7 @@ function link(
 }
 
 /** The run-time support that generated functions call as `R`. */
-const codecRuntime = {
+export const codecRuntime = {
   noBytes: Buffer.alloc(0),
 
   longString(reader: protobuf.Reader, signed: boolean): string {

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
+import protojson from 'protobufjs/ext/protojson.js'
 import { fromJson, JsonProblems, type JsonValue, type MessageName, toJson } from './index.ts'
 import { apiCodec, schemaRoot } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
@@ -47,7 +48,7 @@ test('a task looks as it is documented', () => {
   assert.deepStrictEqual(back, apiCodec('Task').decode(apiCodec('Task').encode(golden.task)))
 })
 
-test('every message comes back from its JSON as it was', () => {
+test('every message has the JSON that protobufjs gives it, and comes back from it as it was', () => {
   const { nestedArray } = schemaRoot().lookup('sched.v1') as protobuf.Namespace
   for (const type of nestedArray) {
     if (!(type instanceof protobuf.Type)) continue
@@ -55,13 +56,27 @@ test('every message comes back from its JSON as it was', () => {
     const codec = apiCodec(name)
     fc.assert(
       fc.property(messageArbitrary(fc, type), (message) => {
-        const json = JSON.parse(JSON.stringify(toJson(name, message))) as JsonValue
+        const text = JSON.stringify(toJson(name, message))
+        assert.equal(text, protojson.toJsonString(type, type.decode(codec.encode(message))), name)
+        const json = JSON.parse(text) as JsonValue
         const expected = codec.decode(codec.encode(message))
         assert.deepStrictEqual(fromJson(name, json), expected, name)
       }),
       { numRuns: 10 },
     )
   }
+})
+
+test('JSON keeps unusual keys and numbers, and one member of a oneof', () => {
+  const task = {
+    labels: Object.fromEntries([['__proto__', '']]),
+    target: { webhook: { url: 'https://example.com' }, worker: { handler: 'mail' } },
+    retryPolicy: { backoffMultiplier: Number.NaN, maxAttempts: -1 },
+    state: 99 as never,
+  }
+  const type = schemaRoot().lookupType('sched.v1.Task')
+  const expected = protojson.toJsonString(type, type.decode(apiCodec('Task').encode(task)))
+  assert.equal(JSON.stringify(toJson('Task', task)), expected)
 })
 
 test('names are taken in either spelling', () => {

@@ -2,9 +2,9 @@
 // Canonical: lowerCamelCase names, RFC 3339 times, "1.5s" durations, 64-bit integers as strings,
 // base64 bytes, unset fields left out. Reading takes more (json-input.ts).
 
-import protojson from 'protobufjs/ext/protojson.js'
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
 import { type JsonProblem, JsonProblems, type JsonValue, messageIn } from './json-input.ts'
+import { decodeToJson } from './json-output.ts'
 import { apiCodec, type MessageName, messageType } from './schema.ts'
 
 /** The canonical JSON of a message. `emptyLists` keeps empty top-level lists: `{"tasks":[]}`. */
@@ -14,8 +14,8 @@ export function toJson<Name extends MessageName>(
   { emptyLists = false } = {},
 ): JsonValue {
   const type = messageType(name)
-  // Through bytes: longs and enums become what reflection expects, whatever the caller gave.
-  const json = protojson.toJson(type, type.decode(apiCodec(name).encode(message))) as JsonValue
+  // Encoding first normalizes longs and enums, in whichever form the caller gave them.
+  const json = decodeToJson(type, apiCodec(name).encode(message))
   if (!emptyLists) return json
   const results = type.fieldsArray.filter((field) => field.repeated && field.type !== 'Warning')
   const lists = results.map(({ name: list }) => [list, []])
