@@ -394,6 +394,8 @@ test('every namespace that a request names is asked for, and no label is taken f
     ['default'],
   )
   assert.deepEqual([...namespacesIn('', {})], ['default'])
+  const schedules = { namespace: 'a', schedules: [{ namespace: 'b' }, { namespace: '' }] }
+  assert.deepEqual([...namespacesIn('ScheduleService/BatchCreateSchedules', schedules)], ['a', 'b'])
 })
 
 test('ACCESS-1: every method has a role, but those that everybody needs', () => {

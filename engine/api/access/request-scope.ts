@@ -17,6 +17,11 @@ export function namespacesIn(path: string, request: object): ReadonlySet<string>
     // The batch's namespace is only a default for its tasks.
     const { namespace, tasks } = request as MessageOutputs['BatchCreateTasksRequest']
     for (const task of tasks) found.add(task.namespace || namespace || defaultNamespace)
+  } else if (path === 'ScheduleService/BatchCreateSchedules') {
+    // No part of a schedule names a namespace of its own, so the search need not visit them.
+    const { namespace, schedules } = request as MessageOutputs['BatchCreateSchedulesRequest']
+    found.add(namespace || defaultNamespace)
+    for (const schedule of schedules) found.add(schedule.namespace || namespace || defaultNamespace)
   } else if (path === 'TaskService/CreateGroup') {
     // Children are in the namespace of their parent.
     found.add((request as MessageOutputs['CreateGroupRequest']).task?.namespace || defaultNamespace)

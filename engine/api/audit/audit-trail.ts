@@ -216,11 +216,11 @@ function withoutSecrets(request: object): object {
 }
 
 function changeOf(name: MessageName, request: object): string {
-  const json = shown(toJson(name, request as never))
-  const text = JSON.stringify(json)
+  const json = toJson(name, request as never)
+  const text = JSON.stringify(json, redact)
   if (text.length <= changeCharsMax) return text
   // Stays valid JSON: the field names without their values.
-  const fields = typeof json === 'object' && json !== null ? Object.keys(json) : []
+  const fields = Object.keys(json as object).filter((field) => !hidden.has(field))
   return JSON.stringify({ truncated: true, fields })
 }
 
@@ -232,7 +232,7 @@ function fieldsOf(differences: readonly Difference[]): AuditedField[] {
     const isHidden = path.some((step) => hidden.has(camelCase(step)) || step === 'options')
     const textOf = (value: JsonValue | undefined): string => {
       if (value === undefined) return ''
-      const text = isHidden ? hiddenValue : JSON.stringify(shown(value))
+      const text = isHidden ? hiddenValue : JSON.stringify(value, redact)
       return text.length <= fieldChars.eachMax ? text : hiddenValue
     }
     const field = [pathText(path), textOf(before), textOf(after)] as const
@@ -259,13 +259,9 @@ function withoutUserInfo(text: string): string {
   })
 }
 
-function shown(value: JsonValue): JsonValue {
-  if (typeof value === 'string') {
-    if (!value.includes('://')) return value
-    return withoutUserInfo(value).replaceAll(/https?:\/\/\S*/gi, withoutQueryValues)
-  }
-  if (Array.isArray(value)) return value.map(shown)
-  if (typeof value !== 'object' || value === null) return value
-  const kept = Object.entries(value).filter(([name]) => !hidden.has(name))
-  return Object.fromEntries(kept.map(([name, part]) => [name, shown(part)]))
+/** A replacer for `JSON.stringify` that drops hidden fields, and the secrets that URLs may hold. */
+function redact(name: string, value: JsonValue): JsonValue | undefined {
+  if (hidden.has(name)) return undefined
+  if (typeof value !== 'string' || !value.includes('://') || !/[@?]/.test(value)) return value
+  return withoutUserInfo(value).replaceAll(/https?:\/\/\S*/gi, withoutQueryValues)
 }

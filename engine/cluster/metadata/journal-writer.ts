@@ -2,7 +2,7 @@
 //   JOURNAL-1. Records are written in order, unless the queue overflows or the node dies first.
 // A batch whose answer was lost is retried, so a record may appear twice under the same id.
 
-import type { Clock, Timer } from '#base/clock'
+import { type Clock, nextTurn, pause, type Timer } from '#base/clock'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import type { AuditRecord } from './audit-log.ts'
 import type { MetadataClient } from './metadata-client.ts'
@@ -12,6 +12,10 @@ export const journalLimits = {
   waitingMax: 5_000,
   /** Journal records in one entry. */
   perEntryMax: 200,
+  /** An entry with this many records shows that they are arriving in bulk. */
+  bulkCountMin: 8,
+  /** While records arrive in bulk, an entry that is not full waits this long for more. */
+  lingerMs: 100,
   timeoutMs: 5_000,
   /** Between two tries while the metadata group has no leader. */
   retryMs: 500,
@@ -35,6 +39,8 @@ export class JournalWriter {
   private timer: Timer | undefined
   private stopped = false
   private isFailing = false
+  /** On the monotonic clock. */
+  private lingerUntilMs = 0
 
   constructor(options: JournalWriterOptions) {
     this.options = options
@@ -70,8 +76,7 @@ export class JournalWriter {
 
   private writeSoon(): void {
     if (this.writing !== undefined || this.timer !== undefined || this.stopped) return
-    // Records added in the same turn share the entry.
-    this.writing = new Promise<void>((resolve) => this.options.clock.soon(resolve))
+    this.writing = this.gather()
       .then(() => this.write())
       .finally(() => {
         this.writing = undefined
@@ -79,10 +84,23 @@ export class JournalWriter {
       })
   }
 
+  /**
+   * Waits for records that can share the next entry. Those of the same turn always do. In an import
+   * of schedules, each call would otherwise cost a round of consensus for its audit records too.
+   */
+  private gather(): Promise<void> {
+    const { clock } = this.options
+    const leftMs = this.lingerUntilMs - clock.monotonicMs()
+    const isFull = this.waiting.length >= journalLimits.perEntryMax
+    return leftMs > 0 && !isFull ? pause(clock, leftMs) : nextTurn(clock)
+  }
+
   private async write(): Promise<void> {
     const notes = this.waiting.slice(0, journalLimits.perEntryMax)
     const events = notes.flatMap((note) => ('event' in note ? [note.event] : []))
     const audits = notes.flatMap((note) => ('audit' in note ? [note.audit] : []))
+    const isBulk = notes.length >= journalLimits.bulkCountMin
+    this.lingerUntilMs = isBulk ? this.options.clock.monotonicMs() + journalLimits.lingerMs : 0
     try {
       await this.options.client.propose({ type: 'Note', events, audits }, journalLimits.timeoutMs)
       this.waiting = this.waiting.slice(notes.length)
