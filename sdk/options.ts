@@ -39,7 +39,10 @@ export interface BatchLimits {
   readonly bytesMax: number
   /** Full batches in flight per node; small batches count as a fraction. Default 4. */
   readonly inFlightMax: number
-  /** The longest time that a batch keeps growing behind one in flight. Default 5. */
+  /**
+   * The longest time that a batch keeps growing behind one in flight. The default is 5 for tasks,
+   * and 50 for schedules.
+   */
   readonly growMsMax: number
   /** Pending `createTask` calls; more are refused with `OVERLOADED`. Default 10,000. */
   readonly queuedTasksMax: number
@@ -52,6 +55,13 @@ export const defaultBatchLimits: BatchLimits = {
   growMsMax: 5,
   queuedTasksMax: 10_000,
 }
+
+/**
+ * A batch of schedules touches many shards, and takes several times as long as one of tasks. If
+ * the next one stopped growing much sooner, concurrent callers would drift into ever smaller
+ * batches, each with log entries of its own.
+ */
+const scheduleGrowMsDefault = 50
 
 /**
  * Longer ones are refused. Timers overflow at 2^31 ms, and from 99,999,999 ms on the header that
@@ -74,6 +84,7 @@ export function settingsOf(options: SchedulerClientOptions) {
     deadlineMs: checkedDeadlineMs(options.deadlineMs ?? 10_000),
     attemptTimeoutMs: options.attemptTimeoutMs ?? 4_000,
     limits: { ...defaultBatchLimits, ...options.batch },
+    scheduleGrowMsMax: options.batch?.growMsMax ?? scheduleGrowMsDefault,
     retry: policyOf(options.retry),
     onWarning: options.onWarning ?? createWarningEmitter(),
   }

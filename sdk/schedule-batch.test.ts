@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SchedulerClient } from './index.ts'
 import {
   itemRefused,
@@ -59,4 +60,28 @@ test('a batch that may have been written stays in doubt if its repetition is ref
   cluster.on('CreateSchedule', () => Promise.reject(notLeader(0)))
   const [, second] = await schedules.batchCreate(inputs, { requestId: 'r', deadlineMs: 200 })
   assert.deepEqual([second?.error?.code, second?.error?.requestId], ['OUTCOME_UNKNOWN', 'r/1'])
+})
+
+test('calls behind a slow batch share the next one, which does not wait for ever', async (t) => {
+  const { cluster, schedules } = await start(t)
+  const slow = Promise.withResolvers<void>()
+  cluster.on('BatchCreateSchedules', async ({ requestIds = [] }) => {
+    if (cluster.of('BatchCreateSchedules').length === 1) await slow.promise
+    return { results: requestIds.map(() => ({ schedule: {} })) }
+  })
+  const createTwo = () => Promise.all(inputs.map((input) => schedules.create(input)))
+  const first = createTwo()
+  await nextTurn()
+  const second: Promise<unknown>[] = []
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  for (let i = 0; i < 2; i += 1) {
+    second.push(createTwo())
+    t.mock.timers.tick(25)
+  }
+  t.mock.timers.reset()
+  await Promise.all(second)
+  slow.resolve()
+  await first
+  const sizes = cluster.of('BatchCreateSchedules').map(({ request }) => request.requestIds?.length)
+  assert.deepEqual(sizes, [2, 4])
 })

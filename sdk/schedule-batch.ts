@@ -58,14 +58,15 @@ export class ScheduleBatches {
   /** Schedules of one `group` must have the same signal and about the same deadline. */
   add(one: NewSchedule, group = ''): Promise<Created> {
     return new Promise((settle) => {
-      const { tasksMax, bytesMax, growMsMax } = this.calls.defaults.limits
+      const { limits, scheduleGrowMsMax } = this.calls.defaults
+      const { tasksMax, bytesMax } = limits
       const { length } = apiCodec('Schedule').encode(one.schedule)
       const lane = this.laneOf(one, group)
       if (lane.waiting.length >= tasksMax || lane.bytes + length > bytesMax) this.launch(lane)
       lane.bytes += length
       if (lane.waiting.push({ ...one, settle }) > 1) return
       // Behind a batch in flight the next one grows.
-      if (lane.inFlight > 0) lane.timer = setTimeout(() => this.launch(lane), growMsMax)
+      if (lane.inFlight > 0) lane.timer = setTimeout(() => this.launch(lane), scheduleGrowMsMax)
       else setImmediate(() => this.launch(lane))
     })
   }
