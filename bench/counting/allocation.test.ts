@@ -5,9 +5,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
+import { startTaskFixture } from '#engine/api/testing/task-fixture'
+import { callerCount, createTasksTogether } from './create-calls.ts'
 import { storedSchedules } from './run-cycle.ts'
 import { cycle } from './task-cycle.ts'
-import { allocatedBytes } from './allocation.ts'
+import { allocatedBytes, startCounting } from './allocation.ts'
 
 setFlagsFromString('--no-opt')
 setFlagsFromString('--no-maglev')
@@ -30,4 +32,18 @@ test('what a leader allocates for a run of a stored schedule', () => {
   storedSchedules(runs / 2)()
   const bytes = allocatedBytes(storedSchedules(runs)) / runs
   assert.ok(bytes <= runBytesMax, `${bytes.toFixed(0)} bytes, ${runBytesMax} are allowed`)
+})
+
+/** Few enough that no flush begins, whose progress would depend on the disk. */
+const requests = 10
+/** The same for a call of `createTask`, in the client and the leader together. */
+const callBytesMax = 28_300
+
+test('what a client and a leader allocate for a call of createTask', async (t) => {
+  const fixture = await startTaskFixture(t)
+  for (let i = 0; i < requests / 2; i += 1) await createTasksTogether(fixture)
+  const stop = startCounting()
+  for (let i = 0; i < requests; i += 1) await createTasksTogether(fixture)
+  const bytes = stop() / (requests * callerCount)
+  assert.ok(bytes <= callBytesMax, `${bytes.toFixed(0)} bytes, ${callBytesMax} are allowed`)
 })

@@ -11,6 +11,13 @@ const bytesOf = ({ usedHeapSize, externalMemory }: Heap): number => usedHeapSize
 
 /** Bytes on the heap and outside it. What was freed is added again, collection by collection. */
 export function allocatedBytes(act: () => void): number {
+  const stop = startCounting()
+  act()
+  return stop()
+}
+
+/** Starts to count allocations. The function that it returns stops, and gives their bytes. */
+export function startCounting(): () => number {
   const profiler = new GCProfiler()
   const used = (): number => {
     const { heapUsed, external } = process.memoryUsage()
@@ -18,11 +25,12 @@ export function allocatedBytes(act: () => void): number {
   }
   profiler.start()
   const before = used()
-  act()
-  const grown = used() - before
-  const { statistics } = profiler.stop()
-  const freed = statistics.map(
-    ({ beforeGC, afterGC }) => bytesOf(beforeGC.heapStatistics) - bytesOf(afterGC.heapStatistics),
-  )
-  return freed.reduce((sum, bytes) => sum + bytes, grown)
+  return () => {
+    const grown = used() - before
+    const { statistics } = profiler.stop()
+    const freed = statistics.map(
+      ({ beforeGC, afterGC }) => bytesOf(beforeGC.heapStatistics) - bytesOf(afterGC.heapStatistics),
+    )
+    return freed.reduce((sum, bytes) => sum + bytes, grown)
+  }
 }

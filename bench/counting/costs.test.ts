@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { cycle } from './task-cycle.ts'
 import type { Counts } from './counted-cluster.ts'
-import { burst, cron, idle, midnight, type Share, trickle } from './loads.ts'
+import { burst, cron, idle, midnight, scheduleCreations, type Share, trickle } from './loads.ts'
 
 type Bounds = Partial<Record<keyof Counts, number>>
 
@@ -19,6 +19,7 @@ const bounds = {
   // Only the leader reads ahead, so each follower reads a task once, and a run twice.
   storedTask: { logBytes: 255, rows: 7.5, reads: 2.9 },
   storedRun: { logBytes: 595, rows: 21.6, reads: 7.8 },
+  newSchedule: { logSyncs: 0.76, logBytes: 2_490, rounds: 3.1 },
   idle: { logSyncs: 0, logBytes: 0, rows: 0, messages: 75, rounds: 0 },
 } satisfies Record<string, Bounds>
 
@@ -48,6 +49,9 @@ describe('what three nodes write and send', () => {
   })
   test('from its due time on, for a run of a schedule that was stored long before', async () => {
     assertWithin(await midnight(1_000, 'schedules'), bounds.storedRun, 'a run')
+  })
+  test('for the creation of a schedule, with its audit record', async () => {
+    assertWithin(await scheduleCreations(40, 10), bounds.newSchedule, 'a schedule')
   })
   test('for a second without work', async () => {
     assertWithin(await idle(60), bounds.idle, 'a second')

@@ -152,6 +152,21 @@ export async function midnight(count: number, kind: 'tasks' | 'schedules'): Prom
   })
 }
 
+/** Schedules that arrive in small batches, as concurrent `createSchedule` calls do. */
+export async function scheduleCreations(batches: number, size: number): Promise<Share> {
+  const cluster = await started({ nodes: 3, shards: 1 })
+  const definition = { spec: { cron: ['0 0 1 6 *'] }, taskTemplate: { target, payload } }
+  return await costOf(cluster, batches * size, async () => {
+    for (let batch = 0; batch < batches; batch += 1) {
+      const schedules = Array.from({ length: size }, () => definition)
+      const request = { schedules, requestId: `batch-${batch}`, returnSchedules: true }
+      await askAll(cluster, 'ScheduleService/BatchCreateSchedules', [request])
+      await cluster.pass(5)
+    }
+    await cluster.until(() => cluster.isAtRest)
+  })
+}
+
 /** The cost of a second in which nothing is asked. */
 export async function idle(seconds: number, shape?: Shape): Promise<Share> {
   const cluster = await started(shape)
