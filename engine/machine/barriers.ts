@@ -24,6 +24,7 @@ import { exclusiveKeyOf, holderOf, reserve } from './idempotency.ts'
 import { follows } from './level.ts'
 import { editedDueMs, keepDoubt } from './lost-period.ts'
 import type { EndReason, TaskRecord } from './records.ts'
+import { rejoinSchedule } from './run-slots.ts'
 import {
   addExtra,
   addFamily,
@@ -192,6 +193,7 @@ export function markRedriven(state: State, task: TaskRecord): void {
   addExtra(task, { redriveCount, attemptsBefore: task.attemptCount, endNote: '' })
   const stage = stageOf(task)
   if (stage !== undefined) editBarrier(task, stage, { sinceMs: nowMs(state) })
+  rejoinSchedule(state, task)
 }
 
 /** Called inside `changeTask`. */

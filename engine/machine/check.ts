@@ -2,6 +2,7 @@
 // It covers the records in memory only; a shard has too many to read them all.
 
 import { assert } from '#base/assert'
+import { awaitsSlot } from './family-records.ts'
 import { noSession } from './leases.ts'
 import type { DueRow } from './machine.ts'
 import type { TaskRecord } from './records.ts'
@@ -32,6 +33,7 @@ function checkTask(state: State, task: TaskRecord): void {
   const hasLease = lease !== undefined && !isStopping
   assert(hasLease === isLeased, 'a lease goes with an attempt under way (LEASE-7)', () => key)
   assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only a waiting task is due', () => key)
+  assert(!awaitsSlot(task) || task.nextAttemptAtMs === 0, 'SCHEDULE-13: it is not due', () => key)
   assert(hasEnded(task) === (task.endReason !== 'NONE'), 'TASK-1: an end has a reason', () => key)
   const hasSucceeded = task.attempts.at(-1)?.outcome === 'SUCCEEDED'
   assert(task.state !== 'COMPLETED' || hasSucceeded, 'only a success completes a task', () => key)

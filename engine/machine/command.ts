@@ -11,7 +11,7 @@ import type {
   SkipReason,
   TaskDefinition,
 } from './records.ts'
-import type { Backlog, OverlapPolicy, SchedulePolicy } from './schedule-records.ts'
+import type { Backlog, LastOccurrence, OverlapPolicy, SchedulePolicy } from './schedule-records.ts'
 import type { OutcomeIn, TaskState } from './states.ts'
 
 /** One log entry's content. */
@@ -312,6 +312,8 @@ export interface ScheduleStep {
   /** When to look again if there is no next occurrence yet; 0: never. */
   readonly lookAtMs: number
   readonly backlog: Backlog | undefined
+  /** The catch-up mode is ALL, and a paused cluster or queue holds the runs back (SCHEDULE-16). */
+  readonly isHeld?: boolean | undefined
 }
 
 /** From the leader: runs or skips the due occurrences and sets the next one. */
@@ -338,6 +340,11 @@ export interface DefineSchedule extends ConditionalWrite {
   readonly step?: ScheduleStep | undefined
   /** Waiting runs take the new template. */
   readonly updatesRuns: boolean
+  /**
+   * It is present if the times change. The command then applies only if this is still the newest
+   * occurrence, and `settledMs` may lie before what was settled under the old times (SCHEDULE-17).
+   */
+  readonly lastOccurrence?: LastOccurrence | undefined
 }
 
 export interface PauseSchedule extends ConditionalWrite {
@@ -430,6 +437,8 @@ export type RefusalCode =
   | 'STALE_OCCURRENCE'
   | 'STALE_LEASE'
   | 'GROUP_REFUSED'
+  /** Too many redriven runs wait for the task's schedule. */
+  | 'RESOURCE_BUSY'
 
 /** Which rule of groups a command would break. */
 export type GroupFault =

@@ -6,13 +6,14 @@
 import { countEnd } from './barriers.ts'
 import { notifyEnd } from './callbacks.ts'
 import { releaseReservation } from './idempotency.ts'
-import { runEnded } from './schedule-runs.ts'
+import { handlerStopped, runEnded } from './schedule-runs.ts'
 import type { State } from './state.ts'
 import { sweepChildren } from './sweep.ts'
 
 /** Runs between two commands. A follow-up may end more tasks; the same loop handles them. */
 export function settleEnded(state: State): void {
-  const { ended } = state
+  const { ended, stopped } = state
+  if (stopped.length > 0) for (const task of stopped.splice(0)) handlerStopped(state, task)
   if (ended.length === 0) return
   // The task's record may already be removed.
   for (const task of ended) {
@@ -22,7 +23,7 @@ export function settleEnded(state: State): void {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
       countEnd(state, task)
     }
-    if (task.origin?.run !== undefined) runEnded(state, task, task.origin.run)
+    if (task.origin?.run !== undefined) runEnded(state, task)
   }
   ended.length = 0
 }

@@ -100,7 +100,9 @@ export const noFamily: Family = {
 
 interface Member {
   readonly state: TaskState
-  readonly extra?: { readonly family?: Family | undefined } | undefined
+  readonly extra?:
+    | { readonly family?: Family | undefined; readonly slot?: string | undefined }
+    | undefined
 }
 
 /** The stage that the task has reached and not passed. It may have ended there. */
@@ -122,6 +124,8 @@ export function barrierOf(task: Member): Barrier | undefined {
  * RETRYING, it keeps that time, since its backoff or snooze still holds when the wait ends.
  */
 export function isBlocked(task: Member): boolean {
+  if (task.extra === undefined) return false
+  if (awaitsSlot(task)) return true
   return stageOf(task) !== undefined && (task.state === 'PENDING' || task.state === 'RETRYING')
 }
 
@@ -138,6 +142,11 @@ export function reviseBarrier(task: Member, nowMs: number): Barrier | undefined 
   if (task.state !== 'PENDING' && task.state !== 'RETRYING') return undefined
   if (before?.state !== 'PASSED' || before.unfinished === 0) return undefined
   return { ...before, state: 'SEALED', sinceMs: nowMs }
+}
+
+/** Whether it is a redriven run that waits for other runs of its schedule (SCHEDULE-13). */
+export function awaitsSlot({ state, extra }: Member): boolean {
+  return extra?.slot === 'AWAITED' && state === 'PENDING'
 }
 
 export function columnOf(state: TaskState): keyof Tally {

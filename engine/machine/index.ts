@@ -2,6 +2,7 @@
 
 export { ancestorsOf, keeperOf } from './ancestors.ts'
 export { hasFailedWaiting } from './barriers.ts'
+export { isBufferedRun, previewBufferedRun, readTaskOrBufferedRun } from './buffered-runs.ts'
 export * from './family-records.ts'
 export { cutText, logBytes, newestLines } from './attempt-output.ts'
 export { type DigestRoom, measureRoom, placeEvent } from './collect.ts'

@@ -57,6 +57,18 @@ const rulesSince = {
   abandonedGroupsFail: 11,
   /** A full digest loses its jitter, and is not overtaken by the next one (COLLECT-3). */
   fullDigestsAreDue: 11,
+  /** A redriven run counts for its schedule's overlap policy (SCHEDULE-13). */
+  redrivesTakeSlots: 11,
+  /** A cancel or a delete finds an occurrence in its schedule's buffer (SCHEDULE-14). */
+  bufferedRunsCanBeCancelled: 11,
+  /** A buffered run waits until the handlers of a cancelled one have stopped (SCHEDULE-15). */
+  stoppingRunsKeepSlots: 11,
+  /** A backfill also runs an occurrence that expired or was replaced before any attempt. */
+  backfillsRunUnattempted: 11,
+  /** Backfilled runs and the schedule's other runs do not push each other out of the buffer. */
+  backfillsKeepTheirPlaces: 11,
+  /** An update that lowers `runsMax` to what has run skips the schedule's buffered occurrences. */
+  loweredMaximumEndsBuffer: 11,
 } as const
 
 /** The highest level whose rules this build knows. */

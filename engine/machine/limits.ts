@@ -42,6 +42,8 @@ export const limits = {
   retryAfterMaxMs: 7 * 24 * 60 * 60 * 1_000,
   /** Active runs listed in a schedule's record; more are only counted, and no policy ends them. */
   runsListedMax: 1_000,
+  /** Redriven runs that wait for a slot of one schedule; a further redrive is refused. */
+  redrivesWaitingMax: 10_000,
   /** Bytes of the payload overrides of one schedule's buffered runs. */
   bufferedBytesMax: 1 << 20,
   /** Unsettled pauses stored per schedule; beyond this the oldest two are merged. */

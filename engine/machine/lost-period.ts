@@ -6,7 +6,7 @@
 //       children that a handler starts if it may have run there.
 
 import { ancestorsOf } from './ancestors.ts'
-import { type Stage, stageOf } from './family-records.ts'
+import { awaitsSlot, type Stage, stageOf } from './family-records.ts'
 import { follows } from './level.ts'
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
@@ -104,6 +104,7 @@ function isInDoubt(state: State, task: TaskRecord): boolean {
   const stage = stageOf(task)
   if (stage === 'started') return false
   if (extra?.family?.isInDoubt === true) return true
+  if (awaitsSlot(task)) return isRestored(state, task.number) && isLost(state, dueAtMs(definition))
   if (stage === 'before') {
     const earliestMs = Math.max(extra?.family?.before?.sinceMs ?? 0, dueAtMs(definition))
     return isRestored(state, task.number) && isLost(state, earliestMs)

@@ -17,6 +17,12 @@ export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
   return last.key
 }
 
+/** If a task is a run or a descendant of one, its key begins with that of the schedule. */
+export function scheduleKeyIn(taskKey: string): string | undefined {
+  const at = taskKey.indexOf('@')
+  return at === -1 ? undefined : taskKey.slice(0, at)
+}
+
 /** ISO 8601 basic format with milliseconds, for times from 1970 on. */
 export function basicUtc(timeMs: number): string {
   const ofDay = timeMs % dayMs

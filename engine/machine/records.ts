@@ -299,6 +299,8 @@ export interface TaskRecord {
   extra?: TaskExtra | undefined
 }
 
+export const slotStates = ['AWAITED', 'TAKEN'] as const
+
 export interface TaskExtra {
   /** The client's reason for cancelling, or what the task was waiting for when it expired. */
   readonly endNote: string
@@ -319,6 +321,8 @@ export interface TaskExtra {
   readonly family?: Family | undefined
   /** The task is a digest. */
   readonly collected?: Collected | undefined
+  /** Whether a redriven run has got a slot of its schedule, or waits for one (SCHEDULE-13). */
+  readonly slot?: (typeof slotStates)[number] | undefined
 }
 
 export interface Collected {

@@ -128,7 +128,10 @@ function checkFate(
       return removes && command.key === before.key && isOk(entry, position)
     })
     // A backfill runs what did not run.
-    const isBackfill = before.state === 'SKIPPED' && task?.origin?.run?.source === 'BACKFILL'
+    const neverRan =
+      before.state === 'SKIPPED' ||
+      ((before.state === 'EXPIRED' || before.endReason === 'REPLACED') && before.attemptCount === 0)
+    const isBackfill = neverRan && task?.origin?.run?.source === 'BACKFILL'
     if (deleted || isBackfill) return
     // An entry may have ended it and removed it; then its retention was that short.
     if (!hasEnded(before)) assert.ok(machine.clockMs > 0)

@@ -18,6 +18,7 @@ import type {
   TriggerSchedule,
 } from './command.ts'
 import { settleEnded } from './ended.ts'
+import { awaitsSlot } from './family-records.ts'
 import {
   rememberCreation,
   remembered,
@@ -30,6 +31,7 @@ import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from './records.ts'
+import { changeLife, startRedrivenRun } from './run-slots.ts'
 import {
   freshLife,
   lifeOf,
@@ -38,8 +40,9 @@ import {
   type TimeSpan,
 } from './schedule-records.ts'
 import {
-  changeLife,
   drain,
+  exhaust,
+  followsHeldRun,
   isOwn,
   isUsedUp,
   offerRun,
@@ -94,6 +97,7 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
 
 function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
+  if (step.isHeld === true) changeLife(state, schedule, { heldUntilMs: step.settledMs })
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     lastNominalMs = item.type === 'run' ? item.nominalMs : item.lastMs
@@ -116,7 +120,12 @@ function offerItem(
   schedule: ScheduleRecord,
   item: Extract<StepItem, { type: 'run' }>,
 ): void {
-  const { overlap } = lifeOf(schedule).policy
+  const life = lifeOf(schedule)
+  // Once the delayed runs have ended, a backfill or a redrive must not be taken for one of them.
+  if (life.heldUntilMs !== undefined && !followsHeldRun(life, item)) {
+    changeLife(state, schedule, { heldUntilMs: undefined })
+  }
+  const { overlap } = life.policy
   const answer = offerRun(state, schedule, { ...item, overlap })
   if (item.source !== 'CATCHUP' || answer === 'EXISTS') return
   const { counts } = lifeOf(schedule)
@@ -181,10 +190,13 @@ function create(state: State, command: DefineSchedule): Outcome {
 
 function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedule): Outcome {
   const { version } = schedule
-  const { step } = command
+  const { step, lastOccurrence } = command
   if (step !== undefined) {
     if (!isCurrent(schedule, step)) return { ok: false, code: 'STALE_OCCURRENCE', version }
     takeStep(state, schedule, step)
+  } else if (lastOccurrence !== undefined && lastOccurrence.nominalMs !== schedule.lastNominalMs) {
+    // A run has started since the update was planned. The new times might repeat it.
+    return { ok: false, code: 'STALE_OCCURRENCE', version }
   }
   const { spec, template, skippedSpec, policy, requestHash: hash, settledMs } = command
   reviseSchedule(state, schedule, hash, (s) => {
@@ -202,8 +214,12 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
       isExhausted: nextNominalMs === 0 && !awaitsEnd,
       backlog: undefined,
       pauses: [],
+      ...(lastOccurrence && { lastOccurrence, settledMs }),
     }
   })
+  if (isUsedUp(lifeOf(schedule)) && follows(state, 'loweredMaximumEndsBuffer')) {
+    exhaust(state, schedule)
+  }
   const changed = command.updatesRuns ? updateRuns(state, schedule, template) : noRuns
   drain(state, schedule)
   settleEnd(state, schedule)
@@ -243,9 +259,12 @@ function inFlightOf(task: TaskRecord): Partial<Changed> {
   return { inFlightAttempt: lease.attempt, inFlightTask: task.key }
 }
 
+/** The unfinished runs that have records, including redriven ones that wait for a slot. */
 function runsOf(state: State, schedule: ScheduleRecord): TaskRecord[] {
   const tasks: TaskRecord[] = []
-  for (const nominalMs of lifeOf(schedule).runs) {
+  const { runs, buffer } = lifeOf(schedule)
+  const redriven = buffer.filter((run) => run.isRedriven === true).map((run) => run.nominalMs)
+  for (const nominalMs of [...runs, ...redriven]) {
     const task = state.tasks.read(occurrenceKey(schedule.key, nominalMs))
     if (task !== undefined && !hasEnded(task)) tasks.push(task)
   }
@@ -318,14 +337,17 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
     return refused
   }
   const { buffer } = lifeOf(schedule)
+  const runs = runsOf(state, schedule)
   changeLife(state, schedule, { buffer: [] })
   for (const run of buffer) skipOffer(state, schedule, run, 'SCHEDULE_ENDED')
   let changed: Changed = noRuns
-  for (const task of cancelsRuns ? runsOf(state, schedule) : []) {
+  for (const task of cancelsRuns ? runs : []) {
     changed = { ...inFlightOf(task), ...changed, changedCount: changed.changedCount + 1 }
     cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
   }
   removeSchedule(state, schedule)
+  // Nothing else would ever end their wait.
+  for (const task of runs.filter(awaitsSlot)) startRedrivenRun(state, task)
   const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = key } = changed
   rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled: changedCount })
   // An update can create a missing schedule. So however old this one is, a late retry of any of its

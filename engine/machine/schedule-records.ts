@@ -85,6 +85,15 @@ export interface BufferedRun {
   readonly definition?: TaskDefinition | undefined
   /** Catch-up ALL owes it a run, so no overlap policy drops or counts it (SCHEDULE-12). */
   readonly isOwed?: boolean | undefined
+  /** It is a redriven run, so it already has a task record (SCHEDULE-13). */
+  readonly isRedriven?: boolean | undefined
+}
+
+/** A schedule's newest occurrence at the moment when its times were changed (SCHEDULE-17). */
+export interface LastOccurrence {
+  readonly nominalMs: number
+  /** What the clock showed in the zone that the schedule had then, counted as if it were UTC. */
+  readonly localMs: number
 }
 
 export interface ScheduleCounts {
@@ -144,6 +153,12 @@ export interface ScheduleLife {
   readonly toldFailures: boolean
   readonly lastTaskMs: number
   readonly triggers: readonly TriggerRequest[]
+  /** For each cancelled run that keeps its slot, the numbers of its leased tasks (SCHEDULE-15). */
+  readonly stopping?: readonly (readonly number[])[] | undefined
+  /** The settled time of the last step that a paused cluster or queue held back (SCHEDULE-16). */
+  readonly heldUntilMs?: number | undefined
+  /** It is out of date once `lastNominalMs` has moved on. */
+  readonly lastOccurrence?: LastOccurrence | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

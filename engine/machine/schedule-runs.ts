@@ -3,13 +3,17 @@
 //       created once even if it is proposed twice.
 //   SCHEDULE-2. An occurrence that does not run is a SKIPPED record with its reason, or within the
 //       range of one.
-//   SCHEDULE-3. Each run is counted once when it starts and once when it ends; a redriven task no
-//       longer counts for its schedule.
+//   SCHEDULE-3. Each run is counted once when it starts and once when it first ends. A redrive
+//       changes neither these counts nor the failures in a row.
 //   SCHEDULE-12. With catch-up ALL, occurrences that pile up wait for each other and run in order.
 //       The overlap policy judges only those that are on time.
+//   SCHEDULE-16. The same holds for occurrences that fall due while a paused cluster or queue holds
+//       the schedule's runs back, and afterwards until those runs have ended.
 
+import { wasPassedOver } from './buffered-runs.ts'
 import { insertCallback } from './callbacks.ts'
 import type { RunAnswer, StepItem } from './command.ts'
+import { awaitsSlot } from './family-records.ts'
 import { withRequest } from './idempotency.ts'
 import { follows } from './level.ts'
 import { limits } from './limits.ts'
@@ -24,11 +28,17 @@ import {
   type TaskRecord,
 } from './records.ts'
 import {
+  changeLife,
+  hasFreeSlot,
+  removeFromBuffer,
+  scheduleOf,
+  startRedrivenRun,
+} from './run-slots.ts'
+import {
   type BufferedRun,
   lifeOf,
   type OverlapPolicy,
   type ScheduleLife,
-  type SchedulePolicy,
   type ScheduleRecord,
 } from './schedule-records.ts'
 import {
@@ -41,6 +51,7 @@ import {
   removeTask,
   type State,
 } from './state.ts'
+import { keepSlotWhileStopping, noteStopped } from './stopping-runs.ts'
 import { cancelNow } from './task-commands.ts'
 import { hasEnded, isWaiting } from './tasks.ts'
 
@@ -50,16 +61,6 @@ interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
 
 type Occurrence = Pick<BufferedRun, 'nominalMs' | 'source'>
 type Skip = Extract<StepItem, { type: 'skip' }>
-
-export function changeLife(
-  state: State,
-  schedule: ScheduleRecord,
-  change: Partial<ScheduleLife>,
-): void {
-  changeSchedule(state, schedule, (s) => {
-    s.life = { ...lifeOf(s), ...change }
-  })
-}
 
 /** A change of the definition or the pause: it raises the version and records the request. */
 export function reviseSchedule(
@@ -87,10 +88,9 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   const { missedCount, firstMissedMs } = missed
   const plain: BufferedRun = { nominalMs, fireAtMs, source, missedCount, firstMissedMs }
   const run = definition === undefined ? plain : { ...plain, definition }
-  const isFree = life.runningCount < life.policy.concurrentRunsMax
-  if (isFree || overlap === 'ALLOW_ALL') return startRun(state, schedule, run)
-  if (offer.isOwed === true) {
-    const max = owedMax(life.policy)
+  if (hasFreeSlot(life) || overlap === 'ALLOW_ALL') return startRun(state, schedule, run)
+  if (offer.isOwed === true || followsHeldRun(life, offer)) {
+    const max = owedMax(life)
     return buffer(state, schedule, { run: { ...run, isOwed: true }, max, reason: 'CATCHUP_LIMIT' })
   }
   switch (overlap) {
@@ -99,7 +99,7 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
     case 'BUFFER_ONE':
       return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
     case 'BUFFER_ALL': {
-      const { length } = life.buffer.filter(({ isOwed }) => isOwed !== true)
+      const { length } = life.buffer.filter((one) => one.isOwed !== true && !one.isRedriven)
       const bytes = bufferedBytes(life.buffer) + (definition?.spec.length ?? 0)
       const isFull = length >= life.policy.bufferMax || bytes > limits.bufferedBytesMax
       if (isFull) return skipOffer(state, schedule, offer, 'BUFFER_FULL')
@@ -108,7 +108,7 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
     case 'CANCEL_OTHER': {
       replaceOldest(state, life, schedule)
       const max = life.policy.concurrentRunsMax
-      return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakesOwed: true })
+      return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakes: true })
     }
     case 'TERMINATE_OTHER': {
       const oldest = oldestRun(state, life, schedule)
@@ -118,31 +118,57 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   }
 }
 
-/** Whether the occurrence has no task yet, or a SKIPPED one that a backfill may replace. */
+/** Whether the occurrence has no task yet, or one that a backfill may replace. */
 function isOpen(state: State, schedule: ScheduleRecord, run: Occurrence): boolean {
   const existing = state.tasks.read(occurrenceKey(schedule.key, run.nominalMs))
-  return existing === undefined || (run.source === 'BACKFILL' && existing.state === 'SKIPPED')
+  if (existing === undefined) return true
+  if (run.source !== 'BACKFILL') return false
+  if (!follows(state, 'backfillsRunUnattempted')) return existing.state === 'SKIPPED'
+  return wasPassedOver(existing)
+}
+
+/** Whether a pause holds this occurrence back, or has delayed an unfinished run (SCHEDULE-16). */
+export function followsHeldRun(life: ScheduleLife, offer: Occurrence): boolean {
+  const { heldUntilMs, policy, runs, buffer: waiting } = life
+  if (heldUntilMs === undefined || policy.catchup !== 'ALL' || !isOwn(offer.source)) return false
+  const times = [offer.nominalMs, ...runs, ...waiting.map((run) => run.nominalMs)]
+  return times.some((nominalMs) => nominalMs <= heldUntilMs)
 }
 
 /** The most that one outage leaves: the missed runs, and a late one for each second of grace. */
-function owedMax({ catchupRunsMax, graceMs }: SchedulePolicy): number {
-  return catchupRunsMax + Math.ceil(graceMs / 1_000) + 1
+function owedMax({ policy, heldUntilMs }: ScheduleLife): number {
+  const { catchupRunsMax, graceMs, overlap, bufferMax } = policy
+  // A pause must not lose runs that the overlap policy alone would have kept.
+  const keptAnyway = heldUntilMs !== undefined && overlap === 'BUFFER_ALL' ? bufferMax : 0
+  return Math.max(keptAnyway, catchupRunsMax + Math.ceil(graceMs / 1_000) + 1)
+}
+
+/** A run pushes only runs of its own kind out of the buffer. */
+function classify(state: State, run: BufferedRun): 'REDRIVEN' | 'OWED' | 'BACKFILL' | 'PLAIN' {
+  if (run.isRedriven === true) return 'REDRIVEN'
+  if (run.isOwed === true) return 'OWED'
+  const isBackfill = run.source === 'BACKFILL' && follows(state, 'backfillsKeepTheirPlaces')
+  return isBackfill ? 'BACKFILL' : 'PLAIN'
 }
 
 interface Buffering {
   readonly run: BufferedRun
-  /** Of the runs of its kind, owed or not. Beyond it the oldest are skipped, for `reason`. */
+  /** So many runs of its kind may wait. Beyond that the oldest are skipped, for `reason`. */
   readonly max: number
   readonly reason: SkipReason
-  /** It has ended a run in order to take its place. */
-  readonly overtakesOwed?: boolean
+  /** It has ended a run in order to take its place, so it goes ahead of the other kinds. */
+  readonly overtakes?: boolean
 }
 
 function buffer(state: State, schedule: ScheduleRecord, of: Buffering): RunAnswer {
   const before = lifeOf(schedule).buffer
-  const firstOwed = of.overtakesOwed === true ? before.findIndex((run) => run.isOwed === true) : -1
-  const all = before.toSpliced(firstOwed < 0 ? before.length : firstOwed, 0, of.run)
-  const alike = all.length > of.max ? all.filter((run) => run.isOwed === of.run.isOwed) : []
+  const kind = classify(state, of.run)
+  const isAlike = (run: BufferedRun): boolean => classify(state, run) === kind
+  const firstOther = of.overtakes === true ? before.findIndex((run) => !isAlike(run)) : -1
+  const all = before.toSpliced(firstOther < 0 ? before.length : firstOther, 0, of.run)
+  // Having overtaken, the new run may stand before older ones of its kind. It is still the newest.
+  const byAge = follows(state, 'backfillsKeepTheirPlaces') ? [...before, of.run] : all
+  const alike = all.length > of.max ? byAge.filter(isAlike) : []
   const dropped = new Set(alike.slice(0, Math.max(0, alike.length - of.max)))
   const waiting = dropped.size === 0 ? all : all.filter((run) => !dropped.has(run))
   const noMissed = isOwn(of.run.source) ? { missedCount: 0, firstMissedMs: 0 } : {}
@@ -209,7 +235,7 @@ function originOf(
 /**
  * `runsMax` is reached: the schedule gets no further time, and its own buffered runs are skipped.
  */
-function exhaust(state: State, schedule: ScheduleRecord): void {
+export function exhaust(state: State, schedule: ScheduleRecord): void {
   const { buffer: waiting } = lifeOf(schedule)
   changeSchedule(state, schedule, (s) => {
     s.nextNominalMs = 0
@@ -310,17 +336,41 @@ function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecor
 
 // ------------------------------------------------------------------------------------ ends of runs
 
-export function runEnded(state: State, task: TaskRecord, run: RunOrigin): void {
-  const { origin } = task
+export function runEnded(state: State, task: TaskRecord): void {
+  const { origin, extra } = task
   if (origin === undefined || task.state === 'SKIPPED') return
-  if ((task.extra?.redriveCount ?? 0) > 0) return
-  const schedule = state.schedules.read(origin.scheduleKey)
-  if (schedule?.number !== run.scheduleNumber) return
-  changeLife(state, schedule, endedLife(state, lifeOf(schedule), task))
-  if (!hasFailedInDoubt(state, task)) {
+  const isRedriven = (extra?.redriveCount ?? 0) > 0
+  // It was redriven below the feature level of SCHEDULE-13, and took no slot.
+  if (isRedriven && extra?.slot === undefined) return
+  const schedule = scheduleOf(state, task)
+  if (schedule === undefined) return
+  if (extra?.slot === 'AWAITED') leaveBuffer(state, schedule, origin.nominalMs)
+  else {
+    const ended = endedLife(state, lifeOf(schedule), task)
+    const { counts, failuresInRow, failuresForgiven } = lifeOf(schedule)
+    const change = isRedriven ? { ...ended, counts, failuresInRow, failuresForgiven } : ended
+    changeLife(state, schedule, change)
+    if (task.state === 'CANCELLED') keepSlotWhileStopping(state, schedule, task)
+  }
+  if (!isRedriven && !hasFailedInDoubt(state, task)) {
     notifyScheduleEvents(state, schedule, task)
     pauseAfterFailures(state, schedule, task)
   }
+  drain(state, schedule)
+  settleEnd(state, schedule)
+}
+
+function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
+  removeFromBuffer(state, schedule, nominalMs)
+  // An interval that counts from the end of a run may have been waiting for this one alone.
+  const lookAtMs = Math.max(state.clockMs, 1)
+  if (lifeOf(schedule).awaitsEnd) changeLife(state, schedule, { lookAtMs })
+}
+
+/** The handler of a cancelled task has stopped, which may free a slot (SCHEDULE-15). */
+export function handlerStopped(state: State, task: TaskRecord): void {
+  const schedule = noteStopped(state, task)
+  if (schedule === undefined) return
   drain(state, schedule)
   settleEnd(state, schedule)
 }
@@ -380,14 +430,18 @@ function notifyScheduleEvents(state: State, schedule: ScheduleRecord, task: Task
 /** Starts buffered runs while the concurrency limit allows. */
 export function drain(state: State, schedule: ScheduleRecord): void {
   for (;;) {
-    const { buffer: waiting, runningCount, policy } = lifeOf(schedule)
-    if (runningCount >= policy.concurrentRunsMax) return
-    // A paused schedule starts only manual and backfill runs.
+    const life = lifeOf(schedule)
+    if (!hasFreeSlot(life)) return
+    const waiting = life.buffer
+    // A paused schedule starts only manual, backfilled and redriven runs.
     const at = waiting.findIndex((run) => !schedule.paused || !isOwn(run.source))
     const run = waiting[at]
     if (run === undefined) return
     changeLife(state, schedule, { buffer: waiting.toSpliced(at, 1) })
-    if (isOpen(state, schedule, run)) startRun(state, schedule, run)
+    if (run.isRedriven === true) {
+      const task = state.tasks.read(occurrenceKey(schedule.key, run.nominalMs))
+      if (task !== undefined && awaitsSlot(task)) startRedrivenRun(state, task)
+    } else if (isOpen(state, schedule, run)) startRun(state, schedule, run)
   }
 }
 

@@ -86,6 +86,8 @@ export interface State extends QueueState {
   readonly successes: EntrySuccesses
   /** Tasks that the command being applied has ended (TASK-3). */
   readonly ended: TaskRecord[]
+  /** Ended tasks whose leases the command being applied has dropped (LEASE-7). */
+  readonly stopped: TaskRecord[]
   /** Leases that the entry has taken from their executors. */
   revoked: RevokedLease[]
   /** Keys of tasks that callers on this node watch, and those that changed. Not replicated. */
@@ -158,6 +160,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     leasesLostLeft: 0,
     successes: new EntrySuccesses(),
     ended: [],
+    stopped: [],
     revoked: [],
     watched: new Set(),
     touched: [],
@@ -208,7 +211,7 @@ export function changeTask(
   const copy = state.transitions && { ...task }
   change(task)
   task.state = to
-  if (task.extra?.family !== undefined) holdAtBarrier(state, task)
+  if (task.extra !== undefined) holdAtBarrier(state, task)
   task.version += 1
   task.updatedAtMs = state.atMs
   const order = tasks.orderOf(task)
@@ -259,6 +262,7 @@ export function dropLease(state: State, task: TaskRecord): void {
   state.tasks.beforeChange(task)
   state.leases.remove(task.number)
   task.lease = undefined
+  state.stopped.push(task)
   setTimer(state, state.tasks.afterChange(task))
   digestTask(state, task)
   touch(state, task.key)

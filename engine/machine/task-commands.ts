@@ -11,6 +11,7 @@ import {
   revive,
   settleWait,
 } from './barriers.ts'
+import { readCancellable, storeIfBuffered } from './buffered-runs.ts'
 import type {
   CancelTask,
   ConditionalWrite,
@@ -22,7 +23,7 @@ import type {
   RunTask,
   UpdateTask,
 } from './command.ts'
-import { barrierOf, isBlocked, isTolerable } from './family-records.ts'
+import { awaitsSlot, barrierOf, isBlocked, isTolerable } from './family-records.ts'
 import {
   exclusiveKeyOf,
   findRequest,
@@ -47,6 +48,7 @@ import type {
   TaskRecord,
 } from './records.ts'
 import { unlinkChild } from './siblings.ts'
+import { refuseIfTooManyWait, startRedrivenRun } from './run-slots.ts'
 import {
   addExtra,
   amendTask,
@@ -307,6 +309,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
+  if (awaitsSlot(task)) startRedrivenRun(state, task)
   if (isBlocked(task)) pass(state, task, 'FORCED')
   return ok(task.version)
 }
@@ -317,7 +320,7 @@ export function withoutJitter(definition: TaskDefinition): TaskDefinition {
 }
 
 export function cancelTask(state: State, command: CancelTask): Outcome {
-  const task = state.tasks.read(command.key)
+  let task = readCancellable(state, command.key)
   if (task === undefined) return notFound
   if (task.state === 'CANCELLED') {
     const previous = findRequest(task, command.requestHash)
@@ -328,6 +331,7 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   }
   const refused = refusal(task, command)
   if (refused !== undefined) return refused
+  task = storeIfBuffered(state, task)
   const { requestHash: hash, reason = '' } = command
   return inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
 }
@@ -382,6 +386,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     versionRefusal(task, command.expectedVersion) ??
     dedupeRefusal(state, task) ??
     cancelledRefusal(state, task) ??
+    refuseIfTooManyWait(state, task) ??
     failingRefusal(task)
   if (refused !== undefined) return refused
   const fireAtMs = chooseRedriveTime(state, task, command)
@@ -442,13 +447,14 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   // First of all: a late repetition must not delete a new task of the same name.
   const before = remembered(state, key, hash)
   if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)
-  const task = state.tasks.read(key)
+  let task = readCancellable(state, key)
   if (task === undefined) return notFound
   const refused = versionRefusal(task, expectedVersion) ?? removalRefusal(state, task)
   if (refused !== undefined) return refused
   let attempt = 0
   if (!hasEnded(task)) {
     if (!force) return { ok: false, code: 'TASK_NOT_ENDED', version: task.version }
+    task = storeIfBuffered(state, task)
     attempt = cancelNow(state, task, { hash: 0, reason: '' })
   } else if (task.state === 'CANCELLED') {
     attempt = cutAttempt(task)

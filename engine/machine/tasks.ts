@@ -4,7 +4,7 @@
 //       numbers and tokens.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
-import { type Barrier, barrierOf, isBlocked } from './family-records.ts'
+import { awaitsSlot, type Barrier, barrierOf, isBlocked } from './family-records.ts'
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from './machine.ts'
 import { namespaceOf, siblingKey } from './qualified-name.ts'
 import type {
@@ -158,8 +158,12 @@ function timerKind(task: TaskRecord): TimerKind {
   return task.extra?.family?.sweep === undefined ? 'RETENTION' : 'SWEEP'
 }
 
+/** Every record has a timer (TASK-2). A wait without a deadline has one in the year 6429. */
+const neverMs = 2 ** 47
+
 export function timerDueMs(task: TaskRecord): number {
   if (isWaiting(task)) {
+    if (awaitsSlot(task)) return neverMs
     const barrier = barrierOf(task)
     return barrier === undefined ? task.nextAttemptAtMs : waitDeadlineMs(task.definition, barrier)
   }

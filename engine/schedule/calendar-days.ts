@@ -25,7 +25,7 @@ export interface CalendarUse {
 type DayTest = (day: number) => boolean
 
 /** A time is dropped if more consecutive days than this are closed. */
-const closedDaysMax = 400
+export const closedDaysMax = 400
 
 export class DayRules {
   private readonly zone: Zone

@@ -5,7 +5,7 @@
 //       next search continues from there.
 //   EVALUATOR-3. At most one occurrence per second: the earliest wins.
 
-import { DayRules } from './calendar-days.ts'
+import { closedDaysMax, DayRules } from './calendar-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { RruleError } from './rrule-syntax.ts'
 import { type Rule, rulesOf, type WallRule } from './spec-rules.ts'
@@ -67,6 +67,8 @@ export class Evaluator {
    * continues from `empty`, which the searches of another schedule would reset.
    */
   isShareable: boolean
+  /** All its times are hours of the local clock, such as 09:00, and none is "every hour". */
+  readonly hasFixedHours: boolean
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
   private readonly completions: PlainSpec['intervals']
@@ -93,6 +95,8 @@ export class Evaluator {
     const { walls, others, isAnchored } = rulesOf(spec, checked, exclusions)
     this.isAnchored = isAnchored
     this.isShareable = ![...checked.cron, ...checked.excludeCron].some(({ isHashed }) => isHashed)
+    this.hasFixedHours =
+      spec.intervals.length + spec.times.length === 0 && !checked.cron.some((one) => one.hourIsWild)
     this.wallRules = walls
     this.rules = [...walls, ...others]
     const endMs = spec.endMs ?? Infinity
@@ -241,6 +245,42 @@ export class Evaluator {
     if (this.wallRules.some((rule) => rule.isShifted(timeMs))) return 'moved out of the DST gap'
     if (!this.days.moves || this.isListed(timeMs)) return ''
     return 'moved by a calendar from a day before'
+  }
+
+  occursAt(timeMs: number): boolean {
+    return this.next(timeMs - 1) === timeMs
+  }
+
+  /** What the clock in the schedule's zone shows at an instant, counted as if it were UTC. */
+  toLocal(timeMs: number): number {
+    return Math.round(this.days.wallOf(timeMs) * 1000)
+  }
+
+  fromLocal(localMs: number): number {
+    return this.days.timeOf(localMs / 1000)
+  }
+
+  /** Whether a rule names a time after `afterMs` and up to `lastMs`, ignoring calendars. */
+  listsBetween(afterMs: number, lastMs: number): boolean {
+    return this.listed(afterMs, this.look(lastMs + 1, ruleBudget)) !== undefined
+  }
+
+  /**
+   * If a calendar once moved a run to `plannedMs` from an earlier day, returns when that run takes
+   * place now: at that time, or on the next open day. The earlier day may have been opened since.
+   */
+  placeMovedRun(plannedMs: number): number | undefined {
+    const { days } = this
+    const day = days.dayOf(plannedMs)
+    const open = days.openDay(day)
+    if (this.isListed(plannedMs) || open === undefined || days.isLeftOut(open)) return undefined
+    const wall = days.wallOf(plannedMs)
+    const timeOn = (other: number): number => days.timeOf(wall + (other - day) * daySeconds)
+    if (timeOn(open) >= this.untilMs) return undefined
+    for (let source = day - 1; source >= day - closedDaysMax; source -= 1) {
+      if (this.isListed(timeOn(source))) return timeOn(open)
+    }
+    return undefined
   }
 
   /** Whether a rule names this time, ignoring calendars. */

@@ -85,8 +85,8 @@ export class LeaderScheduler {
     const machine = (): Machine => options.replica.machine
     this.stalls = new StallWatch(options.stepGapMsMax ?? Number.POSITIVE_INFINITY)
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
-    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns })
     const { holds, limits, hosts, keys, archive } = options
+    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, holds })
     this.resources = [hosts, keys].filter((queues) => queues !== undefined)
     options.replica.listen({
       applied: (_entry, summary) => {

@@ -16,6 +16,7 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type AttemptResult,
   type Command,
+  latestLevel,
   lifeOf,
   occurrenceKey,
   type OverlapPolicy,
@@ -108,6 +109,7 @@ class World {
     const policy = randomPolicy(this.prng)
     this.model = new ScheduleModel(policy, this.everyMs, this.nowMs)
     this.apply({ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 10 ** 13 })
+    this.apply({ type: 'RaiseLevel', level: latestLevel })
     this.define(policy, this.everyMs)
   }
 

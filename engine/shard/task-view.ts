@@ -1,9 +1,17 @@
 // Task view: values that users see but that a task's record does not store.
 
-import type { AttemptRecord, FailureKind, Machine, RunSource, TaskRecord } from '#machine'
+import {
+  type AttemptRecord,
+  type FailureKind,
+  type Machine,
+  readTaskOrBufferedRun,
+  type RunSource,
+  type TaskRecord,
+} from '#machine'
+
 /** The task with the expiry of its lease, which depends on the session. */
 export function taskView(machine: Machine, key: string): TaskRecord | undefined {
-  const task = machine.readTask(key)
+  const task = readTaskOrBufferedRun(machine, key)
   const lease = task?.lease
   const session = machine.sessions.get(lease?.sessionId ?? 0)
   if (task === undefined || lease === undefined || session === undefined) return task

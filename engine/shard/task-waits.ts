@@ -3,7 +3,7 @@
 
 import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
-import type { Machine, TaskRecord } from '#machine'
+import { type Machine, readTaskOrBufferedRun, type TaskRecord } from '#machine'
 
 /** Callers that wait on one shard at the same time. */
 export const waitersMax = 10_000
@@ -50,7 +50,7 @@ export class TaskWaits {
 
   private isOver({ key, states }: TaskWait): boolean {
     const machine = this.machineOf()
-    const task: TaskRecord | undefined = machine.readTask(key)
+    const task: TaskRecord | undefined = readTaskOrBufferedRun(machine, key)
     return task === undefined || states.includes(machine.stateOf(task))
   }
 

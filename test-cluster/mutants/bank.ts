@@ -24,6 +24,7 @@ import { peakMutants } from './peak-mutants.ts'
 import { raftCoreMutants } from './raft-core-mutants.ts'
 import { raftHostMutants } from './raft-host-mutants.ts'
 import { scheduleMutants } from './schedule-mutants.ts'
+import { scheduleRunMutants } from './schedule-run-mutants.ts'
 import { schedulerMutants } from './scheduler-mutants.ts'
 import { sdkMutants } from './sdk-mutants.ts'
 import { shardMutants } from './shard-mutants.ts'
@@ -54,6 +55,7 @@ export const mutants: readonly Mutant[] = [
   ...raftCoreMutants,
   ...raftHostMutants,
   ...scheduleMutants,
+  ...scheduleRunMutants,
   ...schedulerMutants,
   ...sdkMutants,
   ...shardMutants,

@@ -273,7 +273,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'run-end-untold',
     rule: 'TASK-3',
     file: 'engine/machine/ended.ts',
-    find: '  if (task.origin?.run !== undefined) runEnded(state, task, task.origin.run)\n',
+    find: '  if (task.origin?.run !== undefined) runEnded(state, task)\n',
     replace: '',
     effect: 'a schedule waits for ever for a run that has ended',
   },

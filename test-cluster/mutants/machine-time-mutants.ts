@@ -86,17 +86,17 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'one-run-too-many',
     rule: 'SCHEDULE-1',
-    file: 'engine/machine/schedule-runs.ts',
-    find: 'const isFree = life.runningCount < life.policy.concurrentRunsMax',
-    replace: 'const isFree = life.runningCount <= life.policy.concurrentRunsMax',
+    file: 'engine/machine/run-slots.ts',
+    find: '< policy.concurrentRunsMax',
+    replace: '<= policy.concurrentRunsMax',
     effect: 'two runs of a schedule overlap that was to have one at a time',
   },
   {
     id: 'backfill-passes-skipped',
     rule: 'SCHEDULE-10',
     file: 'engine/machine/schedule-runs.ts',
-    find: "existing === undefined || (run.source === 'BACKFILL' && existing.state",
-    replace: "existing === undefined || (run.source === 'MANUAL' && existing.state",
+    find: "if (run.source !== 'BACKFILL') return false",
+    replace: 'return false',
     effect: 'a backfill does not make up for what had been skipped',
   },
 ]

@@ -7,7 +7,7 @@ export const pairMutants: readonly Mutant[] = [
     id: 'missed-runs-overlap',
     rule: 'SCHEDULE-12',
     file: 'engine/machine/schedule-runs.ts',
-    find: 'if (offer.isOwed === true) {',
+    find: 'if (offer.isOwed === true || followsHeldRun(life, offer)) {',
     replace: 'if (false) {',
     effect: 'of all missed runs only the oldest runs',
   },

@@ -12,6 +12,7 @@ import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {
   lifeOf,
   occurrenceKey,
+  previewBufferedRun,
   type RunOrigin,
   type ScheduleRecord,
   type SkipReason,
@@ -27,7 +28,6 @@ import {
   type ScheduleContext,
   type ScheduleMethods,
   tryTimesOf,
-  waitingTask,
 } from './schedule-calls.ts'
 
 /** Records in one scan of the shard. */
@@ -147,7 +147,8 @@ async function scan(context: ScheduleContext, query: Query, beforeMs: number): P
   const ranges = answer.tasks.filter(isRange).map((task) => rangeOf(context, name.key, task))
   if (schedule !== undefined) {
     for (const run of lifeOf(schedule).buffer) {
-      if (run.nominalMs < beforeMs) singles.set(run.nominalMs, waitingTask(schedule, run))
+      if (run.nominalMs >= beforeMs || run.isRedriven === true) continue
+      singles.set(run.nominalMs, previewBufferedRun(schedule, run))
     }
     ranges.push(...unsettledRanges(context, schedule))
   }

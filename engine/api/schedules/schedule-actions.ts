@@ -11,6 +11,7 @@ import {
   idOf,
   lifeOf,
   occurrenceKey,
+  previewBufferedRun,
   type SchedulePolicy,
   type ScheduleRecord,
   type StepItem,
@@ -30,7 +31,6 @@ import {
   type ScheduleMethods,
   scheduleReply,
   tryTimesOf,
-  waitingTask,
   writeSchedule,
 } from './schedule-calls.ts'
 import { runsLeft } from './schedule-output.ts'
@@ -104,7 +104,7 @@ export const scheduleActionMethods: ScheduleMethods = {
     if (run.answer === 'EXISTS' && !outcome.repeated) throw alreadyRan(read, run.nominalMs)
     const waiting = lifeOf(schedule).buffer.find((one) => one.nominalMs === run.nominalMs)
     const found = await afterWrite(readRun(context, read, run.nominalMs, call))
-    const task = found ?? (waiting && waitingTask(schedule, waiting))
+    const task = found ?? (waiting && previewBufferedRun(schedule, waiting))
     if (task === undefined) throw alreadyRan(read, run.nominalMs)
     return { task: taskToWire(task, { shard, clockMs: read.clockMs, full: true }) }
   },

@@ -11,7 +11,6 @@ import {
 import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { etagOf } from '#engine/shard/task-output'
 import {
-  type BufferedRun,
   type Command,
   initialTask,
   lifeOf,
@@ -179,14 +178,6 @@ export function notFound(key: string): SchedulerError {
   return new SchedulerError('SCHEDULE_NOT_FOUND', `there is no schedule ${key}`, {
     metadata: { schedule: key },
   })
-}
-
-/** The record that a buffered run will have. */
-export function waitingTask(schedule: ScheduleRecord, run: BufferedRun): TaskRecord {
-  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs } = run
-  const definition = { ...(run.definition ?? schedule.template), fireAtMs }
-  const origin = { source, missedCount, firstMissedMs, skipReason: 'NONE' } as const
-  return occurrenceTask(schedule, nominalMs, definition, origin)
 }
 
 /** A pending task for an occurrence that has no record. */

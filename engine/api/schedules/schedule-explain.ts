@@ -138,7 +138,10 @@ async function saved(
     ...special(times, nowMs, aheadMs),
   ]
   const isStopped = life.isExhausted || life.pause?.untilMs === 0
-  const nextTimes = isStopped ? [] : next(times, life.pause?.untilMs ?? nowMs, runsLeft(life))
+  // After a change of zone, a local time that has already run may still lie ahead.
+  const openMs = life.settledMs > nowMs ? life.settledMs + 1 : 0
+  const fromMs = Math.max(life.pause?.untilMs ?? nowMs, openMs)
+  const nextTimes = isStopped ? [] : next(times, fromMs, runsLeft(life))
   return { summary, explanations, nextTimes }
 }
 
@@ -158,13 +161,13 @@ async function recordedAt(
   atMs: number,
   call: CallContext,
 ): Promise<Explanation | undefined> {
-  const task = await readRun(context, read, atMs, call)
-  if (task !== undefined) return ranOrNot(task)
   const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
   if (waiting !== undefined) {
     const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
     return finding('WAITING', `it waits for a run to end, ${why}`, atMs)
   }
+  const task = await readRun(context, read, atMs, call)
+  if (task !== undefined) return ranOrNot(task)
   const listed = await occurrenceAt(context, read, atMs, call)
   return listed && ranOrNot(listed)
 }

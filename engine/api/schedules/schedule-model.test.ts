@@ -1,33 +1,39 @@
-// If this breaks: some order of pauses, resumptions, manual runs, backfills, changes, outages and
-// crashes makes the service tell other occurrences than its documentation says.
-// The real services, operations, leader's scheduler, machine and LevelDB on virtual time, against
-// the naive model of a schedule. PLAN_CASES=200 runs longer, PLAN_SEED=n other ones.
+// If this breaks, some order of calls, outages and crashes gives a schedule other runs than the
+// manual says. It compares the real services, bulk operations, leader's planning, state machine and
+// LevelDB with a naive model, on virtual time.
+// PLAN_SEED=n sets the first seed. PLAN_CASES=n runs n seeds, and PLAN_SECONDS=n runs for so long.
 // Run: core
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
-import { until } from '#engine/testing/solo-group'
-import { occurrenceKey, type OverlapPolicy, type SchedulePolicy } from '#machine'
-import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import type { OverlapPolicy, SchedulePolicy } from '#machine'
+import { type Action, runActions, type World as RunWorld } from '../testing/random-run-actions.ts'
+import { playTimeChanges } from '../testing/random-time-changes.ts'
+import { runId, runOperation, startAtLevel, tryLease } from '../testing/run-actions.ts'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { at, type Page } from '../testing/schedule-requests.ts'
 
-const cases = Number(process.env['PLAN_CASES'] ?? 8)
+const cases = Number(process.env['PLAN_CASES'] ?? 5)
 const firstSeed = Number(process.env['PLAN_SEED'] ?? 1)
-const actionsPerCase = 50
+const seconds = Number(process.env['PLAN_SECONDS'] ?? 0)
+const actionsPerCase = 80
 const scheduleId = 's'
 const overlaps: readonly OverlapPolicy[] = [
   ...(['SKIP', 'BUFFER_ONE', 'BUFFER_ALL'] as const),
   ...(['CANCEL_OTHER', 'TERMINATE_OTHER', 'ALLOW_ALL'] as const),
 ]
 
-interface World {
-  readonly prng: Prng
-  readonly model: ScheduleModel
-  fixture: ScheduleFixture
+interface World extends RunWorld {
+  /** These may lie in a skipped range, which shows again when their own record is gone. */
+  readonly backfilled: Set<number>
 }
+
+/** Completed and failed runs are removed after this time. */
+const retentionMs = 5_000_000
 
 const dayMs = 86_400_000
 const everyMsOf = (prng: Prng): number => prng.pick([20_000, 60_000, 900_000])
@@ -41,7 +47,7 @@ function policyOf(prng: Prng): SchedulePolicy {
     catchupWindowMs: prng.pick([60_000, 3_600_000, dayMs]),
     catchupRunsMax: prng.pick([1, 4, 30]),
     graceMs: prng.pick([1_000, 20_000, 60_000]),
-    runsMax: prng.pick([0, 0, 0, 20]),
+    runsMax: prng.pick([0, 0, 0, 0, 5, 20]),
     pauseAfterFailures: prng.pick([0, 0, 1, 3]),
     resumeAfterMs: prng.pick([0, 30_000, 600_000]),
     deleteAfterMs: undefined,
@@ -74,22 +80,26 @@ function definitionOf(policy: SchedulePolicy, everyMs: number): object {
       afterConsecutiveFailures: policy.pauseAfterFailures,
       resumeAfter: policy.resumeAfterMs === 0 ? null : toDuration(policy.resumeAfterMs),
     },
-    retention: { maxAge: toDuration(366 * dayMs) },
+    retention: {
+      maxAge: toDuration(366 * dayMs),
+      byState: ['TASK_STATE_COMPLETED', 'TASK_STATE_FAILED'].map((state) => ({
+        state,
+        maxAge: toDuration(retentionMs),
+      })),
+    },
   }
 }
 
-type Action = (world: World) => Promise<unknown>
-
-const actions: readonly (readonly [weight: number, name: string, act: Action])[] = [
-  [2, 'pause', pause],
-  [2, 'resume', resume],
-  [3, 'trigger', trigger],
-  [1, 'change', change],
-  [1, 'describe', describeIt],
-  [1, 'backfill', backfill],
-  [8, 'end a run', end],
-  [2, 'restart', restart],
-  [9, 'pass', pass],
+const actions: readonly (Action | readonly [number, (world: World) => Promise<void>])[] = [
+  ...runActions,
+  [2, pause],
+  [3, resume],
+  [6, trigger],
+  [2, change],
+  [1, describeIt],
+  [3, backfill],
+  [2, restart],
+  [12, pass],
 ]
 
 async function pause({ prng, model, fixture }: World): Promise<void> {
@@ -130,11 +140,15 @@ async function change({ prng, model, fixture }: World): Promise<void> {
 /** What is no matter of times changes none. */
 async function describeIt({ prng, model, fixture }: World): Promise<void> {
   const schedule = { scheduleId, description: `d${prng.range(0, 9)}` }
-  await fixture.schedules('UpdateSchedule', { schedule })
+  await fixture.schedules('UpdateSchedule', {
+    schedule,
+    updatePendingTasks: prng.pick([true, false]),
+  })
   model.redefine(model.policy, model.everyMs, fixture.nowMs, true)
 }
 
-async function backfill({ prng, model, fixture }: World): Promise<void> {
+async function backfill({ prng, model, fixture, backfilled }: World): Promise<void> {
+  const overlap = prng.pick([...overlaps, 'BUFFER_ALL'] as const)
   const untilMs = fixture.nowMs - prng.pick([0, 100_000, 5_000_000])
   const fromMs = untilMs - model.everyMs * prng.range(1, 12)
   const request = {
@@ -142,52 +156,50 @@ async function backfill({ prng, model, fixture }: World): Promise<void> {
     startTime: at(fromMs),
     endTime: at(untilMs),
     maxPerSecond: 1_000,
-    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    overlapPolicy: `OVERLAP_POLICY_${overlap}`,
   }
-  type Answer = { readonly operation: { readonly operationId: string } }
-  const asked = fixture.schedules<Answer>('BackfillSchedule', request)
-  fixture.operate()
-  const { operationId } = (await asked).operation
-  await until(() => {
-    fixture.operate()
-    return fixture.operation(operationId)?.state === 'OPERATION_STATE_SUCCEEDED'
-  })
-  model.backfill(fromMs, untilMs)
+  await runOperation(fixture, 'ScheduleService/BackfillSchedule', request)
+  for (const timeMs of model.backfill(fromMs, untilMs, overlap)) backfilled.add(timeMs)
 }
-
-/** A run is granted, or comes to its end. */
-async function end({ prng, model, fixture }: World): Promise<void> {
-  if (model.runs.length === 0) return
-  const run = prng.pick(model.runs)
-  const id = idOf(run.nominalMs)
-  if (!run.isLeased) {
-    await fixture.run(id)
-    run.isLeased = true
-    return
-  }
-  const succeeds = prng.chance({ numerator: 1, denominator: 2 })
-  await fixture.end(id, succeeds ? 'SUCCEEDED' : 'FAILED_RETRYABLE')
-  model.end(run, succeeds ? 'COMPLETED' : run.isReplaced ? 'CANCELLED' : 'FAILED', fixture.nowMs)
-}
-
-const idOf = (nominalMs: number): string => occurrenceKey(scheduleId, nominalMs)
 
 async function restart(world: World): Promise<void> {
   const flush = world.prng.chance({ numerator: 1, denominator: 3 })
   world.fixture = await world.fixture.restart({ flush })
 }
 
-async function pass({ prng, fixture }: World): Promise<void> {
+async function pass({ prng, model, fixture }: World): Promise<void> {
   await fixture.pass(prng.pick([1, 900, 5_000, 30_000, 61_000, 400_000, 4_000_000]))
+  for (const [nominalMs, { atMs }] of model.ends) {
+    const isRemoved = ['COMPLETED', 'FAILED'].includes(model.fates.get(nominalMs) ?? '')
+    if (isRemoved && atMs + retentionMs <= fixture.nowMs) model.forget(nominalMs)
+  }
+}
+
+/** Every case ends with this. No run may be left waiting for the schedule. */
+async function deleteSchedule({ prng, model, fixture }: World): Promise<void> {
+  const cancelTasks = prng.pick([true, false])
+  await fixture.schedules('DeleteSchedule', { scheduleId, cancelTasks })
+  const redriven = model.buffer.filter(({ kind }) => kind === 'REDRIVEN')
+  const times = [...model.runs.slice(0, 3), ...redriven].map(({ nominalMs }) => nominalMs)
+  model.remove(cancelTasks)
+  for (const timeMs of times) {
+    assert.equal(await tryLease(fixture, runId(timeMs)), model.listUnleased().includes(timeMs))
+  }
 }
 
 // ------------------------------------------------------------------------------------ comparisons
 
-async function compare({ prng, model, fixture }: World): Promise<void> {
-  const expected = model.occurrences(fixture.nowMs)
+async function compare({ prng, model, fixture, backfilled }: World): Promise<void> {
+  const isCertain = ([timeMs, fate]: [number, string]): boolean =>
+    !backfilled.has(timeMs) || !fate.startsWith('SKIPPED')
+  const expected = model.occurrences(fixture.nowMs).filter(isCertain)
   const pageSize = expected.length < 50 ? prng.pick([1, 3, 20]) : prng.pick([100, 1_000])
   const told = await listed(fixture, { pageSize })
-  assert.deepEqual(told, expected)
+  assert.deepEqual(told.filter(isCertain), expected)
+  if (model.buffer.length > 0) {
+    const waiting = runId(prng.pick(model.buffer).nominalMs)
+    assert.equal(await tryLease(fixture, waiting), false, `${waiting} waits for its turn`)
+  }
   const type = model.isExhausted
     ? 'COMPLETED'
     : model.pausedAtMs === undefined
@@ -196,12 +208,19 @@ async function compare({ prng, model, fixture }: World): Promise<void> {
   interface Told {
     readonly schedule: {
       readonly state: string
-      readonly nextRunTime: Parameters<typeof timestampMs>[0]
-      readonly stats: { readonly runningCount: number }
+      readonly runningTaskIds: readonly string[]
+      readonly stats: Record<'runningCount' | 'bufferedCount' | 'consecutiveFailures', number>
     }
   }
   const { schedule } = await fixture.schedules<Told>('GetSchedule', { scheduleId })
   assert.equal(schedule.state, `SCHEDULE_STATE_${type}`)
+  const { runningCount, bufferedCount, consecutiveFailures } = schedule.stats
+  assert.deepEqual(
+    [runningCount, bufferedCount, consecutiveFailures],
+    [model.runs.length, model.buffer.length, model.failuresInRow],
+  )
+  const running = model.runs.slice(0, 100).map(({ nominalMs }) => runId(nominalMs))
+  assert.deepEqual(schedule.runningTaskIds, running)
   const any = expected[prng.range(0, Math.max(1, expected.length))]
   if (any === undefined) return
   const [nominalMs, fate] = any
@@ -229,7 +248,7 @@ async function listed(
     const page = await fixture.schedules<Page>('ListOccurrences', request)
     for (const { nominalTime, state, skipReason } of page.tasks) {
       const short = state.replace('TASK_STATE_', '')
-      const isOver = ['COMPLETED', 'FAILED', 'CANCELLED'].includes(short)
+      const isOver = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'].includes(short)
       const reason = skipReason.replace('SKIP_REASON_', '')
       const fate = short === 'SKIPPED' ? `SKIPPED ${reason}` : isOver ? short : 'RUNS'
       told.push([timestampMs(nominalTime) ?? 0, fate])
@@ -240,29 +259,37 @@ async function listed(
 }
 
 async function play(t: TestContext, seed: number): Promise<void> {
-  const fixture = await ScheduleFixture.start(t)
+  const { fixture } = await startAtLevel(t)
   const prng = createPrng(seed)
   const [policy, everyMs] = [policyOf(prng), everyMsOf(prng)]
   await fixture.schedules('CreateSchedule', { schedule: definitionOf(policy, everyMs) })
-  const world: World = { prng, model: new ScheduleModel(policy, everyMs, fixture.nowMs), fixture }
-  const names = actions.flatMap(([weight, name, act]) =>
-    Array.from({ length: weight }, () => ({ name, act })),
-  )
+  const model = new ScheduleModel(policy, everyMs, fixture.nowMs)
+  model.hasWorkers = true
+  const world: World = { prng, model, fixture, backfilled: new Set() }
+  const weighted = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
   const done: string[] = []
   try {
     for (let i = 0; i < actionsPerCase; i += 1) {
-      const { name, act } = prng.pick(names)
-      done.push(`${name} at ${new Date(world.fixture.nowMs).toISOString().slice(8, 23)}`)
+      const act = prng.pick(weighted)
+      done.push(`${act.name} at ${new Date(world.fixture.nowMs).toISOString().slice(8, 23)}`)
       await act(world)
       await world.fixture.lead()
       world.model.settle(world.fixture.nowMs)
       await compare(world)
     }
+    world.fixture.shard.replica.machine.checkInvariants()
+    await deleteSchedule(world)
   } catch (error) {
     throw new Error(`PLAN_SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
   }
 }
 
-for (let seed = firstSeed; seed < firstSeed + cases; seed += 1) {
-  test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
+const untilMs = systemClock.monotonicMs() + seconds * 1_000
+const goesOn = (seed: number): boolean =>
+  seconds > 0 ? systemClock.monotonicMs() < untilMs : seed < firstSeed + cases
+
+for (let seed = firstSeed; goesOn(seed); seed += 1) {
+  await test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
+  await test(`new times repeat or drop no period in silence, seed ${seed}`, (t) =>
+    playTimeChanges(t, seed))
 }

@@ -118,7 +118,9 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   if (life.isExhausted || count === 0 || times === undefined) return []
   if (schedule.paused) {
     const untilMs = life.pause?.untilMs ?? 0
-    return untilMs === 0 ? [] : times.evaluator.preview(untilMs, count)
+    return untilMs === 0
+      ? []
+      : times.evaluator.preview(Math.max(untilMs, life.settledMs + 1), count)
   }
   const next = awaitedMs(schedule, times)
   if (next === 0) return []

@@ -52,6 +52,7 @@ import {
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { currentOf, templateToWire } from './schedule-output.ts'
 import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
+import { planContinuation } from './time-change.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
 /** Tries of an update that conflicts with occurrences or concurrent writes. */
@@ -274,32 +275,50 @@ async function tryUpdate(
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
   const ofRuns = update.updatePendingTasks ? [] : runsKeepTarget(schedule, checked.template)
-  const warnings = [...warningsAbout(key, checked, subject.nowMs), ...ofRuns]
-  if (update.validateOnly) {
-    return { schedule: draft(context, read, checked), inFlightAttempt: null, warnings }
-  }
   const nowMs = context.clock.wallMs()
-  const keepsTimes = hasSameTimes(schedule, checked) && !staysCompleted(context, changes)
+  const isSameSpec = hasSameTimes(schedule, checked)
+  // ApplyResources checks every schedule as if it were COMPLETED, so that past times are no error.
+  const completes = staysCompleted(context, changes) && !update.validateOnly
+  const keepsTimes = isSameSpec && !completes
   // The occurrences of a pause stay undecided, since the resume may catch up with them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
   const step = settlingStep(context, schedule, untilMs)
-  if (step !== undefined && isDue(step, untilMs)) {
+  if (step !== undefined && isDue(step, untilMs) && !update.validateOnly) {
     // More is due than one update settles. The leader does the same; the first step wins.
     await writeSchedule(context, read, { type: 'StepSchedule', key, step }, call)
     return 'AGAIN'
   }
-  const settledMs = Math.max(nowMs, step?.settledMs ?? 0)
+  const continuation = planContinuation({
+    schedule,
+    step,
+    before: tryTimesOf(context, schedule),
+    after: checked,
+    hasSameTimes: isSameSpec,
+    allowsLocalTimes: context.router.allows('localTimesAcrossZones'),
+    nowMs,
+  })
+  const { settledMs, lastOccurrence, keptNextMs } = continuation
+  const warnings = [
+    ...warningsAbout(key, checked, subject.nowMs),
+    ...ofRuns,
+    ...continuation.warnings,
+    ...skippedInPause(schedule, step),
+  ]
+  if (update.validateOnly) {
+    return { schedule: draft(context, read, checked, settledMs), inFlightAttempt: null, warnings }
+  }
   const open = pausedAtMs === undefined ? undefined : undecided(schedule, step, nowMs)
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
   const runs = {
     isRunning: runningCount + buffer.length + (step?.items.length ?? 0) > 0,
     lastEndMs,
   }
-  const first =
-    open ?? (staysCompleted(context, changes) ? never : firstTime(checked, settledMs, runs))
+  const kept =
+    keptNextMs === undefined ? undefined : { nextNominalMs: keptNextMs, awaitsEnd: false }
+  const first = open ?? (completes ? never : (kept ?? firstTime(checked, settledMs, runs)))
   // A schedule that has ended can be changed, but not to other times that have passed.
-  if (first === undefined && !hasSameTimes(schedule, checked)) throw neverRuns()
+  if (first === undefined && !isSameSpec) throw neverRuns()
   const command: Define = {
     ...definition(key, checked, first ?? never),
     expectedVersion: etag ?? schedule.version,
@@ -308,6 +327,7 @@ async function tryUpdate(
     step,
     updatesRuns: update.updatePendingTasks,
     requestHash,
+    lastOccurrence,
   }
   const written = await writeSchedule(context, read, command, call)
   const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
@@ -315,7 +335,7 @@ async function tryUpdate(
   return {
     schedule: await afterWrite(scheduleReply(context, changed(written), true, call)),
     inFlightAttempt: await runInFlight(context, written, call),
-    warnings: [...warnings, ...skippedInPause(schedule, step)],
+    warnings,
   }
 }
 
@@ -368,10 +388,11 @@ function draft(
   { clock }: ShardContext,
   name: Located,
   checked: CheckedSchedule,
+  settledMs: number = clock.wallMs(),
 ): Output<'Schedule'> {
   const { message } = checked.stored
   const count = Math.min(apiLimits.nextTimesCount, checked.policy.runsMax || Infinity)
-  const next = checked.times.evaluator.preview(clock.wallMs() + 1, count)
+  const next = checked.times.evaluator.preview(settledMs + 1, count)
   return {
     ...message,
     namespace: name.namespace,

@@ -50,7 +50,8 @@ export async function explainWait(
 }
 
 const unsuccessful: readonly VisibleTaskState[] = ['FAILED', 'CANCELLED', 'EXPIRED']
-const isAtBarrier = (task: TaskRecord): boolean => isBlocked(task) || hasFailedWaiting(task)
+const isAtBarrier = (task: TaskRecord): boolean =>
+  (isBlocked(task) && stageOf(task) !== undefined) || hasFailedWaiting(task)
 const nameOf = ({ extra }: TaskRecord): string => extra?.family?.link?.name ?? ''
 
 /** Its attempt has not succeeded, so the task does not wait for them. */

@@ -147,6 +147,7 @@ const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   TASK_NOT_ENDED: 'has not ended; use force to cancel it first',
   TASK_NOT_FAILED: 'is not FAILED: only a dead letter can be retried',
   TASK_IN_FLIGHT: 'has an attempt under way; wait for its end',
+  RESOURCE_BUSY: 'can not be redriven yet: too many redriven runs wait for its schedule',
   STALE_LEASE: 'has no attempt under this lease_token any more; stop working on it',
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }

@@ -21,7 +21,9 @@ import {
   countedAttempts,
   dueAtMs,
   idOf,
+  awaitsSlot,
   isBlocked,
+  isBufferedRun,
   isSnoozed,
   namespaceOf,
   noSession,
@@ -133,6 +135,10 @@ function attempted(attempt: AttemptRecord): Explanation {
 }
 
 function awaited(task: TaskRecord, moment: Moment): Explanation[] {
+  if (awaitsSlot(task) || isBufferedRun(task)) {
+    const message = 'it waits for its turn among the runs of its schedule, by the overlap policy'
+    return [finding('AWAITS_RUNS', message, 0), ...paused(moment.pause)]
+  }
   // group-explain.ts says for whom.
   if (isBlocked(task)) return paused(moment.pause)
   const state = visibleState(task, moment.clockMs)

@@ -38,6 +38,7 @@ import {
   waitersFirst,
   waitersLast,
 } from './family-order.ts'
+import { withBufferedRuns } from './buffered-run-pages.ts'
 import { filterOf, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { checkDifferences } from './redrive-differences.ts'
@@ -156,7 +157,7 @@ function stepOf(
   isDone?: BulkKind<TaskRecord>['isDone'],
   order?: FamilyOrder,
 ): OperationStep {
-  return bulkStep(context, {
+  const kind: BulkKind<TaskRecord> = {
     commandFor,
     isDone,
     list(page) {
@@ -177,7 +178,9 @@ function stepOf(
       if (commandFor === labelsCommand) await relabel(context, page, conflicts)
       else page.tally.unchanged += conflicts.length
     },
-  })
+  }
+  if (commandFor !== cancelCommand) return bulkStep(context, kind)
+  return bulkStep(context, { ...kind, list: withBufferedRuns(context, kind.list) })
 }
 
 async function listTasks(

@@ -5,6 +5,7 @@
 import type { TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
+import { Holds } from '#engine/catalog/holds'
 import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
@@ -51,6 +52,7 @@ const aloneInTheCluster = {
 
 export class ScheduleFixture {
   readonly shard: SoloShard
+  readonly sessionId: number = sessionId
   readonly warnings: string[] = []
   /** The events sent to the metadata group. */
   readonly told: string[] = []
@@ -105,6 +107,7 @@ export class ScheduleFixture {
       machine: () => shard.replica.machine,
       clock,
       cache: new ScheduleCache({ calendars, random }),
+      holds: new Holds({ table: () => store.table }, clock),
       allowsOwedRuns: () => this.allowsNewFields,
       warn: (message) => this.warnings.push(message),
     })

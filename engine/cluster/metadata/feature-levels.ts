@@ -40,6 +40,10 @@ const shardsSince = {
   groups: 10,
   /** Bulk operations scan a shard in several passes, in the order of its families (GROUP-10). */
   familyOrder: 11,
+  /** A bulk cancel reaches the occurrences in a schedule's buffer (SCHEDULE-14). */
+  cancelBufferedRuns: 11,
+  /** A schedule continues in local time when its zone changes (SCHEDULE-17). */
+  localTimesAcrossZones: 11,
   /** Requests may set all fields of this build (api/request/field-levels.ts). */
   allFields: commandLevel,
 } as const

@@ -7,6 +7,7 @@ import type { CommandBatch, Outcome } from '../command.ts'
 import { TaskCounts } from '../counts.ts'
 import type { Machine } from '../machine.ts'
 import type { TaskRecord } from '../records.ts'
+import { awaitsSlot } from '../family-records.ts'
 import { lifeOf } from '../schedule-records.ts'
 import {
   deadRowOf,
@@ -164,18 +165,29 @@ function assertRecordsAreWhole({ records, machine }: ModelShell): void {
 /** SCHEDULE-3, the slow way: what a schedule says of its runs is what their records say. */
 function assertRunsAreCounted(records: MemoryRecords): void {
   const tasks = records.tasks()
+  const timesOf = (runs: typeof tasks): Set<unknown> =>
+    new Set(runs.map((task) => task.origin?.nominalMs))
   for (const schedule of records.schedules()) {
     const life = lifeOf(schedule)
     const running = tasks
       .filter(({ origin }) => origin?.run?.scheduleNumber === schedule.number)
-      .filter((task) => !hasEnded(task) && (task.extra?.redriveCount ?? 0) === 0)
-      .map((task) => task.origin?.nominalMs)
+      .filter((task) => !hasEnded(task))
+      .filter(({ extra }) => !extra?.redriveCount || extra.slot === 'TAKEN')
     assert.equal(life.runningCount, running.length, `SCHEDULE-3: runs of ${schedule.key}`)
-    assert.deepEqual(new Set(life.runs), new Set(running), `SCHEDULE-3: runs of ${schedule.key}`)
+    assert.deepEqual(new Set(life.runs), timesOf(running), `SCHEDULE-3: runs of ${schedule.key}`)
+    const waiting = tasks.filter(
+      (one) => awaitsSlot(one) && one.origin?.scheduleKey === schedule.key,
+    )
+    const queued = life.buffer.filter((run) => run.isRedriven).map((run) => run.nominalMs)
+    assert.deepEqual(new Set(queued), timesOf(waiting), 'SCHEDULE-13: no redrive is forgotten')
+    for (const number of life.stopping?.flat() ?? []) {
+      assert.ok(tasks.find((one) => one.number === number)?.lease, 'SCHEDULE-15: it has a lease')
+    }
+    const firstRuns = running.filter(({ extra }) => !extra?.redriveCount)
     const { counts } = life
     const over = counts.completed + counts.failed + counts.cancelled
     const isNew = schedule.life !== undefined && counts.runs === schedule.firedCount
-    if (isNew) assert.ok(over + life.runningCount <= counts.runs, 'SCHEDULE-3: counted once')
+    if (isNew) assert.ok(over + firstRuns.length <= counts.runs, 'SCHEDULE-3: counted once')
   }
 }
 

@@ -4,6 +4,7 @@
 //       for a while, logged and retried.
 
 import type { Clock } from '#base/clock'
+import type { Holds } from '#engine/catalog/holds'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
@@ -39,6 +40,8 @@ export interface ScheduleDriverOptions {
   readonly clock: Clock
   readonly cache: ScheduleCache
   readonly allowsOwedRuns: () => boolean
+  /** The pauses in force. Without them, nothing counts as paused. */
+  readonly holds?: Pick<Holds, 'pausedScopeOf'>
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -77,7 +80,7 @@ export class ScheduleDriver {
         allowsOwedRuns: this.options.allowsOwedRuns(),
       })
       if (planned === undefined) continue
-      const { step } = planned
+      const step = this.isHeld(schedule) ? { ...planned.step, isHeld: true } : planned.step
       schedules.push(schedule)
       commands.push(commandToFields({ type: 'StepSchedule', key: schedule.key, step }))
       bytes += stepBytes + step.items.length * itemBytes
@@ -89,6 +92,13 @@ export class ScheduleDriver {
       for (const { key } of schedules) this.options.machine().putBackSchedule(key)
     }
     return { commands, bytes, settle }
+  }
+
+  /** Only the leader knows the pauses, so it tells the machine in the step (SCHEDULE-16). */
+  private isHeld({ key, template, life }: ScheduleRecord): boolean {
+    if (life?.policy.catchup !== 'ALL') return false
+    const { queue, extra } = template
+    return this.options.holds?.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined
   }
 
   /** SCHEDULE-8. */

@@ -178,7 +178,25 @@ class StepPlanner {
     const beforeMs = this.settledMs === 0 ? this.schedule.createdAtMs : this.settledMs
     const middleMs = beforeMs + Math.floor((timeMs - beforeMs) / 2)
     const { timeMs: currentMs, isComplete } = evaluator.search(Math.min(middleMs, timeMs - 1))
-    return isComplete ? (currentMs ?? 0) : timeMs
+    if (!isComplete || currentMs === timeMs) return timeMs
+    return (evaluator.moves ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
+  }
+
+  /** A change of a calendar that moves runs must neither repeat nor lose one (SCHEDULE-11). */
+  private keepMovedRun(
+    plannedMs: number,
+    currentMs: number | undefined,
+    settledMs: number,
+  ): number | undefined {
+    const { evaluator } = this.times
+    let timeMs = currentMs ?? Infinity
+    // A day was closed after its run had taken place, so that run now appears on a later day.
+    while (timeMs < plannedMs && !evaluator.listsBetween(settledMs, timeMs)) {
+      timeMs = evaluator.next(timeMs) ?? Infinity
+    }
+    // A day was opened after its run had been moved off it, so that run now appears in the past.
+    if (timeMs > plannedMs) timeMs = Math.min(timeMs, evaluator.placeMovedRun(plannedMs) ?? timeMs)
+    return timeMs === Infinity ? undefined : timeMs
   }
 
   /** One occurrence that is due. */

@@ -1,6 +1,6 @@
-// A schedule as its documentation tells it, in memory and one occurrence after the other: what the
-// machine and its leader are compared with.
-// Owns: the meaning of the policies, once more.  Does not: know commands, records, steps or ranges.
+// A naive model of a schedule and its runs, written from docs/guides/schedules.md. It decides one
+// occurrence after the other, in memory, and knows nothing of commands, records, steps or ranges.
+// The tests compare the state machine and its leader with it.
 
 import type { OverlapPolicy, SchedulePolicy, SkipReason } from '#machine'
 
@@ -8,12 +8,16 @@ export interface ModelRun {
   readonly nominalMs: number
   isLeased: boolean
   isReplaced: boolean
+  wasAttempted?: boolean
+  isRedriven?: boolean
+  /** The id of the child that the run waits for. A worker holds that child's lease. */
+  member?: string
 }
 
 interface Waiting {
   readonly nominalMs: number
   readonly isOwn: boolean
-  readonly isOwed?: boolean
+  readonly kind?: 'OWED' | 'BACKFILL' | 'REDRIVEN' | undefined
 }
 
 export class ScheduleModel {
@@ -27,6 +31,15 @@ export class ScheduleModel {
   buffer: Waiting[] = []
   /** By nominal time: what became of each occurrence. */
   readonly fates = new Map<number, string>()
+  /** The runs that have ended and are still retained, by nominal time. */
+  readonly ends = new Map<number, { readonly run: ModelRun; readonly atMs: number }>()
+  /** Cancelled runs that keep their slots until their handlers have stopped. */
+  stopping: ModelRun[] = []
+  /** Whether workers run the tasks. A node, in contrast, stops a cancelled attempt at once. */
+  hasWorkers = false
+  /** Whether the schedule's queue is paused. */
+  isHeld = false
+  private heldUntilMs = 0
   ownRuns = 0
   missed = 0
   failuresInRow = 0
@@ -52,12 +65,16 @@ export class ScheduleModel {
     const firstMs = due.find((timeMs) => !this.isInPause(timeMs)) ?? nowMs
     const havePiledUp = firstMs < missedUntilMs || firstMs !== due.at(-1)
     const offer = (timeMs: number): void => {
-      if (havePiledUp && this.policy.catchup === 'ALL') this.owe(timeMs)
+      const unfinished = [timeMs, ...[...this.runs, ...this.buffer].map((run) => run.nominalMs)]
+      const catchesUp = this.policy.catchup === 'ALL'
+      if (!catchesUp || unfinished.every((ms) => ms > this.heldUntilMs)) this.heldUntilMs = 0
+      if (catchesUp && (havePiledUp || this.heldUntilMs > 0)) this.owe(timeMs)
       else this.offer(timeMs, this.policy.overlap, true)
     }
     for (const timeMs of due) {
       if (this.isExhausted || this.pausedAtMs !== undefined) return
       this.settledMs = timeMs
+      if (this.isHeld && this.policy.catchup === 'ALL') this.heldUntilMs = timeMs
       if (this.isInPause(timeMs)) this.skip(timeMs, 'PAUSED')
       else if (timeMs >= Math.max(missedUntilMs, standInMs)) offer(timeMs)
       else {
@@ -121,53 +138,133 @@ export class ScheduleModel {
     return this.fates.has(nominalMs) || this.buffer.some((one) => one.nominalMs === nominalMs)
   }
 
+  private get hasRoom(): boolean {
+    return this.runs.length + this.stopping.length < this.policy.concurrentRunsMax
+  }
+
   /** It runs when those before it have. */
   private owe(nominalMs: number): void {
-    const { overlap, concurrentRunsMax, catchupRunsMax, graceMs } = this.policy
+    const { overlap, catchupRunsMax, graceMs, bufferMax } = this.policy
     if (this.isKnown(nominalMs)) return
-    const max = catchupRunsMax + graceMs / 1_000 + 1
-    if (this.runs.length < concurrentRunsMax || overlap === 'ALLOW_ALL') this.start(nominalMs, true)
-    else this.wait({ nominalMs, isOwn: true, isOwed: true }, { max, reason: 'CATCHUP_LIMIT' })
+    const min = overlap === 'BUFFER_ALL' && this.heldUntilMs > 0 ? bufferMax : 0
+    const max = Math.max(min, catchupRunsMax + graceMs / 1_000 + 1)
+    const run = { nominalMs, isOwn: true, kind: 'OWED' } as const
+    if (this.hasRoom || overlap === 'ALLOW_ALL') this.start(run)
+    else this.wait(run, { max, reason: 'CATCHUP_LIMIT' })
   }
 
   offer(nominalMs: number, overlap: OverlapPolicy, isOwn: boolean): void {
-    if (this.isKnown(nominalMs)) return
-    const max = this.policy.concurrentRunsMax
-    if (this.runs.length < max || overlap === 'ALLOW_ALL') {
-      this.start(nominalMs, isOwn)
-      return
-    }
-    const oldest = this.runs.find((run) => !run.isReplaced)
-    switch (overlap) {
+    if (!this.isKnown(nominalMs)) this.applyOverlap({ nominalMs, isOwn }, overlap)
+  }
+
+  private applyOverlap(run: Waiting, overlap: OverlapPolicy): void {
+    const oldest = this.runs.find(({ isReplaced }) => !isReplaced)
+    switch (this.hasRoom ? 'ALLOW_ALL' : overlap) {
+      case 'ALLOW_ALL':
+        this.start(run)
+        return
       case 'SKIP':
-        this.skip(nominalMs, 'OVERLAP')
+        this.skip(run.nominalMs, 'OVERLAP')
         return
       case 'BUFFER_ONE':
-        this.wait({ nominalMs, isOwn }, { max: 1, reason: 'BUFFER_FULL' })
+        this.wait(run, { max: 1, reason: 'BUFFER_FULL' })
         return
-      case 'BUFFER_ALL':
-        if (this.waiting().length >= this.policy.bufferMax) this.skip(nominalMs, 'BUFFER_FULL')
-        else this.buffer.push({ nominalMs, isOwn })
+      case 'BUFFER_ALL': {
+        const count = this.waiting(undefined).length + this.waiting('BACKFILL').length
+        if (count >= this.policy.bufferMax) this.skip(run.nominalMs, 'BUFFER_FULL')
+        else this.buffer.push(run)
         return
+      }
       case 'TERMINATE_OTHER':
-        this.start(nominalMs, isOwn)
-        if (oldest !== undefined) this.end(oldest, 'CANCELLED')
+        this.start(run)
+        if (oldest === undefined) return
+        oldest.isReplaced = true
+        this.end(oldest, 'CANCELLED')
         return
       case 'CANCEL_OTHER':
-        this.wait({ nominalMs, isOwn }, { max, reason: 'OVERLAP' })
-        this.overtakeOwed()
+        this.wait(run, { max: this.policy.concurrentRunsMax, reason: 'OVERLAP' })
+        this.overtake(run)
         if (oldest === undefined) return
         oldest.isReplaced = true
         if (!oldest.isLeased) this.end(oldest, 'CANCELLED')
     }
   }
 
-  /** What did not run in a range runs now, beside whatever else does. */
-  backfill(fromMs: number, untilMs: number): void {
-    for (const timeMs of this.timesBetween(fromMs - 1, untilMs - 1)) {
-      const waits = this.buffer.some(({ nominalMs }) => nominalMs === timeMs)
-      if (!waits && !this.hasRun(timeMs)) this.start(timeMs, false)
+  /** Offers the times of a range that did not run, and returns them. */
+  backfill(fromMs: number, untilMs: number, overlap: OverlapPolicy): number[] {
+    return this.timesBetween(fromMs - 1, untilMs - 1).filter((nominalMs) => {
+      if (this.buffer.some((run) => run.nominalMs === nominalMs)) return false
+      const run = this.ends.get(nominalMs)?.run
+      const wasGivenUp = this.fates.get(nominalMs) === 'EXPIRED' || run?.isReplaced === true
+      if (this.hasRun(nominalMs) && (!wasGivenUp || run?.wasAttempted === true)) return false
+      this.applyOverlap({ nominalMs, isOwn: false, kind: 'BACKFILL' }, overlap)
+      return true
+    })
+  }
+
+  /** The run's own attempt has succeeded, and it lasts until its member has ended. */
+  awaitMember(run: ModelRun, member: string): void {
+    run.member = member
+    run.isLeased = false
+    if (run.isReplaced) this.end(run, 'CANCELLED')
+  }
+
+  cancel(nominalMs: number): void {
+    const run = this.runs.find((one) => one.nominalMs === nominalMs)
+    if (run !== undefined) this.end(run, 'CANCELLED')
+    else if (this.takeFromBuffer(nominalMs) !== undefined) {
+      this.end({ nominalMs, isLeased: false, isReplaced: false }, 'CANCELLED')
     }
+  }
+
+  noteStopped(run: ModelRun): void {
+    this.stopping = this.stopping.filter((other) => other !== run)
+    this.drain()
+  }
+
+  /** The record of an ended run is deleted, and with it any lease of its own. */
+  forget(nominalMs: number): void {
+    const run = this.ends.get(nominalMs)?.run
+    this.ends.delete(nominalMs)
+    this.fates.delete(nominalMs)
+    if (run?.isLeased === true) this.noteStopped(run)
+  }
+
+  listDeadLetters(): ModelRun[] {
+    return [...this.ends.values()]
+      .map(({ run }) => run)
+      .filter(({ nominalMs }) => this.fates.get(nominalMs) === 'FAILED')
+      .sort((a, b) => a.nominalMs - b.nominalMs)
+  }
+
+  /** The times of the tasks that wait for an attempt, with a slot or without. */
+  listUnleased(): number[] {
+    const idle = this.runs.filter(({ isLeased, member }) => !isLeased && member === undefined)
+    return [...idle, ...this.waiting('REDRIVEN')].map(({ nominalMs }) => nominalMs)
+  }
+
+  redrive(failed: ModelRun): void {
+    const { nominalMs, member } = failed
+    const run = { nominalMs, isOwn: false, kind: 'REDRIVEN' } as const
+    this.ends.delete(nominalMs)
+    this.fates.set(nominalMs, 'RUNS')
+    if (member !== undefined) this.runs.push({ ...failed, isRedriven: true })
+    else if (this.hasRoom || this.policy.overlap === 'ALLOW_ALL') this.start(run)
+    else this.buffer.push(run)
+  }
+
+  runNow(nominalMs: number): void {
+    const run = this.takeFromBuffer(nominalMs)
+    if (run !== undefined) this.start(run)
+  }
+
+  /** The schedule is deleted. */
+  remove(cancelsRuns: boolean): void {
+    for (const run of this.buffer.splice(0)) {
+      if (run.kind === 'REDRIVEN') this.start(run)
+      else this.skip(run.nominalMs, 'SCHEDULE_ENDED')
+    }
+    for (const run of cancelsRuns ? this.runs : []) this.end(run, 'CANCELLED')
   }
 
   /** What each occurrence up to now is told to be, the oldest first. */
@@ -185,26 +282,43 @@ export class ScheduleModel {
 
   private wait(waiting: Waiting, of: { readonly max: number; readonly reason: SkipReason }): void {
     this.buffer.push(waiting)
-    for (const dropped of this.waiting(waiting.isOwed).slice(0, -of.max)) {
+    for (const dropped of this.waiting(waiting.kind).slice(0, -of.max)) {
       this.buffer.splice(this.buffer.indexOf(dropped), 1)
       this.skip(dropped.nominalMs, of.reason)
     }
   }
 
-  private waiting(isOwed?: boolean): Waiting[] {
-    return this.buffer.filter((one) => one.isOwed === isOwed)
+  private waiting(kind: Waiting['kind']): Waiting[] {
+    return this.buffer.filter((one) => one.kind === kind)
   }
 
-  private overtakeOwed(): void {
-    const at = this.buffer.findIndex(({ isOwed }) => isOwed === true)
+  private takeFromBuffer(nominalMs: number): Waiting | undefined {
+    const run = this.buffer.find((one) => one.nominalMs === nominalMs)
+    this.buffer = this.buffer.filter((one) => one !== run)
+    return run
+  }
+
+  private overtake(newest: Waiting): void {
+    const at = this.buffer.findIndex(({ kind }) => kind !== newest.kind)
     if (at >= 0) this.buffer.splice(at, 0, ...this.buffer.splice(-1))
   }
 
-  private start(nominalMs: number, isOwn: boolean): void {
+  private start({ nominalMs, isOwn, kind }: Waiting): void {
+    const isRedriven = kind === 'REDRIVEN'
     this.fates.set(nominalMs, 'RUNS')
-    this.runs.push({ nominalMs, isLeased: false, isReplaced: false })
-    if (!isOwn) return
-    this.ownRuns += 1
+    this.ends.delete(nominalMs)
+    this.runs.push({
+      nominalMs,
+      isLeased: false,
+      isReplaced: false,
+      isRedriven,
+      wasAttempted: isRedriven,
+    })
+    if (isOwn) this.ownRuns += 1
+    this.endIfUsedUp()
+  }
+
+  private endIfUsedUp(): void {
     if (this.policy.runsMax === 0 || this.ownRuns < this.policy.runsMax) return
     this.isExhausted = true
     for (const waiting of this.buffer) {
@@ -213,18 +327,22 @@ export class ScheduleModel {
     this.buffer = this.buffer.filter((waiting) => !waiting.isOwn)
   }
 
-  end(run: ModelRun, how: 'COMPLETED' | 'FAILED' | 'CANCELLED', nowMs = 0): void {
+  end(run: ModelRun, how: 'COMPLETED' | 'FAILED' | 'CANCELLED' | 'EXPIRED', nowMs = 0): void {
     this.runs = this.runs.filter((other) => other !== run)
     this.fates.set(run.nominalMs, how)
-    if (how === 'COMPLETED') {
+    this.ends.set(run.nominalMs, { run, atMs: nowMs })
+    const isBusy = this.hasWorkers && (run.isLeased || run.member !== undefined)
+    if (how === 'CANCELLED' && isBusy && this.buffer.length > 0) this.stopping.push(run)
+    if (how === 'COMPLETED' && run.isRedriven !== true) {
       this.failuresInRow = 0
       this.failuresForgiven = 0
     }
-    if (how === 'FAILED') {
+    if (how === 'FAILED' && run.isRedriven !== true) {
       this.failuresInRow += 1
       const { pauseAfterFailures: bound, resumeAfterMs } = this.policy
       const counted = this.failuresInRow - this.failuresForgiven
-      if (bound > 0 && counted >= bound && this.pausedAtMs === undefined) {
+      const hasMore = !this.isExhausted || this.buffer.length > 0
+      if (hasMore && bound > 0 && counted >= bound && this.pausedAtMs === undefined) {
         this.pause(nowMs, resumeAfterMs === 0 ? 0 : nowMs + resumeAfterMs)
       }
     }
@@ -232,11 +350,11 @@ export class ScheduleModel {
   }
 
   private drain(): void {
-    while (this.runs.length < this.policy.concurrentRunsMax) {
+    while (this.hasRoom) {
       const at = this.buffer.findIndex(({ isOwn }) => this.pausedAtMs === undefined || !isOwn)
       const [next] = at === -1 ? [] : this.buffer.splice(at, 1)
       if (next === undefined) return
-      if (!this.fates.has(next.nominalMs)) this.start(next.nominalMs, next.isOwn)
+      this.start(next)
     }
   }
 
@@ -270,7 +388,8 @@ export class ScheduleModel {
     this.everyMs = everyMs
     if (!isOpen) this.settledMs = Math.max(this.settledMs, nowMs)
     this.pauses = []
-    this.isExhausted = policy.runsMax > 0 && this.ownRuns >= policy.runsMax
+    this.isExhausted = false
+    this.endIfUsedUp()
     this.drain()
   }
 }

@@ -53,6 +53,7 @@ test('fields that a newer build added at the end are ignored', () => {
       }
       // Here 0 is a value.
       if (drawn.type === 'AdvanceClock') while (whole.length < 5) whole.push(null)
+      if (drawn.type === 'DefineSchedule' && drawn.lastOccurrence === undefined) whole.push(null)
       const length = least[drawn.type] ?? whole.length
       while (whole.length < length) whole.push(0)
       const fields = [...whole, ...more] as unknown as CommandFields

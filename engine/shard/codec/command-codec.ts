@@ -26,7 +26,7 @@ import {
   packr,
   text,
 } from './layout.ts'
-import { overlap, policy, source, step } from './schedule-codec.ts'
+import { lastOccurrence, overlap, policy, source, step } from './schedule-codec.ts'
 
 /** A command as it is stored in a log entry: `[code, ...fields]`. */
 export type CommandFields = readonly [number, ...unknown[]]
@@ -176,6 +176,7 @@ const declared: Declarations = {
     step: optional(step, { since: 0, none: 0 }),
     updatesRuns: flag,
     requestHash: number,
+    lastOccurrence: optional(lastOccurrence, { since: 11 }),
   },
   PauseSchedule: {
     code: 32,

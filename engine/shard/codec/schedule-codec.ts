@@ -4,6 +4,7 @@ import {
   type Backlog,
   type BufferedRun,
   catchupModes,
+  type LastOccurrence,
   overlapPolicies,
   type RunOrigin,
   runSources,
@@ -101,7 +102,7 @@ const backlog = orNone(
   recordLayout<Backlog>(3, { runFromMs: number, untilMs: number, missedUntilMs: number }),
 )
 
-const bufferedRun = recordLayout<BufferedRun>(7, {
+const bufferedRun = recordLayout<BufferedRun>(8, {
   nominalMs: number,
   fireAtMs: number,
   source,
@@ -109,6 +110,7 @@ const bufferedRun = recordLayout<BufferedRun>(7, {
   firstMissedMs: number,
   definition: optional(definition, { since: 0, none: 0 }),
   isOwed: optional(flag, { since: 10 }),
+  isRedriven: optional(flag, { since: 11 }),
 })
 
 const counts = recordLayout<ScheduleCounts>(7, {
@@ -121,7 +123,12 @@ const counts = recordLayout<ScheduleCounts>(7, {
   skipped: shareRepeated(listOf(number), isSameList),
 })
 
-export const life = recordLayout<ScheduleLife>(22, {
+export const lastOccurrence = recordLayout<LastOccurrence>(2, {
+  nominalMs: number,
+  localMs: number,
+})
+
+export const life = recordLayout<ScheduleLife>(25, {
   policy: shareRepeated(policy, sameIn(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -144,6 +151,9 @@ export const life = recordLayout<ScheduleLife>(22, {
   toldFailures: flag,
   lastTaskMs: number,
   triggers: listOf(recordLayout(2, { hash: number, nominalMs: number })),
+  stopping: optional(listOf(listOf(number)), { since: 11 }),
+  heldUntilMs: optional(number, { since: 11 }),
+  lastOccurrence: optional(lastOccurrence, { since: 11 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
@@ -184,4 +194,5 @@ export const step = layout<ScheduleStep>({
   awaitsEnd: flag,
   lookAtMs: number,
   backlog,
+  isHeld: optional(flag, { since: 11, isDroppable: true }),
 })

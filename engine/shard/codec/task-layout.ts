@@ -13,6 +13,7 @@ import {
   namesByCode,
   overrunStages,
   type ReleasedAttempt,
+  slotStates,
   type TaskExtra,
   type TaskOrigin,
   type TaskRecord,
@@ -101,7 +102,7 @@ const released = recordLayout<ReleasedAttempt>(2, {
   outcome: oneOf(namesByCode(attemptOutcomes, 'released'), 'released outcome'),
 })
 
-const extra = recordLayout<TaskExtra>(11, {
+const extra = recordLayout<TaskExtra>(12, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -118,6 +119,7 @@ const extra = recordLayout<TaskExtra>(11, {
   agesFromMs: optional(number, { since: 0 }),
   family: optional(family, { since: 10 }),
   collected: optional(recordLayout(2, { events: listOf(bytes), countMax: number }), { since: 10 }),
+  slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
 })
 
 /** In the order of `initialTask`, so that V8 gives all records one shape. */

@@ -334,6 +334,7 @@ const taskExtra = complete<TaskExtra>({
   agesFromMs: maybe(natural),
   family: maybe(family),
   collected: maybe(complete({ events: list(bytes), countMax: natural })),
+  slot: maybe(fc.constantFrom('AWAITED', 'TAKEN')),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

@@ -89,6 +89,7 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
     firstMissedMs: natural,
     definition: maybe(definition),
     isOwed: maybe(yes),
+    isRedriven: maybe(yes),
   })
   return complete<ScheduleLife>({
     policy: policyOf(definition),
@@ -121,6 +122,9 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
     toldFailures: flag,
     lastTaskMs: natural,
     triggers: list(complete({ hash: natural, nominalMs: natural })),
+    stopping: maybe(list(list(natural))),
+    heldUntilMs: maybe(natural),
+    lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
   })
 }
 
@@ -152,6 +156,7 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
   awaitsEnd: flag,
   lookAtMs: natural,
   backlog: orUndefined(backlog),
+  isHeld: maybe(yes),
 })
 
 type Of<T extends Command['type']> = Extract<Command, { type: T }>
@@ -181,6 +186,7 @@ export function scheduleCommandsOf(definition: fc.Arbitrary<TaskDefinition>): {
       pause: maybe(complete({ reason: text, by: text })),
       step: maybe(step),
       updatesRuns: flag,
+      lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
     }),
     PauseSchedule: complete({
       type: typed('PauseSchedule'),

@@ -1,0 +1,138 @@
+// Decides where a schedule continues when an update changes its times.
+//   SCHEDULE-17. After a change of time zone, a fixed local time that has had its occurrence gets
+//       no second one, and one that has not is caught up with by the schedule's policy.
+//   SCHEDULE-18. Any other update that repeats or drops a period has a warning that names the run.
+
+import { comparePeriods, type Evaluator } from '#engine/schedule/index'
+import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import {
+  idOf,
+  type LastOccurrence,
+  lifeOf,
+  occurrenceKey,
+  type ScheduleRecord,
+  type ScheduleStep,
+} from '#machine'
+import type { Warning } from '../request/warnings.ts'
+import type { CheckedSchedule } from './schedule-input.ts'
+
+export interface TimeChange {
+  readonly schedule: ScheduleRecord
+  /** The step that settles what is due by the old definition. */
+  readonly step: ScheduleStep | undefined
+  /** The old times, unless this node cannot evaluate them. */
+  readonly before: ScheduleTimes | undefined
+  readonly after: CheckedSchedule
+  readonly hasSameTimes: boolean
+  /** Whether all nodes know `DefineSchedule.lastOccurrence`. */
+  readonly allowsLocalTimes: boolean
+  readonly nowMs: number
+}
+
+export interface Continuation {
+  /** The new definition applies to the times after this one, which may be past or still ahead. */
+  readonly settledMs: number
+  readonly lastOccurrence?: LastOccurrence | undefined
+  /** The time that stays the next one, whatever the new definition says. */
+  readonly keptNextMs?: number
+  readonly warnings: readonly Warning[]
+}
+
+/** A change of zone passes over 26 hours at most. Only so many of their times are examined. */
+const passedTimesMax = 100
+
+export function planContinuation(change: TimeChange): Continuation {
+  const { schedule, step, hasSameTimes, allowsLocalTimes } = change
+  const before = change.before?.evaluator
+  const after = change.after.times.evaluator
+  const last = findLastOccurrence(change)
+  const plannedMs = (step ?? schedule).nextNominalMs
+  const lastOccurrence = hasSameTimes || !allowsLocalTimes ? undefined : last
+  // After a move to the west the settled time lies ahead, and other updates must leave it there.
+  const settledMs =
+    lastOccurrence === undefined
+      ? Math.max(change.nowMs, (step ?? lifeOf(schedule)).settledMs)
+      : continueInLocalTime(change, last, plannedMs)
+  const nextMs = after.next(settledMs)
+  const plain = { settledMs, lastOccurrence, warnings: [] }
+  if (before === undefined || nextMs === undefined) return plain
+  if (nextMs <= change.nowMs) return { ...plain, warnings: checkCatchUp(change, before, settledMs) }
+  if (hasSameTimes && plannedMs <= change.nowMs) return plain
+
+  const effect = comparePeriods({ before, after, last, plannedMs, nextMs })
+  if (effect === undefined) return plain
+  // Only a calendar has changed. Planning by its new days would repeat or lose a run that it moved.
+  if (hasSameTimes && after.moves) return { ...plain, keptNextMs: plannedMs }
+  const warning =
+    effect === 'REPEATED'
+      ? warnOfRepeat(schedule, last.nominalMs, nextMs)
+      : warnOfDrop(schedule, plannedMs, `the next run is at ${new Date(nextMs).toISOString()}`)
+  return { ...plain, warnings: [warning] }
+}
+
+function findLastOccurrence({ schedule, step, before, after }: TimeChange): LastOccurrence {
+  const item = step?.items.at(-1)
+  const nominalMs = item?.type === 'run' ? item.nominalMs : (item?.lastMs ?? schedule.lastNominalMs)
+  // If the zone has changed before, only the record knows the local time of that occurrence.
+  const known = lifeOf(schedule).lastOccurrence
+  if (known?.nominalMs === nominalMs) return known
+  const { evaluator } = before ?? after.times
+  return { nominalMs, localMs: nominalMs === 0 ? 0 : evaluator.toLocal(nominalMs) }
+}
+
+/**
+ * Applies SCHEDULE-17, and returns the settled time. As at a change of daylight saving time, only
+ * fixed hours follow the local clock: a schedule for every minute must not stand still for hours.
+ */
+function continueInLocalTime(change: TimeChange, last: LastOccurrence, plannedMs: number): number {
+  const before = change.before?.evaluator
+  const after = change.after.times.evaluator
+  const nowMs = Math.max(change.nowMs, last.nominalMs)
+  if (before?.hasFixedHours !== true || !after.hasFixedHours) return nowMs
+  // In the west, the local time of the last occurrence is still to come.
+  const repeatedMs = after.fromLocal(last.localMs)
+  if (repeatedMs > nowMs && after.occursAt(repeatedMs)) return repeatedMs
+  // In the east, the local time of the planned occurrence has passed.
+  if (plannedMs === 0 || before.toLocal(plannedMs) === after.toLocal(plannedMs)) return nowMs
+  const passedMs = after.fromLocal(before.toLocal(plannedMs))
+  return passedMs <= nowMs && after.occursAt(passedMs) ? passedMs - 1 : nowMs
+}
+
+/** Plans the leader's next step, and warns of the first passed local time that it will not run. */
+function checkCatchUp(change: TimeChange, before: Evaluator, settledMs: number): Warning[] {
+  const { schedule, after, nowMs } = change
+  const life = { ...lifeOf(schedule), policy: after.policy, settledMs, backlog: undefined }
+  const moved = { ...schedule, nextNominalMs: settledMs + 1, life: { ...life, pauses: [] } }
+  const bounds = { nowMs, runsMax: passedTimesMax, looksMax: 100 * passedTimesMax }
+  const { items } = planStep(moved, after.times, { ...bounds, allowsOwedRuns: true }).step
+  const { startDeadlineMs } = after.template
+  const warn = (timeMs: number, why: string): Warning[] => [
+    warnOfDrop(schedule, timeMs, `its local time has passed in the new zone, and ${why}`),
+  ]
+  for (const item of items) {
+    if (item.type === 'skip') {
+      if (item.isMissed) return warn(item.firstMs, 'the catch-up policy skips it')
+    } else if (item.nominalMs > schedule.createdAtMs && before.occursAt(item.nominalMs)) {
+      return warn(item.nominalMs, 'an earlier run has that id')
+    } else if (startDeadlineMs > 0 && item.fireAtMs + startDeadlineMs < nowMs) {
+      return warn(item.nominalMs, 'so has its start deadline')
+    }
+  }
+  return []
+}
+
+function warnOfRepeat({ key }: ScheduleRecord, lastMs: number, nextMs: number): Warning {
+  const message =
+    `the next run, ${idOf(occurrenceKey(key, nextMs))}, repeats the period of ` +
+    `${idOf(occurrenceKey(key, lastMs))}; to leave it out, add ` +
+    `${new Date(nextMs).toISOString()} to exclude_times`
+  return { code: 'PERIOD_REPEATED', field: 'schedule.spec', message }
+}
+
+function warnOfDrop({ key }: ScheduleRecord, droppedMs: number, detail: string): Warning {
+  const message =
+    `the run ${idOf(occurrenceKey(key, droppedMs))} will not take place, so its period has no ` +
+    `run: ${detail}; trigger the schedule if that period needs one`
+  return { code: 'PERIOD_DROPPED', field: 'schedule.spec', message }
+}

@@ -1,0 +1,46 @@
+// Adds the buffered occurrences of a schedule to the tasks that a bulk cancel pages through.
+// They come first. Otherwise the cancel of the current run would start the next buffered one.
+
+import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
+import { lifeOf, previewBufferedRun, stateAt, type TaskRecord } from '#machine'
+import type { BulkKind } from '../operations/bulk-step.ts'
+import type { ShardContext } from '../request/context.ts'
+import { locate } from '../request/shard-calls.ts'
+
+type List = BulkKind<TaskRecord>['list']
+
+/** Within the buffer the cursor is this mark and a nominal time. No other cursor begins so. */
+const mark = '#buffer:'
+
+export function withBufferedRuns(context: ShardContext, listTasks: List): List {
+  return async (page) => {
+    const { request, shard, afterId, limit, deadlineMs } = page
+    const filter = request.details['filter'] as TaskFilter
+    const isPastBuffer = afterId !== '' && !afterId.startsWith(mark)
+    const name = filter.scheduleId && locate(context, request.namespace, filter.scheduleId)
+    if (isPastBuffer || !name || name.shard !== shard) return await listTasks(page)
+    if (afterId === '' && !context.router.allows('cancelBufferedRuns')) return await listTasks(page)
+
+    const read = { tasks: [], schedules: [name.key], stale: false }
+    const { schedules, clockMs } = await context.router.call(shard, 'read', read, deadlineMs)
+    const afterMs = Number(afterId.slice(mark.length))
+    const matches = matcherOf(filter)
+    const records = schedules
+      .filter((schedule) => schedule !== undefined)
+      .flatMap((schedule) =>
+        lifeOf(schedule)
+          .buffer.filter((run) => run.isRedriven !== true && run.nominalMs > afterMs)
+          .sort((a, b) => a.nominalMs - b.nominalMs)
+          .map((run) => previewBufferedRun(schedule, run)),
+      )
+      .filter((task) => matches(task, { state: stateAt(task, clockMs), nowMs: clockMs }))
+      .slice(0, limit)
+    if (records.length === limit) {
+      return { records, nextAfterId: `${mark}${records.at(-1)?.origin?.nominalMs}` }
+    }
+    const rest = await listTasks({ ...page, afterId: '', limit: limit - records.length })
+    // A run that has started since the schedule was read is in both lists.
+    const keys = new Set(records.map(({ key }) => key))
+    return { ...rest, records: [...records, ...rest.records.filter(({ key }) => !keys.has(key))] }
+  }
+}

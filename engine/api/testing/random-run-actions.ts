@@ -1,0 +1,196 @@
+// Random things that happen to a schedule's runs. Each is done to the service and to the model.
+
+import assert from 'node:assert/strict'
+import type { Prng } from '#base/prng'
+import type { ModelRun, ScheduleModel } from '#engine/scheduler/testing/schedule-model'
+import { expire, runId, runOperation, startMember, tryLease } from './run-actions.ts'
+import type { ScheduleFixture } from './schedule-fixture.ts'
+import { at } from './schedule-requests.ts'
+
+export interface World {
+  readonly prng: Prng
+  readonly model: ScheduleModel
+  fixture: ScheduleFixture
+}
+
+export type Action = readonly [weight: number, act: (world: World) => Promise<unknown>]
+
+export const runActions: readonly Action[] = [
+  [12, work],
+  [5, failRuns],
+  [2, stopHandler],
+  [1, expireRun],
+  [3, cancel],
+  [1, bulkCancel],
+  [1, deleteRun],
+  [1, bulkDelete],
+  [3, redrive],
+  [2, bulkRedrive],
+  [1, runNow],
+  [1, bulkRunNow],
+  [1, editRun],
+  [2, pauseOrResumeQueue],
+]
+
+const scheduleId = 's'
+
+function pickAny<T>(prng: Prng, items: readonly T[]): T | undefined {
+  return items.length === 0 ? undefined : prng.pick(items)
+}
+
+/** Picks a running, a buffered or any other occurrence that has a task of its own. */
+function pickTime({ prng, model }: World): number | undefined {
+  const live = [model.runs, model.buffer].map((runs) => runs.map((run) => run.nominalMs))
+  return pickAny(prng, prng.pick([...live, [...model.ends.keys()]]))
+}
+
+/** A run takes its next step: it is leased, starts a member, or ends. */
+async function work(world: World): Promise<void> {
+  const { prng, model, fixture } = world
+  const run = pickAny(prng, model.runs)
+  if (run === undefined) return
+  if (!run.isLeased && run.member === undefined) await lease(fixture, run)
+  const step = prng.pick(['goes on', 'starts a member', 'succeeds', 'fails'] as const)
+  if (step === 'succeeds' || step === 'fails') await finish(world, run, step === 'succeeds')
+  if (step !== 'starts a member' || run.member !== undefined) return
+  const member = await startMember(fixture, runId(run.nominalMs))
+  await fixture.end(runId(run.nominalMs), 'SUCCEEDED')
+  model.awaitMember(run, member)
+}
+
+async function lease(fixture: ScheduleFixture, run: ModelRun): Promise<void> {
+  assert.ok(await tryLease(fixture, runId(run.nominalMs)), 'a run that has a slot can start')
+  run.isLeased = true
+  run.wasAttempted = true
+}
+
+async function finish(world: World, run: ModelRun, succeeds: boolean): Promise<void> {
+  const { prng, model, fixture } = world
+  const failure = prng.pick(['FAILED_RETRYABLE', 'FAILED_PERMANENT'] as const)
+  await fixture.end(run.member ?? runId(run.nominalMs), succeeds ? 'SUCCEEDED' : failure)
+  const givesWay = run.isReplaced && failure === 'FAILED_RETRYABLE'
+  run.isLeased = false
+  model.end(run, succeeds ? 'COMPLETED' : givesWay ? 'CANCELLED' : 'FAILED', fixture.nowMs)
+}
+
+/** Several runs fail in a row, so that there is something to redrive. */
+async function failRuns(world: World): Promise<void> {
+  for (let count = 0; count < 2; count += 1) {
+    const [run] = world.model.runs
+    if (run === undefined) return
+    if (!run.isLeased && run.member === undefined) await lease(world.fixture, run)
+    await finish(world, run, false)
+  }
+}
+
+async function stopHandler({ prng, model, fixture }: World): Promise<void> {
+  const run = pickAny(prng, model.stopping)
+  if (run === undefined) return
+  await fixture.end(run.member ?? runId(run.nominalMs), 'FAILED_RETRYABLE')
+  model.noteStopped(run)
+}
+
+async function expireRun({ model, fixture }: World): Promise<void> {
+  const run = model.runs.find(({ isLeased, member }) => !isLeased && member === undefined)
+  if (run === undefined) return
+  await expire(fixture, runId(run.nominalMs))
+  model.end(run, 'EXPIRED', fixture.nowMs)
+}
+
+async function cancel(world: World): Promise<void> {
+  const nominalMs = pickTime(world)
+  // The cancel of a failed run would forbid the redrive of its member, which is a rule of groups.
+  if (nominalMs === undefined || world.model.ends.get(nominalMs)?.run.member !== undefined) return
+  const taskId = runId(nominalMs)
+  if (world.prng.pick([true, false])) await world.fixture.ask('TaskService/CancelTask', { taskId })
+  else await world.fixture.ask('TaskService/BatchCancelTasks', { taskIds: [taskId] })
+  world.model.cancel(nominalMs)
+}
+
+/** Selects a few neighbouring occurrences, or one. The times are in the order of their ids. */
+function pickRange(world: World): { readonly filter: object; readonly times: number[] } {
+  const { prng, model } = world
+  const fromMs = pickTime(world) ?? 1
+  const untilMs = fromMs + prng.pick([1, 12 * model.everyMs])
+  const times = model.occurrences(0).map(([timeMs]) => timeMs)
+  return {
+    filter: { scheduleId, nominalTime: { from: at(fromMs), until: at(untilMs) } },
+    times: times.filter((timeMs) => timeMs >= fromMs && timeMs < untilMs),
+  }
+}
+
+async function bulkCancel(world: World): Promise<void> {
+  const { model, fixture } = world
+  const { filter, times } = pickRange(world)
+  await runOperation(fixture, 'OperationService/BulkCancelTasks', { filter })
+  const buffered = model.buffer.filter((run) => run.kind !== 'REDRIVEN').map((run) => run.nominalMs)
+  for (const timeMs of times) if (buffered.includes(timeMs)) model.cancel(timeMs)
+  for (const timeMs of times) model.cancel(timeMs)
+}
+
+async function deleteRun(world: World): Promise<void> {
+  const { prng, model, fixture } = world
+  const nominalMs = pickTime(world)
+  if (nominalMs === undefined) return
+  const force = prng.pick([true, false])
+  const asked = fixture.ask('TaskService/DeleteTask', { taskId: runId(nominalMs), force })
+  const live = [...model.runs, ...model.buffer].find((run) => run.nominalMs === nominalMs)
+  if (live && 'member' in live) await assert.rejects(asked, { code: 'GROUP_REFUSED' })
+  else if (live && !force) await assert.rejects(asked, { code: 'TASK_NOT_ENDED' })
+  else {
+    await asked
+    model.cancel(nominalMs)
+    model.forget(nominalMs)
+  }
+}
+
+async function bulkDelete(world: World): Promise<void> {
+  const { model, fixture } = world
+  const { filter, times } = pickRange(world)
+  const fate = world.prng.pick(['COMPLETED', 'FAILED', 'EXPIRED'])
+  const request = { filter: { ...filter, states: [`TASK_STATE_${fate}`] } }
+  await runOperation(fixture, 'OperationService/BulkDeleteTasks', request)
+  for (const timeMs of times) if (model.fates.get(timeMs) === fate) model.forget(timeMs)
+}
+
+async function redrive({ prng, model, fixture }: World): Promise<void> {
+  const run = pickAny(prng, model.listDeadLetters())
+  if (run === undefined) return
+  await fixture.ask('TaskService/RetryTask', { taskId: run.member ?? runId(run.nominalMs) })
+  if (run.member !== undefined) assert.ok(await tryLease(fixture, run.member))
+  model.redrive(run)
+}
+
+/** It leaves out the runs that have failed because of a member. */
+async function bulkRedrive({ model, fixture }: World): Promise<void> {
+  await runOperation(fixture, 'QueueService/RedriveDeadLetters', { filter: { scheduleId } })
+  for (const run of model.listDeadLetters()) if (run.member === undefined) model.redrive(run)
+}
+
+async function runNow({ prng, model, fixture }: World): Promise<void> {
+  const nominalMs = pickAny(prng, model.listUnleased())
+  if (nominalMs === undefined) return
+  await fixture.ask('TaskService/RunTask', { taskId: runId(nominalMs) })
+  model.runNow(nominalMs)
+}
+
+/** It leaves alone the runs that wait for others, so the model does nothing. */
+async function bulkRunNow({ fixture }: World): Promise<void> {
+  await runOperation(fixture, 'OperationService/BulkRunTasks', { filter: { scheduleId } })
+}
+
+/** An edit neither starts a run nor costs it its place, so the model does nothing. */
+async function editRun({ prng, model, fixture }: World): Promise<void> {
+  const nominalMs = pickAny(prng, model.listUnleased())
+  if (nominalMs === undefined) return
+  const taskId = runId(nominalMs)
+  await fixture.ask('TaskService/RescheduleTask', { taskId, scheduleTime: at(fixture.nowMs) })
+  const task = { taskId, priority: prng.range(1, 9) }
+  await fixture.ask('TaskService/UpdateTask', { task, updateMask: { paths: ['priority'] } })
+}
+
+async function pauseOrResumeQueue({ model, fixture }: World): Promise<void> {
+  model.isHeld = !model.isHeld
+  const method = model.isHeld ? 'PauseQueue' : 'ResumeQueue'
+  await fixture.ask(`QueueService/${method}`, { queueId: 'default' })
+}
