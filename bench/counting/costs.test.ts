@@ -19,7 +19,7 @@ const bounds = {
   // Only the leader reads ahead, so each follower reads a task once, and a run twice.
   storedTask: { logBytes: 255, rows: 7.5, reads: 2.9 },
   storedRun: { logBytes: 595, rows: 21.6, reads: 7.8 },
-  newSchedule: { logSyncs: 0.76, logBytes: 2_490, rounds: 3.1 },
+  newSchedule: { logSyncs: 0.42, logBytes: 2_440, rounds: 1.42 },
   idle: { logSyncs: 0, logBytes: 0, rows: 0, messages: 75, rounds: 0 },
 } satisfies Record<string, Bounds>
 

@@ -161,7 +161,6 @@ export async function scheduleCreations(batches: number, size: number): Promise<
       const schedules = Array.from({ length: size }, () => definition)
       const request = { schedules, requestId: `batch-${batch}`, returnSchedules: true }
       await askAll(cluster, 'ScheduleService/BatchCreateSchedules', [request])
-      await cluster.pass(5)
     }
     await cluster.until(() => cluster.isAtRest)
   })
