@@ -14,6 +14,7 @@ import {
   Snooze,
 } from './worker-outcomes.ts'
 import { AttemptOutput, logOf, textOf } from './worker-output.ts'
+import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 /** Longer attempts are reported as RUNNING; for shorter ones that is not worth a write. */
@@ -25,6 +26,8 @@ export const overdueAfterMs = 5_000
 export interface HandlerTraits {
   /** It reads `payloadBytes`, and has its own words for a malformed payload. */
   readonly decodesPayload?: boolean
+  /** It throws if the signal has cut its work short, so a return is always a success. */
+  readonly throwsIfStopped?: boolean
   /** `flush` runs what has been collected. */
   readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
 }
@@ -48,7 +51,8 @@ export class WorkerAttempt {
   fallbackCount = 0
   private readonly assignment: MessageOutputs['WorkerAssignment']
   private readonly controller = new AbortController()
-  /** The server has ended the attempt, so the handler's outcome is discarded. */
+  private readonly watch: SignalWatch = { signal: this.controller.signal, wasRead: false }
+  /** The server has ended the attempt, so only a success is still worth a report. */
   isRevoked = false
   /** The outcome does not count, but its report frees the task's place in the queue's limits. */
   isCancelled = false
@@ -66,6 +70,11 @@ export class WorkerAttempt {
 
   get name(): string {
     return `${this.taskId} ${this.leaseToken}`
+  }
+
+  /** Whether the cluster waits for the handler beyond its timeout, and accepts late successes. */
+  get mayOverrun(): boolean {
+    return Boolean(this.assignment.overrunLimit)
   }
 
   abort(cause: AbortCause): void {
@@ -93,9 +102,15 @@ export class WorkerAttempt {
         () => processingOf(task, context),
         () => handler(task, context),
       )
-      return { completed: await encodeResult(result) }
+      const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
+      // It may have returned early (CLIENT-25). A run that is replaced is allowed to.
+      if (seenStop !== undefined && seenStop.cause !== 'REPLACED') throw seenStop
+      const acceptLate = this.mayOverrun && seenStop === undefined
+      return { completed: { ...(await encodeResult(result)), acceptLate } }
     } catch (error) {
       if (this.isFailure(error)) this.tell(report.failed, error)
+      // The report lets the next attempt start, which must not run beside this one.
+      if (this.mayOverrun && this.abortReason?.cause === 'TIMED_OUT') await this.watch.handlerEnd
       return outcomeOfError(error, this.abortReason?.cause)
     } finally {
       clearTimeout(shown)
@@ -141,8 +156,7 @@ export class WorkerAttempt {
       if (this.outcome !== undefined) this.output.close()
       return this.output
     }
-    return {
-      signal: this.controller.signal,
+    const context: Omit<WorkerContext, 'signal'> = {
       attemptNumber: attempt?.attemptNumber ?? 1,
       lastAttempt,
       idempotencyKey,
@@ -152,6 +166,7 @@ export class WorkerAttempt {
       progress: (progress) => output().setProgress(progress),
       log: logOf(output),
     }
+    return addWatchedSignal(context, this.watch)
   }
 }
 

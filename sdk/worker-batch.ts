@@ -5,6 +5,7 @@ import { monotonicMs } from './base/clock.ts'
 import { invalidArgument } from './errors.ts'
 import { elsewhere, shape, whole } from './shape.ts'
 import type { HandlerTraits } from './worker-attempt.ts'
+import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 export interface BatchItem<Payload = unknown> {
@@ -44,21 +45,24 @@ export function batched<Payload = unknown, Result = unknown>(
     clearTimeout(timer)
     const batch = [...waiting]
     waiting.clear()
-    for (const { context, leave } of batch) context.signal.removeEventListener('abort', leave)
+    for (const { context, leave } of batch) {
+      findWatch(context).signal.removeEventListener('abort', leave)
+    }
     if (batch.length > 0) void runBatch(handler, batch)
   }
   const collect: WorkerHandler<Payload, Result> = (task, context) =>
     new Promise<Result>((resolve, reject) => {
-      context.signal.throwIfAborted()
+      const { signal } = findWatch(context)
+      signal.throwIfAborted()
       const settle = (outcome: unknown): void =>
         outcome instanceof Error ? reject(outcome) : resolve(outcome as Result)
       const leave = (): void => {
         waiting.delete(item)
         if (waiting.size === 0) clearTimeout(timer)
-        settle(context.signal.reason)
+        settle(signal.reason)
       }
       const item = { task, context, settle, leave }
-      context.signal.addEventListener('abort', leave)
+      signal.addEventListener('abort', leave)
       waiting.add(item)
       if (waiting.size >= options.size) return flush()
       // A task that timed out while it was collected would do so in every attempt.
@@ -82,6 +86,9 @@ async function runBatch<Payload>(
       const mend = 'return one result or error for each, in their order'
       throw new Error(`the batch handler returned ${what} for ${batch.length} tasks: ${mend}`)
     }
+    // One item's signal may have made the handler return early for all of them (CLIENT-25).
+    const watches = batch.map(({ context }) => findWatch(context))
+    if (watches.some(({ wasRead }) => wasRead)) for (const watch of watches) watch.wasRead = true
     for (const [at, { settle }] of batch.entries()) settle(outcomes[at])
   } catch (thrown) {
     const error = thrown instanceof Error ? thrown : new Error(String(thrown))

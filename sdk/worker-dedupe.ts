@@ -4,6 +4,7 @@ import { binaryOf, encodeResult, isUnread, omissionNote } from './base/handler-r
 import { runOnce, type RunOptions } from './receiver/run-once.ts'
 import type { DedupeStore, Done, Result as Outcome } from './receiver/store.ts'
 import { RetryAfter } from './worker-outcomes.ts'
+import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 export interface DedupeOptions {
@@ -40,7 +41,9 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
     const once = (key: string, work: RunOptions<Context>['work']): Promise<Outcome> =>
       runOnce({ store, workMsMax, waitMsMax, key, token, signal, work })
     const work: RunOptions<Context>['work'] = async (transaction, signal) => {
-      const returned = await handler(task, { ...context, signal }, transaction)
+      const handling = handler(task, { ...context, signal }, transaction)
+      findWatch(context).handlerEnd = Promise.allSettled([handling])
+      const returned = await handling
       return { answer: await textOf(returned, createdMs), final: true }
     }
     // The first task of an id is stored under the id. One that gets the id later, when it is free

@@ -18,6 +18,8 @@ export interface WorkerContext {
   /**
    * Stop when it fires: the task was cancelled, took too long, or may soon be another worker's. Its
    * reason is an {@link AttemptAborted}. Pass it on to whatever waits: `fetch(url, { signal })`.
+   * A handler that has read this property and returns after it has fired has not succeeded, unless
+   * the cause is `REPLACED`.
    */
   readonly signal: AbortSignal
   /** From 1. */

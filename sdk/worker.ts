@@ -194,6 +194,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs'),
       capacity: this.concurrency,
       reportsStops: true,
+      reportsTimeouts: true,
       heldLeases: [...this.attempts.values()]
         .filter(({ isRevoked }) => !isRevoked)
         .map(({ taskId, leaseToken }) => ({ taskId, leaseToken })),
@@ -269,9 +270,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = shortName('REVOCATION_REASON_', reason)
+    // These only ask the handler to finish, and the lease stays valid.
+    const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
     if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
-    // REPLACED only asks the handler to finish; the lease stays valid.
-    else if (cause !== 'REPLACED') attempt.isRevoked = true
+    else if (!isHeld) attempt.isRevoked = true
     attempt.abort(cause)
   }
 
@@ -311,7 +313,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     // A stop has given up on this handler, and said so.
     if (attempt.outcome !== undefined) return
     attempt.outcome = outcome
-    if (attempt.isRevoked) this.forget(attempt)
+    if (attempt.isRevoked && !outcome.completed?.acceptLate) this.forget(attempt)
     else this.reportOutcome(attempt)
     this.giveCredit()
   }

@@ -36,7 +36,8 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
         throw error
       }
     }
-    return [name, handler] as const
+    // A command that exits with 0 before it is signalled has succeeded, however late we see that.
+    return [name, Object.assign(handler, { throwsIfStopped: true })] as const
   })
   const { queues, concurrency, stopTimeoutMs } = options
   const worker = new Worker({
@@ -68,8 +69,8 @@ async function runTask(
   task: WorkerTask,
   context: WorkerContext,
 ): Promise<object> {
-  // The cluster discards what is reported after the timeout, and may then start the next attempt.
-  // So the command is stopped just before it.
+  // A cluster before 0.7.0 may start the next attempt right after the timeout, so the command is
+  // stopped just before it.
   const timeoutMs = task.attemptTimeoutMs ?? apiLimits.attemptTimeoutMsDefault
   const graceMs = Math.min(graceMsMax, Math.floor(timeoutMs / 20))
   const timeout = AbortSignal.timeout(timeoutMs - 2 * graceMs)

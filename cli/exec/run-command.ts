@@ -72,7 +72,10 @@ export async function runShellCommand(command: ShellCommand, options: RunOptions
   const closed = new Promise((resolve) => output.once('close', resolve))
   let stopping: Promise<void> | undefined
   const stop = (): void => {
-    stopping = processes.stop(graceMs)
+    // After a stall of this process, timers fire before it learns that the command has exited.
+    setImmediate(() => {
+      if (child.exitCode === null && child.signalCode === null) stopping = processes.stop(graceMs)
+    })
   }
   if (signal.aborted) stop()
   else signal.addEventListener('abort', stop, { once: true })

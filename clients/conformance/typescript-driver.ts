@@ -22,7 +22,7 @@ interface Session {
   readonly name: string
   readonly namespace: string
   readonly client: SchedulerClient
-  worker?: Worker<{ job: string }>
+  worker?: Worker<{ job: string; unaware: string }>
   server?: Server
 }
 
@@ -95,7 +95,7 @@ const operations: { [O in Op]: Operation<O> } = {
 function startWorker(command: Commands['startWorker'], session: Session): void {
   const { concurrency, leaseTtlMs, queue = 'default' } = command
   const { client, namespace } = session
-  session.worker = new Worker<{ job: string }>({
+  session.worker = new Worker<{ job: string; unaware: string }>({
     client,
     namespace,
     concurrency,
@@ -104,6 +104,10 @@ function startWorker(command: Commands['startWorker'], session: Session): void {
     onError: tellOf(session.name),
     onHandlerError: () => {},
     handlers: {
+      async unaware({ taskId }, { attemptNumber }) {
+        const outcome = await handle(session, { taskId, attempt: attemptNumber })
+        return outcome.type === 'return' ? outcome.text : undefined
+      },
       async job({ taskId, payload }, { attemptNumber, lastAttempt, fencingToken, signal }) {
         const about = { taskId, attempt: attemptNumber, lastAttempt, fencingToken, payload }
         const outcome = await handle(session, about, signal)

@@ -85,6 +85,23 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
+    name: 'leases: a success after a lost lease completes a task that still waits (LEASE-9)',
+    async run(s) {
+      await addTask(s, 'a', { worker: { handler: 'unaware' } })
+      await s.ok('startWorker', { concurrency: 1, leaseTtlMs: shortLeaseMs })
+      const run = await s.started()
+      await s.admin.queues.pause('default')
+      s.script.isPartitioned = true
+      const isLost = async () => (await s.admin.getTask('a')).state === 'READY' || 'it is held'
+      await eventually('the lease to expire', isLost, { timeoutMs: waitMsMax })
+      s.script.isPartitioned = false
+      for (const node of s.nodes) node.kill()
+      await Promise.all(s.nodes.map((node) => node.start()))
+      await s.finish(run, done)
+      await assertDoneOnce(s)
+    },
+  },
+  {
     name: 'leases: heartbeats keep one beyond its time, also if one of them is lost',
     async run(s) {
       s.script.next('renew', cut)

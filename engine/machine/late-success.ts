@@ -34,6 +34,12 @@ export function findUncountedSuccess(task: TaskRecord): AttemptRecord | undefine
   )
 }
 
+/** Whether a redrive would repeat work that is known to have succeeded. */
+export function isKnownDone(task: TaskRecord): boolean {
+  // After a success that counted, a redrive only lets the task wait for its children again.
+  return task.attempts.at(-1)?.outcome !== 'SUCCEEDED' && findUncountedSuccess(task) !== undefined
+}
+
 /**
  * A debounced edit gives a retrying task new content, and restarts its attempts and its age. If the
  * success of the old content completed the task, that edit would never be delivered.

@@ -5,10 +5,15 @@
 import type { Lease, SkipReason, TaskDefinition, TaskRecord } from './records.ts'
 import { type AttemptOutcome, type TaskState, taskStates } from './states.ts'
 
+/** Why nobody knew the outcome of an attempt that was then repeated. */
+export const repeatCauses = ['NODE_LOST', 'WORKER_LOST', 'TIMED_OUT', 'CONNECTION_LOST'] as const
+export type RepeatCause = (typeof repeatCauses)[number]
+
 export type Measurement = { readonly key: string; readonly queue: string } & (
   | { readonly type: 'created' }
   | { readonly type: 'skipped'; readonly reason: SkipReason; readonly count: number }
   | { readonly type: 'started'; readonly delayMs: number }
+  | { readonly type: 'repeated'; readonly cause: RepeatCause }
   | { readonly type: 'released'; readonly outcome: AttemptOutcome }
   | {
       readonly type: 'attempted'
@@ -49,11 +54,23 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
     // A task that was created overdue has waited here only since its creation.
     const delayMs = lease.grantedAtMs - Math.max(was.nextAttemptAtMs, task.createdAtMs)
     measurements.push({ key, queue, type: 'started', delayMs: Math.max(0, delayMs) })
+    const cause = lease.attempt > 1 ? findRepeatCause(was) : undefined
+    if (cause !== undefined) measurements.push({ key, queue, type: 'repeated', cause })
   }
   if (was.lease !== undefined && !taskStates[state].isLeased) {
     measurements.push(attemptEnd(task, was, was.lease))
   }
   if (taskStates[state].isTerminal) measurements.push({ key, queue, type: 'finished', state })
+}
+
+function findRepeatCause({ attempts, extra, nextAttemptAtMs }: Before): RepeatCause | undefined {
+  // The attempt before this one has snoozed, which leaves no record.
+  if (extra?.agesFromMs === nextAttemptAtMs) return undefined
+  const { outcome, worker } = attempts.at(-1) ?? {}
+  if (outcome === 'TIMED_OUT') return outcome
+  if (outcome !== 'LEASE_EXPIRED' && outcome !== 'BROKEN_OFF') return undefined
+  if (worker !== undefined) return 'WORKER_LOST'
+  return outcome === 'LEASE_EXPIRED' ? 'NODE_LOST' : 'CONNECTION_LOST'
 }
 
 function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {

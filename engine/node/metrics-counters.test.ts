@@ -6,7 +6,7 @@ import test from 'node:test'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'
 import type { Entry } from '#raft/core'
-import { deletedQueueKeptMs, otherQueues, TaskCounters } from './metrics-counters.ts'
+import { deletedQueueKeptMs, otherQueues, QueueCounters, TaskCounters } from './metrics-counters.ts'
 import { Histogram } from './metrics-histogram.ts'
 
 function shardOf(counters: TaskCounters) {
@@ -77,4 +77,11 @@ test('buckets are cumulative, and include their bound', () => {
   const buckets = histogram.buckets().map(({ maxMs, count }) => `${maxMs}: ${count}`)
   assert.deepEqual(buckets, ['10: 2', '100: 4', 'Infinity: 5'])
   assert.deepEqual([histogram.count, histogram.sumMs], [5, 222])
+})
+
+test('repeats add up by cause', () => {
+  const counters = new QueueCounters()
+  const repeat = { type: 'repeated', key: 'a/task', queue: 'q', cause: 'NODE_LOST' } as const
+  for (const queue of new EntrySummary(0, [repeat, repeat]).queues.values()) counters.add(queue)
+  assert.deepEqual([...counters.repeated], [['NODE_LOST', 2]])
 })

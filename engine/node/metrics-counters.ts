@@ -5,7 +5,7 @@
 
 import type { QueueSummary } from '#engine/shard/entry-summary'
 import type { ShardReplica } from '#engine/shard/replica'
-import type { AttemptOutcome, SkipReason, TaskState } from '#machine'
+import type { AttemptOutcome, RepeatCause, SkipReason, TaskState } from '#machine'
 import { Histogram } from './metrics-histogram.ts'
 
 /** The counters of a deleted queue stay this long, so that their last values are scraped. */
@@ -20,6 +20,7 @@ export class QueueCounters {
   created = 0
   retries = 0
   readonly attempts = new Map<AttemptOutcome, number>()
+  readonly repeated = new Map<RepeatCause, number>()
   readonly finished = new Map<TaskState, number>()
   readonly skipped = new Map<SkipReason, number>()
   readonly delay: Histogram = new Histogram(boundsMs)
@@ -34,6 +35,7 @@ export class QueueCounters {
     for (const durationMs of queue.durationsMs) this.duration.observe(durationMs)
     for (const { outcome, count } of queue.attempts) increase(this.attempts, outcome, count)
     for (const { kind, count } of queue.released) increase(this.attempts, kind, count)
+    for (const { kind, count } of queue.repeated) increase(this.repeated, kind, count)
     for (const { kind, count } of queue.finished) increase(this.finished, kind, count)
     for (const { kind, count } of queue.skipped) increase(this.skipped, kind, count)
   }

@@ -8,6 +8,7 @@ import {
   countedStates,
   joinKey,
   namesByCode,
+  repeatCauses,
   skipReasons,
   splitKey,
   terminalStates,
@@ -71,6 +72,11 @@ function addCounters(page: MetricsPage, series: ReadonlyMap<string, QueueCounter
     'schedd_retries_total',
     'Failed attempts after which another one was scheduled',
     each(({ retries }) => retries),
+  )
+  page.counter(
+    'schedd_attempts_repeated_total',
+    'Attempts granted after one with an unknown outcome, which may have done the work',
+    by('cause', repeatCauses, ({ repeated }) => repeated),
   )
   page.counter(
     'schedd_dead_letters_total',

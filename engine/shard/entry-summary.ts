@@ -7,6 +7,7 @@ import {
   type AttemptOutcome,
   type MachineEvent,
   type Measurement,
+  type RepeatCause,
   siblingKey,
   type SkipReason,
   type TaskState,
@@ -44,6 +45,8 @@ export interface QueueSummary {
   lastOutcome: AttemptOutcome | undefined
   /** Attempts that were given back, and so left no record. */
   readonly released: Counted<AttemptOutcome>[]
+  /** Attempts that were granted after one with an unknown outcome. */
+  readonly repeated: Counted<RepeatCause>[]
   readonly finished: Counted<TaskState>[]
   readonly skipped: Counted<SkipReason>[]
 }
@@ -93,6 +96,8 @@ export class EntrySummary {
         return addAttempt(queue, measurement)
       case 'released':
         return increase(queue.released, measurement.outcome, 1)
+      case 'repeated':
+        return increase(queue.repeated, measurement.cause, 1)
       case 'finished':
         return increase(queue.finished, measurement.state, 1)
       case 'skipped':
@@ -188,6 +193,7 @@ function emptyQueueSummary(name: string): QueueSummary {
     durationsMs: [],
     lastOutcome: undefined,
     released: [],
+    repeated: [],
     finished: [],
     skipped: [],
   }

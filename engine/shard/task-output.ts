@@ -274,6 +274,7 @@ export function attemptToWire(
     result: full ? resultToWire(attempt, true) : null,
     retryAfter: details?.retryAfterMs ? toDuration(details.retryAfterMs) : null,
     nextAttemptTime: toTimestamp(details?.nextAttemptAtMs ?? 0),
+    lateSuccessTime: toTimestamp(attempt.lateSuccessAtMs ?? 0),
     ...progressOf(attempt),
   }
 }

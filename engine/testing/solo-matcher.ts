@@ -40,7 +40,7 @@ export interface SoloMatcher extends SoloShard {
 /** `room`: of the node's executor, which runs nothing to its end. */
 export async function startSoloMatcher(
   t: TestContext,
-  { room = 10 }: { readonly room?: number } = {},
+  { room = 10, stepGapMsMax }: { readonly room?: number; readonly stepGapMsMax?: number } = {},
 ): Promise<SoloMatcher> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
@@ -89,6 +89,7 @@ export async function startSoloMatcher(
     limits: unlimited,
     clocks: new ClockQuorum(soloNode, clock),
     slots,
+    stepGapMsMax,
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},

@@ -86,6 +86,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | what | limit | default |
 |---|---|---|
 | timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
+| wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
 | queues of a worker | {workerQueueCountMax} | |
 | capacity | {workerCapacityMax} | |
 | lease on a stream | {workerLeaseMsMin} to {workerLeaseMsMax} | {workerLeaseMsDefault} |

@@ -391,6 +391,7 @@ export function attemptOf(wire: MessageOutputs['Attempt']): Attempt {
     progress: wire.progress,
     done: wire.done,
     total: wire.total,
+    lateSuccessTime: dateOf(wire.lateSuccessTime),
   }
 }
 

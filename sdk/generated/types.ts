@@ -1414,7 +1414,10 @@ export interface InFlightAttempt {
   readonly grantTime: Date | undefined
   /** When it began; unset while CLAIMED. */
   readonly startTime: Date | undefined
-  /** When the attempt times out. */
+  /**
+   * When the attempt times out. If its handler is still running after that, when the task stops
+   * waiting for it.
+   */
   readonly deadlineTime: Date | undefined
   /** When the lease runs out, unless the executor's session renews it. */
   readonly leaseExpireTime: Date | undefined
@@ -1710,6 +1713,11 @@ export interface Attempt {
   readonly done: number
   /** As in InFlightAttempt. */
   readonly total: number
+  /**
+   * When its success was reported, if the attempt had been given up by then. `outcome` is SUCCEEDED
+   * only if that could still complete the task.
+   */
+  readonly lateSuccessTime: Date | undefined
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { SchedulerClient } from '../client.ts'
 import type { AwaitedTask, TaskState } from '../generated/types.ts'
+import { findWatch } from '../worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { readResult } from './json-values.ts'
 import { inputOf, InvalidResult, type Schemas } from './payloads.ts'
@@ -43,7 +44,9 @@ export class AwaitedJobs {
   readonly unfinished: number
   readonly #list: (...states: TaskState[]) => AsyncIterable<AwaitedTask>
 
-  constructor(client: SchedulerClient, task: WorkerTask, { fencingToken, signal }: WorkerContext) {
+  constructor(client: SchedulerClient, task: WorkerTask, context: WorkerContext) {
+    const { fencingToken } = context
+    const { signal } = findWatch(context)
     const { taskId, namespace, awaited } = task
     this.total = awaited?.totalCount ?? 0
     this.completed = awaited?.completedCount ?? 0

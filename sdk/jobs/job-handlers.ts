@@ -7,6 +7,7 @@ import { shortName } from '../wire-values.ts'
 import type { HandlerTraits } from '../worker-attempt.ts'
 import { batched } from '../worker-batch.ts'
 import { dedupe } from '../worker-dedupe.ts'
+import { extendContext } from '../worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker-types.ts'
 import { AwaitedJobs } from './awaited.ts'
 import { msIn, optionalMs } from './durations.ts'
@@ -79,7 +80,7 @@ function runnerOf(job: Serving): WorkerHandler {
   // With `once`, a failed start or a result that does not fit rolls the transaction back.
   const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
     const { context, starter } = attemptOf(job, task, plain)
-    const returned = await run(task.payload, { ...context, transaction })
+    const returned = await run(task.payload, extendContext(context, { transaction }))
     await starter.finish()
     return await resultOf(job, returned)
   }
@@ -118,7 +119,7 @@ function attemptOf({ client }: Serving, task: WorkerTask, plain: WorkerContext) 
   const starter = new Starter(client, task, plain)
   const { start } = starter
   const awaited = new AwaitedJobs(client, task, plain)
-  const context: JobContext = { ...plain, task, transaction: undefined, start, awaited }
+  const context: JobContext = extendContext(plain, { task, transaction: undefined, start, awaited })
   return { context, starter }
 }
 

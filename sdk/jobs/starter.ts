@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../errors.ts'
 import { type ChildInput, claimName, type GroupPolicy } from '../group-client.ts'
+import { findWatch } from '../worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import { all, contentOf, type GroupMember, Members } from './group.ts'
 import { InvalidGroup } from './payloads.ts'
@@ -47,7 +48,8 @@ export class Starter {
       throw new InvalidGroup(`all that a job starts has one tolerate and one timeout: ${mend}`)
     }
     const { taskId, namespace } = this.#task
-    const { fencingToken, signal } = this.#context
+    const { fencingToken } = this.#context
+    const { signal } = findWatch(this.#context)
     const options = { namespace, signal, policy }
     try {
       await this.#client.groups.start({ taskId, fencingToken }, this.#claiming(children), options)

@@ -3,7 +3,14 @@
 import assert from 'node:assert/strict'
 import type { Run } from './path.ts'
 import { done, failure, once, onlyWorkers, type Row, withoutRequests } from './row.ts'
-import { attemptTimeoutMs, killedWorker, overlapped, ownWorker, stopDuring } from './stop-rows.ts'
+import {
+  attemptTimeoutMs,
+  killedWorker,
+  overlapped,
+  ownWorker,
+  stopDuring,
+  timeOut,
+} from './stop-rows.ts'
 import type { Trial } from './trial.ts'
 
 interface Ending extends Omit<Row, 'run'> {
@@ -34,7 +41,7 @@ const endings: readonly Ending[] = [
     name: 'times out',
     task: { attemptTimeoutMs },
     endsAs: 'FAILED OUTCOME_UNKNOWN',
-    cause: (s) => s.begin(),
+    cause: timeOut,
   },
   {
     name: 'is cancelled',

@@ -20,6 +20,23 @@ async function assertTimedOut(s: Trial, run: Run): Promise<void> {
   await s.waits(run, backoffMs)
 }
 
+/** Our libraries keep an attempt open until its handler has ended, so this ends the handler. */
+export async function timeOut(s: Trial): Promise<Run> {
+  const run = await s.begin()
+  if (s.kind !== 'library') return run
+  await s.told(run, 'TIMED_OUT')
+  await run.finish(failure)
+  return run
+}
+
+function awaitOverrun(s: Trial, { taskId }: Run): Promise<true> {
+  const look = async (): Promise<true | string> => {
+    const { explanations } = await s.admin.call('ExplainTask', { taskId })
+    return explanations.some(({ code }) => code === 'OVERRUN') || JSON.stringify(explanations)
+  }
+  return eventually('the overrun', look, { timeoutMs: waitMsMax, everyMs: 500 })
+}
+
 /** Cancels a running task that another waits for, and lets its handler go on for `busyMs`. */
 async function cancelBeforeAnother(s: Trial, busyMs?: number): Promise<void> {
   const run = await s.begin()
@@ -91,16 +108,30 @@ export const stopRows: readonly Row[] = [
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
-      await assertTimedOut(s, run)
+      if (s.kind === 'library') await Promise.all([awaitOverrun(s, run), s.told(run, 'TIMED_OUT')])
+      else await assertTimedOut(s, run)
       await run.finish(done)
       await s.staysAt(1)
       await assertTimedOut(s, run)
     },
   },
   {
+    name: 'times out, and finishes unaware',
+    without: { ...onlyWorkers, exec: 'the command is killed', raw: 'the program has to choose' },
+    task: { attemptTimeoutMs, worker: { handler: 'unaware' }, retry: { minBackoffMs: 100 } },
+    async run(s) {
+      const run = await s.begin()
+      await awaitOverrun(s, run)
+      await s.says(new RegExp(`task ${run.taskId} still runs`))
+      await run.finish(done)
+      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      assert.equal(s.seen.runs.all.length, 1)
+    },
+  },
+  {
     name: 'times out as a retry rule describes',
     task: { attemptTimeoutMs, retry: { rules: [{ kinds: ['TIMEOUT'], action: 'FAIL' }] } },
-    run: async (s) => s.endsAs(await s.begin(), 'FAILED PERMANENT_ERROR'),
+    run: async (s) => s.endsAs(await timeOut(s), 'FAILED PERMANENT_ERROR'),
   },
   {
     name: 'ignores the request to stop',

@@ -14,6 +14,7 @@ import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
+import { leaseMutants } from './lease-mutants.ts'
 import { machineCommandMutants } from './machine-command-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
 import { machineTimeMutants } from './machine-time-mutants.ts'
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...creationIndexMutants,
   ...deliveryMutants,
   ...groupMutants,
+  ...leaseMutants,
   ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,

@@ -121,10 +121,12 @@ function lineOf(
   ]
 }
 
-function outcomeOf({ outcome, error, result }: Attempt): readonly [text: string, tone: string] {
+function outcomeOf(attempt: Attempt): readonly [text: string, tone: string] {
+  const { outcome, error, result, lateSuccessTime } = attempt
   const name = word(outcome, 'ATTEMPT_OUTCOME')
   if (name === '') return ['running', 'busy']
   if (name === 'succeeded') return [result?.httpStatus ? `HTTP ${result.httpStatus}` : name, 'good']
+  if (lateSuccessTime !== undefined) return ['succeeded too late', 'warn']
   if (['cancelled', 'released', 'snoozed'].includes(name)) return [name, '']
   return [causeText(error?.kind, error?.httpStatus), name === 'throttled' ? 'warn' : 'bad']
 }
@@ -159,6 +161,7 @@ function exchange(
         ['Status', status],
         ['Error', sentence(error?.message)],
         ['Type', error?.errorType ?? result?.contentType],
+        ['Late success', attempt.lateSuccessTime && exactly(attempt.lateSuccessTime)],
         ['Asked to wait', retryAfter && span(durationMs(retryAfter))],
       ]),
       body === '' ? null : codeBlock(body, 'Response body'),

@@ -25,7 +25,10 @@ export function verdict(
   explanations: readonly Explanation[],
 ): ComponentChildren {
   const { tone, headline, reasons } = verdictOf(task, explanations)
-  const lines = reasons.filter(Boolean).map((text) => h('p', null, sentence(inDisplayZone(text))))
+  const lateSuccess = explanations.find(({ code }) => code === 'LATE_SUCCESS')?.message ?? ''
+  const lines = [...reasons, lateSuccess]
+    .filter(Boolean)
+    .map((text) => h('p', null, sentence(inDisplayZone(text))))
   const text = h('div', { class: 'verdict' }, h('strong', null, headline), lines)
   return callout(tone, text, remedyOf(route, task, explanations))
 }
@@ -38,7 +41,8 @@ export function inDisplayZone(message: string): string {
 }
 
 /** What the timeline tells, and the limits that the details show. */
-const toldElsewhere = /^(?:CREATED|ATTEMPT|REDRIVEN|NOT_DUE|RETRY_BACKOFF|MAX_AGE|START_DEADLINE)/
+const toldElsewhere =
+  /^(?:CREATED|ATTEMPT|LATE_SUCCESS|REDRIVEN|NOT_DUE|RETRY_BACKOFF|MAX_AGE|START_DEADLINE)/
 
 function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
   if (waitOf(task) || hasFailedWaiting(task)) return waitVerdict(task, explanations)
@@ -64,6 +68,11 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
     case 'claimed':
     case 'running': {
       const { grantTime, deadlineTime } = task.inFlightAttempt ?? {}
+      if (explanations.some(({ code }) => code === 'OVERRUN')) {
+        const fact = `Attempt ${attemptCount} has timed out, but its handler is still running.`
+        const headline = [fact, ' The task stops waiting for it ', when(deadlineTime), '.']
+        return { tone: 'warn', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }
+      }
       const began = [`Attempt ${attemptCount} is running. It began `, when(grantTime)]
       const headline = [began, ' and times out ', when(deadlineTime), '.']
       return { tone: 'busy', headline, reasons: [progressText(task.inFlightAttempt ?? {})] }

@@ -36,6 +36,7 @@ type assignment struct {
 	}
 	IdempotencyKey string
 	LastAttempt    bool
+	OverrunLimit   time.Duration
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -47,7 +48,10 @@ type attempt struct {
 	name object
 	// askedAt is when the lease was asked for; it cannot have begun earlier.
 	askedAt time.Time
-	// isRevoked means that a node has ended the attempt, and would refuse its outcome.
+	// mayOverrun means that the cluster waits for the handler beyond its timeout, and accepts a late
+	// success.
+	mayOverrun bool
+	// isRevoked means that a node has ended the attempt, so only a success is still worth a report.
 	isRevoked atomic.Bool
 	// isCancelled means that the outcome does not count, but its report frees the task's place in
 	// the queue's limits.
@@ -56,10 +60,11 @@ type attempt struct {
 
 func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 	return &attempt{
-		worker:  w,
-		taskID:  leased.Task.ID,
-		name:    object{"leaseToken": leased.Attempt.LeaseToken},
-		askedAt: askedAt,
+		worker:     w,
+		taskID:     leased.Task.ID,
+		name:       object{"leaseToken": leased.Attempt.LeaseToken},
+		askedAt:    askedAt,
+		mayOverrun: leased.OverrunLimit > 0,
 		job: &Job{
 			Task:           leased.Task,
 			Attempt:        leased.Attempt.AttemptNumber,
@@ -98,11 +103,16 @@ func (a *attempt) run(values context.Context) {
 		outcome = a.handle(ctx)
 	}()
 
+	// A cluster that waits for the handler ends the attempt by itself if that takes too long.
+	var timedOut <-chan time.Time
+	if !a.mayOverrun {
+		timedOut = time.After(a.job.Task.AttemptTimeout + timeoutGrace)
+	}
 	select {
 	case <-ended:
 		a.deliver(ctx, outcome)
 		return
-	case <-time.After(a.job.Task.AttemptTimeout + timeoutGrace):
+	case <-timedOut:
 		a.giveUp(ctx, object{"message": ErrAttemptTimedOut.Error(), "timedOut": true})
 	case <-w.waiting.Done():
 		// Left to expire, the lease would use up an attempt. The task waits as long as the lease would
@@ -161,14 +171,23 @@ func (a *attempt) handle(ctx context.Context) report {
 			}
 			done <- outcome
 		}()
-		result, err := a.worker.handlerFor(a.job.Task.Target)(ctx, a.job)
+		watched := &watchedContext{inner: ctx}
+		result, err := a.worker.handlerFor(a.job.Task.Target)(watched, a.job)
+		seenStop := watched.findSeenStop()
 		err = cmp.Or(err, a.job.starts.finish())
+		// It may have returned early (CLIENT-25). A run that is replaced is allowed to.
+		if err == nil && seenStop != ErrRunReplaced {
+			err = seenStop
+		}
 		failure = err
 		if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			// "context canceled" alone would tell the task's history nothing.
 			failure = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 		outcome = outcomeOf(result, failure)
+		if completed, ok := outcome.fields["completed"].(object); ok && a.mayOverrun && seenStop == nil {
+			completed["acceptLate"] = true
+		}
 	}()
 	outcome := <-done
 	// A handler that stops when it is told to has not failed, unless it has taken too long.
@@ -238,7 +257,7 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 			a.job.notes.confirm(version)
 			expiry.Reset(a.leaseLeft(sentAt))
 			if cause := stopReasons[answer.StopReason]; cause != nil || answer.CancelRequested {
-				a.isCancelled.Store(cause != ErrRunReplaced)
+				a.isCancelled.Store(cause != ErrRunReplaced && cause != ErrAttemptTimedOut)
 				a.isRevoked.Store(answer.LeaseTTL == nil)
 				abort(cmp.Or(cause, ErrTaskCancelled))
 			}
@@ -280,7 +299,9 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
 	name := maps.Clone(a.name)
 	unsent, _ := a.job.notes.unsent()
-	for fallbacksLeft := fallbacksMax; !a.isRevoked.Load(); {
+	completed, _ := outcome.fields["completed"].(object)
+	countsLate := completed["acceptLate"] != nil
+	for fallbacksLeft := fallbacksMax; countsLate || !a.isRevoked.Load(); {
 		name["lastProgress"] = unsent
 		r := w.client.newReport(a.taskID, name, outcome)
 		err := w.client.newTries().run(w.reporting, r, &struct{}{})

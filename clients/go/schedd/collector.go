@@ -69,6 +69,7 @@ func newCollector[In, Out any](name string, batch BatchHandler[In, Out], concurr
 // run makes a task part of the next batch, and returns its outcome.
 func (c *collector[In, Out]) run(ctx context.Context, job *Job, input In) (Out, error) {
 	own := &member[In, Out]{BatchItem[In]{ctx, job, input}, make(chan Outcome[Out], 1)}
+	ctx = findWatch(ctx).inner
 	c.mutex.Lock()
 	if c.waiting = append(c.waiting, own); len(c.waiting) == c.Size {
 		c.start()
@@ -109,9 +110,10 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 	var stoppedCount atomic.Int64
 	for i, member := range members {
 		items[i] = member.item
-		defer context.AfterFunc(member.item.Context, func() {
+		own := findWatch(member.item.Context).inner
+		defer context.AfterFunc(own, func() {
 			if stoppedCount.Add(1) == int64(len(members)) {
-				abort(context.Cause(member.item.Context))
+				abort(context.Cause(own))
 			}
 		})()
 	}
@@ -135,6 +137,14 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 			}
 		}
 	}()
-	outcomes, err = c.Handle(ctx, items)
+	watched := &watchedContext{inner: ctx}
+	outcomes, err = c.Handle(watched, items)
 	hasReturned = true
+	// Any of these contexts may have made the handler return early for all items (CLIENT-25).
+	wasRead := func(one *member[In, Out]) bool { return findWatch(one.item.Context).wasRead.Load() }
+	if watched.wasRead.Load() || slices.ContainsFunc(members, wasRead) {
+		for _, member := range members {
+			findWatch(member.item.Context).wasRead.Store(true)
+		}
+	}
 }

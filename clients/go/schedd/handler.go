@@ -16,6 +16,8 @@ import (
 //
 // It has to stop when ctx ends. [context.Cause] is then [ErrTaskCancelled], [ErrAttemptTimedOut],
 // [ErrLeaseLost], [ErrRunReplaced], [ErrRunTerminated] or [ErrWorkerStopped].
+// A handler that has looked at the end of ctx and returns after it has not succeeded, even without
+// an error, unless the cause is [ErrRunReplaced].
 type Handler func(ctx context.Context, job *Job) (result any, err error)
 
 // The causes with which the context of a [Handler] ends.

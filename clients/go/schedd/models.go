@@ -568,7 +568,8 @@ type InFlightAttempt struct {
 	GrantTime time.Time
 	// When it began; unset while CLAIMED.
 	StartTime time.Time
-	// When the attempt times out.
+	// When the attempt times out. If its handler is still running after that, when the task stops
+	// waiting for it.
 	DeadlineTime time.Time
 	// When the lease runs out, unless the executor's session renews it.
 	LeaseExpireTime time.Time
@@ -830,6 +831,9 @@ type Attempt struct {
 	Done float64
 	// As in InFlightAttempt.
 	Total float64
+	// When its success was reported, if the attempt had been given up by then. Outcome is SUCCEEDED
+	// only if that could still complete the task.
+	LateSuccessTime time.Time
 }
 
 // How an attempt ended. Empty: still in flight.

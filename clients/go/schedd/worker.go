@@ -12,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,6 +84,8 @@ type Worker struct {
 	overdueCount atomic.Int32
 	// hasOlderNodes means that a node has refused that count, as those before 0.6.0 do.
 	hasOlderNodes bool
+	// timeoutsRefusedAt is when a node last refused reportsTimeouts, as those before 0.7.0 do.
+	timeoutsRefusedAt time.Time
 
 	// A stop has four stages: no more tasks, handlers are told to stop, they are given up on, and
 	// nothing more is sent.
@@ -272,6 +275,11 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 	if !w.hasOlderNodes {
 		fields["overdueCount"] = overdueCount
 	}
+	// After a minute, the nodes that refused the field may have been upgraded.
+	reportsTimeouts := time.Since(w.timeoutsRefusedAt) > time.Minute
+	if reportsTimeouts {
+		fields["reportsTimeouts"] = true
+	}
 	r := w.client.newRequest(http.MethodPost, "tasks:lease", fields)
 	r.wait = leaseWait
 	tries := w.client.newTries()
@@ -283,6 +291,9 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 			return answer.Assignments, tries.sentAt, nil
 		case w.leasing.Err() != nil:
 			return nil, sentAt, nil
+		case err.Code == ErrInvalidArgument && reportsTimeouts && strings.Contains(err.Message, "reportsTimeouts"):
+			w.timeoutsRefusedAt = time.Now()
+			return w.lease(count, isFirst)
 		case err.TryAgain == TryAgainNo && isFirst:
 			return nil, sentAt, err
 		case err.Code == ErrInvalidArgument && (overdueCount > 0 || count == noTasks) && !w.hasOlderNodes:

@@ -177,10 +177,14 @@ class Session:
                 aborted(run, task)
             return end_with(await finished)
 
+        def unaware(task: schedd.WorkerTask) -> object:
+            return end_with(runs[self.begin(task, task.payload)].result())
+
+        handlers: dict[str, Any] = {"job": blocking, "unaware": unaware}
         if IS_ASYNCIO:
-            self.worker = schedd.AsyncWorker(self.client, {"job": coroutine}, **options)
+            self.worker = schedd.AsyncWorker(self.client, {**handlers, "job": coroutine}, **options)
         else:
-            self.worker = schedd.Worker(self.client, {"job": blocking}, **options)
+            self.worker = schedd.Worker(self.client, handlers, **options)
         await call(self.worker.start)
 
     def start_receiver(self, **options: Any) -> str:

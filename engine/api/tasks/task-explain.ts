@@ -20,8 +20,10 @@ import {
   type AttemptRecord,
   countedAttempts,
   dueAtMs,
+  findUncountedSuccess,
   idOf,
   awaitsSlot,
+  isKnownDone,
   isBlocked,
   isBufferedRun,
   isSnoozed,
@@ -96,7 +98,7 @@ export function blockReason(task: TaskRecord, moment: Moment): HoldReason | 'CAP
 }
 
 export function explain(task: TaskRecord, moment: Moment): Explanation[] {
-  const findings = [created(task), ...task.attempts.map(attempted)]
+  const findings = [created(task), ...task.attempts.map(attempted), ...explainLateSuccess(task)]
   const redriveCount = task.extra?.redriveCount ?? 0
   if (redriveCount > 0) {
     const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
@@ -132,6 +134,15 @@ function attempted(attempt: AttemptRecord): Explanation {
   const answer = status > 0 ? ` with status ${status}` : ''
   const message = `attempt ${attempt.attempt} ended ${outcome}${answer}${why}`
   return finding(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
+}
+
+function explainLateSuccess(task: TaskRecord): Explanation[] {
+  const attempt = findUncountedSuccess(task)
+  if (attempt === undefined) return []
+  const fact = `attempt ${attempt.attempt} did succeed, but that was reported too late to count`
+  const isLeftOut = task.state === 'FAILED' && isKnownDone(task)
+  const advice = isLeftOut ? '; a bulk redrive leaves this task out' : ''
+  return [finding('LATE_SUCCESS', fact + advice, attempt.lateSuccessAtMs ?? 0)]
 }
 
 function awaited(task: TaskRecord, moment: Moment): Explanation[] {
@@ -339,6 +350,10 @@ function running(task: TaskRecord, state: VisibleTaskState): Explanation {
   }
   const executor = lease && executorName(lease.nodeId, lease.worker)
   const who = lease === undefined ? '' : ` on ${executor} under token ${lease.token}`
+  if (lease?.overrun === 'BEGUN') {
+    const fact = `attempt ${lease.attempt} has timed out, but its handler is still running${who}`
+    return finding('OVERRUN', `${fact}; the task waits for it until this time`, timeoutAtMs(lease))
+  }
   const verb = state === 'CLAIMED' ? 'is granted' : 'is under way'
   const message = `attempt ${lease?.attempt ?? 0} ${verb}${who}; it is given up at this time`
   return finding('IN_FLIGHT', message, lease === undefined ? 0 : timeoutAtMs(lease))

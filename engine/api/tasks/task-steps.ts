@@ -5,7 +5,7 @@ import type { OperationKind, OperationRequest } from '#engine/catalog/operation-
 import { Violations } from '#engine/kernel/violations'
 import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { isBlocked, type TaskRecord } from '#machine'
+import { isBlocked, isKnownDone, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkKind,
@@ -240,6 +240,7 @@ export const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
 export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
   // One that has failed for the sake of others goes on when those are redriven.
   if (task.state !== 'FAILED' || task.endReason === 'DEPENDENCY_FAILED') return undefined
+  if (isKnownDone(task)) return undefined
   // The version keeps a repeated command from redriving a task that has failed again.
   const expectedVersion = task.version
   const definition = withStoredOverrides(task.definition, request)

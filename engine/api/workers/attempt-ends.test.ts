@@ -12,7 +12,7 @@ import { afterFailoverMs } from '#engine/scheduler/attempt-timeouts'
 import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
 import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import type { TaskRecord } from '#machine'
+import { limits, type TaskRecord } from '#machine'
 import { type Handler, serve } from '../request/methods.ts'
 import { explain } from '../tasks/task-explain.ts'
 import { ConnectedWorker } from './connected-worker.ts'
@@ -32,8 +32,8 @@ interface Answer {
   readonly leaseTtl: object | null
 }
 
-async function start(t: TestContext) {
-  const solo = await startSoloMatcher(t)
+async function start(t: TestContext, options: { readonly stepGapMsMax?: number } = {}) {
+  const solo = await startSoloMatcher(t, options)
   const { clock, local, replica, scheduler } = solo
   const router = new Router({
     self: soloNode,
@@ -55,8 +55,9 @@ async function start(t: TestContext) {
     const handler = handlers[`WorkerService/${method}`] as Handler
     return (await handler(request as never, { timeoutMs: 30_000, ...call })) as Answer
   }
-  const lease = async () => {
-    const [given] = (await ask('LeaseTasks', { ...wanted, wait: seconds(20) })).assignments
+  const lease = async (more: object = {}) => {
+    const request = { ...wanted, ...more, wait: seconds(20) }
+    const [given] = (await ask('LeaseTasks', request)).assignments
     assert.ok(given !== undefined)
     return { taskId: given.task.taskId, leaseToken: given.attempt.leaseToken }
   }
@@ -252,4 +253,68 @@ test('waiting raises the priority of a task for a worker', async (t) => {
   await createWork(shard, 'most-urgent', { priority: 3 })
   const order = [await lease(), await lease(), await lease()].map(({ taskId }) => taskId)
   assert.deepEqual(order, ['most-urgent', 'old', 'urgent'])
+})
+
+test('LEASE-10: a task waits for a handler that overruns, up to the limit', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task, pass, cancel } = shard
+  const ids = ['succeeds', 'fails', 'hangs', 'cancelled']
+  const reports = []
+  for (const id of ids) {
+    await createWork(shard, id, { attemptTimeoutMs: 5_000, retentionMs: dayMs })
+    reports.push(await lease({ reportsTimeouts: true }))
+  }
+  const [succeeds, fails, hangs] = reports
+  await cancel('cancelled')
+  await pass(5_000)
+  assert.equal(task('cancelled').lease, undefined)
+  await pass(limits.overrunMsMax - 5_000)
+  const { stopReason, leaseTtl } = await ask('HeartbeatTask', { report: hangs })
+  assert.deepEqual([stopReason, leaseTtl !== null], ['REVOCATION_REASON_TIMED_OUT', true])
+  await ask('CompleteTask', { report: succeeds })
+  await ask('FailTask', { report: fails, failed: { message: 'aborted', permanent: true } })
+  await pass(5_000)
+  const outcomes = ids.map((id) => task(id).attempts[0]?.outcome)
+  assert.deepEqual(outcomes, ['SUCCEEDED', 'TIMED_OUT', 'TIMED_OUT', 'CANCELLED'])
+})
+
+test("LEASE-9: a worker's late success counts only if the worker vouches for it", async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task, pass, gateway } = shard
+  await createWork(shard, 'a', { attemptTimeoutMs: 5_000 })
+  const report = await lease()
+  await pass(5_000)
+  await assert.rejects(ask('CompleteTask', { report }), { code: 'STALE_LEASE' })
+  const asReceiver = {
+    key: 'default/a',
+    token: Number(report.leaseToken),
+    byReceiver: true,
+  } as const
+  await gateway.report(undefined, asReceiver, completed({}, 1))
+  assert.equal(task('a').state, 'RETRYING')
+  const late = { report, completed: { acceptLate: true, data: Buffer.from('7') } }
+  await ask('CompleteTask', late)
+  await ask('CompleteTask', late)
+  const { state, attempts } = task('a')
+  const results = attempts.map(({ response }) => Buffer.from(response).toString())
+  assert.deepEqual([state, results], ['COMPLETED', ['7']])
+})
+
+test('LEASE-9: the success of a cancelled handler frees its place, and is recorded', async (t) => {
+  const shard = await start(t)
+  await createWork(shard, 'a')
+  const late = { report: await shard.lease(), completed: { acceptLate: true } }
+  await shard.cancel('a')
+  await assert.rejects(shard.ask('CompleteTask', late), /its success is recorded/)
+  assert.deepEqual([shard.task('a').state, shard.task('a').lease], ['CANCELLED', undefined])
+})
+
+test('LEADER-11: a result that a stall has held up wins against its timeout', async (t) => {
+  const shard = await start(t, { stepGapMsMax: 1_000 })
+  await createWork(shard, 'a', { attemptTimeoutMs: 5_000, guarantee: 'AT_MOST_ONCE' })
+  const report = await shard.lease()
+  await shard.pass(60_000)
+  assert.equal(shard.task('a').state, 'CLAIMED')
+  await shard.ask('CompleteTask', { report })
+  assert.equal(shard.task('a').state, 'COMPLETED')
 })

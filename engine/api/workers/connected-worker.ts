@@ -21,6 +21,8 @@ export interface WorkerInfo {
   readonly connectedAtMs: number
   /** It reports when a cancelled handler has ended. */
   readonly reportsStops: boolean
+  /** It also reports when a handler has ended after its timeout (LEASE-10). */
+  readonly reportsTimeouts: boolean
 }
 
 export interface WorkerLease {

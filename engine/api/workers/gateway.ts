@@ -21,7 +21,7 @@ import type {
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { countedAttempts, idOf, joinKey, splitKey, type TaskRecord } from '#machine'
+import { countedAttempts, idOf, joinKey, limits, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { PollingWorkers } from './polling-workers.ts'
@@ -189,6 +189,7 @@ export class WorkerGateway {
         worker: workerId,
         interests,
         count,
+        ...(worker.info.reportsTimeouts && { mayOverrun: true }),
       }
       orders.push({ worker, order, names: interests.map(nameOf) })
     }
@@ -409,5 +410,6 @@ export function assignmentOf(
     // An occurrence's task id is the schedule's and its nominal time.
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
+    overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
   }
 }

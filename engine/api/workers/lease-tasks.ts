@@ -40,6 +40,7 @@ interface Wanted {
   readonly interests: readonly Interest[]
   readonly sessions: readonly number[]
   readonly ttlMs: number
+  readonly mayOverrun: true | undefined
   readonly isRepeatable: boolean
   readonly untilMs: number
   readonly deadlineMs: number
@@ -119,6 +120,7 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
     interests: queues.map((queue) => ({ namespace, queue, handlers })),
     sessions: Array.from({ length: count }, (_, at) => sessionOf(`${base}\n${at}`)),
     ttlMs,
+    mayOverrun: request.reportsTimeouts || undefined,
     isRepeatable: requestId !== '',
     untilMs: Math.min(nowMs + waitMs, deadlineMs - answerMs),
     deadlineMs,
@@ -143,11 +145,19 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
   let failure: unknown
   let bytesMax = answerBytesMax
   for (const group of [...shards.slice(first), ...shards.slice(0, first)]) {
-    const { interests, deadlineMs } = wanted
+    const { interests, deadlineMs, mayOverrun } = wanted
     const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
     const orders = left
       .slice(0, linkLimits.orderMax)
-      .map((sessionId) => ({ sessionId, nodeId, ttlMs: lifeMs, worker, interests, count: 1 }))
+      .map((sessionId) => ({
+        sessionId,
+        nodeId,
+        ttlMs: lifeMs,
+        worker,
+        interests,
+        count: 1,
+        mayOverrun,
+      }))
     if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {
       const { tasks, clockMs } = await router.call(

@@ -15,7 +15,8 @@ import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 
 /** Travels between nodes, so its property names are a wire format. */
-export interface ListedWorker extends Omit<WorkerInfo, 'sessionId' | 'ttlMs' | 'reportsStops'> {
+export interface ListedWorker
+  extends Omit<WorkerInfo, 'sessionId' | 'ttlMs' | 'reportsStops' | 'reportsTimeouts'> {
   readonly credits: number
   readonly inFlightCount: number
   readonly seenAtMs: number
@@ -33,7 +34,7 @@ export function workersHere({
 }: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
     const { info, credits, leases, heardWallMs, isDraining, overdueCount } = worker
-    const { sessionId: _1, ttlMs: _2, reportsStops: _3, ...listed } = info
+    const { sessionId: _1, ttlMs: _2, reportsStops: _3, reportsTimeouts: _4, ...listed } = info
     const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
     return { ...listed, ...state, credits, overdueCount, nodeId }
   })

@@ -211,7 +211,10 @@ export function staleLease({ key, token }: HeldTask, task?: TaskRecord): Schedul
   const reason = stopOf(task, token)?.reason ?? 'LEASE_LOST'
   const why =
     reason === 'TIMED_OUT' ? 'its attempt timed out' : 'someone else has the task, or it has ended'
-  const message = `the lease ${token} of task ${key} is not in force: ${why}; stop`
+  const attempt = task?.attempts.find((one) => one.token === token)
+  const next =
+    attempt?.lateSuccessAtMs === undefined ? 'stop' : 'its success is recorded on the attempt'
+  const message = `the lease ${token} of task ${key} is not in force: ${why}; ${next}`
   const metadata = { task: key, lease_token: String(token), stop_reason: reason }
   return new SchedulerError('STALE_LEASE', message, { metadata })
 }

@@ -60,7 +60,8 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     sessionId: sessionOf(joinKey(namespace, workerId)),
     address,
     connectedAtMs: nowMs,
-    reportsStops: hello.reportsStops === true,
+    reportsStops: hello.reportsStops === true || hello.reportsTimeouts === true,
+    reportsTimeouts: hello.reportsTimeouts === true,
   }
   return { info, held }
 }

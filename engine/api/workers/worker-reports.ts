@@ -38,7 +38,9 @@ export function completed(report: WireCompleted, nowMs: number): AttemptReport {
     truncated: truncated || data.length > max,
     contentType: contentType.slice(0, apiLimits.contentTypeCharsMax) || unnamedType,
   } as const
-  return { ...ended(nowMs), outcome: 'SUCCEEDED', response: data.subarray(0, max), details }
+  const response = data.subarray(0, max)
+  const acceptsLate = report.acceptLate === true
+  return { ...ended(nowMs), outcome: 'SUCCEEDED', response, details, acceptsLate }
 }
 
 export function failed(report: WireFailed, v: Violations, nowMs: number): AttemptReport {

@@ -51,6 +51,12 @@ test('TOPOLOGY-17: each field stays from its own level on', () => {
   const interrupted = { ...report, results: [plain, { ...plain, isInterrupted: true }] }
   assert.deepEqual(older(interrupted, 9), { ...report, results: [plain, plain] })
   assert.deepEqual(older(interrupted, 10), interrupted)
+  const late = { ...report, results: [{ ...plain, key: 'default/a' }] }
+  assert.deepEqual(older(late, 10), { ...report, results: [plain] })
+  const advance = { type: 'AdvanceClock', clockMs: 1, sparesSessions: true } as const
+  assert.deepEqual(older({ ...advance, sparedLeases: { token: 1, untilMs: 2 } }, 10), advance)
+  const grant = { type: 'GrantLeases', sessionId: 1, start: false, keys: [], worker: 'w' } as const
+  assert.deepEqual(older({ ...grant, mayOverrun: true }, 10), grant)
 })
 
 test('TOPOLOGY-17: a later command, or a field that must not be dropped, is refused by name', () => {

@@ -54,7 +54,7 @@ func (s *session) startWorker(c command) (err error) {
 	s.Lock()
 	defer s.Unlock()
 	s.worker, err = s.client.NewWorker(schedd.WorkerConfig{
-		Handlers:       map[string]schedd.Handler{"job": s.runJob},
+		Handlers:       map[string]schedd.Handler{"job": s.runJob, "unaware": s.runUnaware},
 		Concurrency:    c.Concurrency,
 		LeaseTTL:       c.LeaseTTLMs.duration(),
 		OnError:        func(err error) { s.tell(err.Error()) },
@@ -69,6 +69,10 @@ func (s *session) startWorker(c command) (err error) {
 
 func (s *session) tell(text string) {
 	say(message{"event": "said", "session": s.name, "text": text})
+}
+
+func (s *session) runUnaware(_ context.Context, job *schedd.Job) (any, error) {
+	return s.runJob(context.Background(), job)
 }
 
 func (s *session) runJob(ctx context.Context, job *schedd.Job) (any, error) {

@@ -65,10 +65,17 @@ class Outcome(NamedTuple):
     wait: Optional[timedelta] = None
     """The wait that the fields ask for."""
 
+    @property
+    def counts_late(self) -> bool:
+        """Whether it is worth a report even after the lease has ended."""
+        return "acceptLate" in self.fields.get("completed", ())
 
-def completed(result: Content) -> Outcome:
+
+def completed(result: Content, *, accept_late: bool = False) -> Outcome:
     data = encode(bytes, result.data, "result")
     fields = {"data": data, "contentType": result.content_type, "truncated": result.truncated}
+    if accept_late:
+        fields["acceptLate"] = True
     return Outcome("complete", {"completed": fields})
 
 

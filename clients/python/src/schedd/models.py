@@ -393,7 +393,8 @@ class InFlightAttempt:
     start_time: Optional[datetime] = None
     """When it began; unset while CLAIMED."""
     deadline_time: Optional[datetime] = None
-    """When the attempt times out."""
+    """When the attempt times out. If its handler is still running after that, when the task stops
+    waiting for it."""
     lease_expire_time: Optional[datetime] = None
     """When the lease runs out, unless the executor's session renews it."""
     cancel_requested: bool = False
@@ -1283,6 +1284,9 @@ class Attempt:
     """As in InFlightAttempt."""
     total: float = 0.0
     """As in InFlightAttempt."""
+    late_success_time: Optional[datetime] = None
+    """When its success was reported, if the attempt had been given up by then. `outcome` is
+    SUCCEEDED only if that could still complete the task."""
 
 
 @dataclass(frozen=True)

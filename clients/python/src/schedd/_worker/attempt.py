@@ -40,6 +40,7 @@ _STOP_REASONS: dict[str, AbortCause] = {
     "REVOCATION_REASON_CANCELLED": "CANCELLED",
     "REVOCATION_REASON_TERMINATED": "TERMINATED",
     "REVOCATION_REASON_REPLACED": "REPLACED",
+    "REVOCATION_REASON_TIMED_OUT": "TIMED_OUT",
 }
 
 
@@ -64,7 +65,7 @@ class WorkerAttempt:
         self._alarm: Optional[asyncio.TimerHandle] = None
         self._overdue_alarm: Optional[asyncio.TimerHandle] = None
         self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        # The lease has ended, so there is nothing to renew or report.
+        # The lease has ended, so there is nothing to renew, and only a success to report.
         self._is_revoked = False
         # The outcome does not count, but its report frees the task's place in the queue's limits.
         self._is_cancelled = False
@@ -74,7 +75,7 @@ class WorkerAttempt:
         # An answer that was long on its way may name a lease that has passed to another worker.
         while time.monotonic() - self._renewed > self._context.lease_seconds / 2:
             await self._heartbeat()
-            if self._task.abort_cause is not None:
+            if self._task._stop.cause is not None:
                 if not self._is_revoked:
                     await self.release()
                 return
@@ -83,7 +84,7 @@ class WorkerAttempt:
         self._set_alarm()
         try:
             outcome = await self._await_outcome(self._handling)
-            if outcome is not None and not self._is_revoked:
+            if outcome is not None and (outcome.counts_late or not self._is_revoked):
                 await self._report_end(outcome)
             keeping.cancel()
             # A handler that outlives its attempt keeps its slot.
@@ -98,10 +99,10 @@ class WorkerAttempt:
         await self._report_end(RELEASED)
 
     def abort(self, cause: AbortCause) -> None:
-        if self._task.abort_cause is not None or (self._handling and self._handling.done()):
+        if self._task._stop.cause is not None or (self._handling and self._handling.done()):
             return
-        self._task.abort_cause = cause
-        self._task.aborted.set()
+        self._task._stop.cause = cause
+        self._task._stop.event.set()
         if self._handling is not None:
             self._handling.cancel()
             loop = asyncio.get_running_loop()
@@ -163,14 +164,16 @@ class WorkerAttempt:
         self._task._output.confirm(news)
         cause = _STOP_REASONS.get(answer.get("stopReason", ""))
         if cause is not None or answer.get("cancelRequested"):
-            self._is_cancelled = cause != "REPLACED"
+            self._is_cancelled = cause not in ("REPLACED", "TIMED_OUT")
             self._is_revoked = answer.get("leaseTtl") is None
             self.abort(cause or "CANCELLED")
 
     async def _await_outcome(self, handling: "asyncio.Task[Outcome]") -> Optional[Outcome]:
         """None: there is nothing to report, since a cancelled task has to keep its place."""
         seconds = self._times_out + TIMEOUT_GRACE_SECONDS - time.monotonic()
-        await self._until_ended(handling, None if math.isinf(seconds) else seconds)
+        # A cluster that waits for the handler ends the attempt by itself if that takes too long.
+        is_unbounded = self._task._may_overrun or math.isinf(seconds)
+        await self._until_ended(handling, None if is_unbounded else seconds)
         if handling.cancelled():
             # It was aborted before its first step, so the handler was never called.
             return RELEASED
@@ -218,7 +221,7 @@ class WorkerAttempt:
                     return error
                 if error.code in _ENDED:
                     # A node that has cancelled the attempt, or timed it out, is expected to say so.
-                    if not self._is_cancelled and self._task.abort_cause != "TIMED_OUT":
+                    if not self._is_cancelled and self._task._stop.cause != "TIMED_OUT":
                         self._context.on_error(error)
                     return None
                 # Any other refusal, such as that of an expired key, may pass.

@@ -67,7 +67,7 @@ class Collector:
         try:
             await asyncio.shield(member.outcome)
         except asyncio.CancelledError:
-            if self._collected.pop(task, None) is not None or task.abort_cause is None:
+            if self._collected.pop(task, None) is not None or task._stop.cause is None:
                 raise
             # The others still need the handler. Until it ends, it may be working on this task too.
             run, needed_by = self._runs[task]
@@ -94,7 +94,7 @@ class Collector:
         """Runs what has been collected."""
         if self._timer is not None:
             self._timer.cancel()
-        members = [one for one in self._collected.values() if one.task.abort_cause is None]
+        members = [one for one in self._collected.values() if one.task._stop.cause is None]
         self._timer = None
         if members:
             run = asyncio.ensure_future(self._run(members))

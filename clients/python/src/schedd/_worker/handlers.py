@@ -37,13 +37,13 @@ async def outcome_of(handlers: Handlers, task: WorkerTask) -> Outcome:
     try:
         with process_span(f"process {record.queue}", carrier, attributes, harmless=(Snooze,)):
             handler = _handler_for(handlers.by_name, name)
-            task.raise_if_aborted()
+            task._stop.raise_if_set()
             if isinstance(handler, Collector):
-                return completed(encode_result(await handler.run(task)))
+                return _judge_return(task, await handler.run(task))
             running_tasks.set([task])
-            return completed(encode_result(await call_handler(handler, task, handlers.threads)))
+            return _judge_return(task, await call_handler(handler, task, handlers.threads))
     except asyncio.CancelledError as error:
-        cause = task.abort_cause
+        cause = task._stop.cause
         return _failed(handlers, task, AttemptAborted(cause) if cause else error)
     except (KeyboardInterrupt, GeneratorExit):
         raise
@@ -51,12 +51,21 @@ async def outcome_of(handlers: Handlers, task: WorkerTask) -> Outcome:
         return _failed(handlers, task, error)
 
 
+def _judge_return(task: WorkerTask, result: object) -> Outcome:
+    """Raises if the handler may have returned because it was told to stop (CLIENT-25)."""
+    seen = task._stop.cause if task._stop.was_read else None
+    # A run that is replaced is allowed to return early.
+    if seen is not None and seen != "REPLACED":
+        raise AttemptAborted(seen)
+    return completed(encode_result(result), accept_late=task._may_overrun and seen is None)
+
+
 def _failed(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outcome:
     # A handler that stops when it is told to has not failed, unless it has taken too long.
     has_obeyed = isinstance(error, AttemptAborted) and error.cause != "TIMED_OUT"
     if not has_obeyed and not isinstance(error, Snooze):
         handlers.on_failure(error, task)
-    return outcome_of_error(error, task.abort_cause)
+    return outcome_of_error(error, task._stop.cause)
 
 
 def _handler_for(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:

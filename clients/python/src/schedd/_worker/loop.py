@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import functools
 import logging
+import math
 import os
 import re
 import socket
@@ -52,6 +53,8 @@ LAST_REPORTS_SECONDS = 1.0
 PAUSE_SECONDS_FIRST = 0.001
 PAUSE_SECONDS_MAX = 0.25
 STALL_CHECK_SECONDS = 1.0
+# Nodes before 0.7.0 refuse `reportsTimeouts`. After this long they may have been upgraded.
+OLDER_NODE_SECONDS = 60.0
 
 STALL_TEXT = (
     "worker %s could not renew its leases for %.0f s, and they last %g s: a coroutine blocks the "
@@ -145,6 +148,7 @@ class AsyncWorker:
         self._retries: Optional[Retries] = None
         self._pause = 0.0
         self._tells_overdue = True
+        self._reports_timeouts_from = -math.inf
         self._polling: Optional[asyncio.Task[None]] = None
         self._stopping: Optional[asyncio.Task[None]] = None
 
@@ -206,6 +210,9 @@ class AsyncWorker:
                 pause = await self._lease(poll)
                 poll = None
             except SchedulerError as error:
+                if error.code == "INVALID_ARGUMENT" and "reportsTimeouts" in error.message:
+                    self._reports_timeouts_from, poll = time.monotonic() + OLDER_NODE_SECONDS, None
+                    continue
                 if error.try_again == "no" and not accepted.done():
                     raise
                 assert poll is not None
@@ -240,6 +247,8 @@ class AsyncWorker:
             room, wait = NO_TASKS, 0
         body = {**self._wanted, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
         body["overdueCount"] = self._overdue_count() or None
+        if time.monotonic() >= self._reports_timeouts_from:
+            body["reportsTimeouts"] = True
         path = self._context.calls.path("tasks:lease")
         return _Poll(Call("POST", path, body, True, request_id, wait))
 

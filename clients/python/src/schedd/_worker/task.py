@@ -23,6 +23,22 @@ class Assignment:
     attempt: InFlightAttempt
     idempotency_key: str = ""
     last_attempt: bool = False
+    overrun_limit: Optional[timedelta] = None
+    """Set if the cluster waits for a handler beyond its timeout, and accepts late successes."""
+
+
+class StopSignal:
+    """The request to stop, as the worker itself uses it. Handlers see it through WorkerTask."""
+
+    def __init__(self) -> None:
+        self.cause: Optional[AbortCause] = None
+        self.event = threading.Event()
+        # A handler that has looked at the signal may have returned early because of it (CLIENT-25).
+        self.was_read = False
+
+    def raise_if_set(self) -> None:
+        if self.cause is not None:
+            raise AttemptAborted(self.cause)
 
 
 class WorkerTask:
@@ -40,10 +56,8 @@ class WorkerTask:
         """From 1."""
         self.last_attempt: bool = assignment.last_attempt
         """A failure ends the task. False promises no other attempt: it may grow too old."""
-        self.abort_cause: Optional[AbortCause] = None
-        """Why the handler has to stop, once it has to."""
-        self.aborted = threading.Event()
-        """Set when the handler has to stop. A coroutine is cancelled as well."""
+        self._stop = StopSignal()
+        self._may_overrun = bool(assignment.overrun_limit)
         self.progress: Optional[str] = None
         """The latest text of `report_progress`."""
         self._output = AttemptOutput()
@@ -52,6 +66,26 @@ class WorkerTask:
         """Kept with the attempt, as in `task.log.info("read", rows=3)`."""
         self.transaction: Any = None
         """In a job with `once`: the connection whose transaction records that it is done."""
+
+    @property
+    def abort_cause(self) -> Optional[AbortCause]:
+        """Why the handler has to stop, once it has to."""
+        self._stop.was_read = True
+        return self._stop.cause
+
+    @abort_cause.setter
+    def abort_cause(self, cause: Optional[AbortCause]) -> None:
+        self._stop.cause = cause
+
+    @property
+    def aborted(self) -> threading.Event:
+        """Set when the handler has to stop. A coroutine is cancelled as well."""
+        self._stop.was_read = True
+        return self._stop.event
+
+    @aborted.setter
+    def aborted(self, event: threading.Event) -> None:
+        self._stop.event = event
 
     @cached_property
     def payload(self) -> Any:

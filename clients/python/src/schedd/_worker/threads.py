@@ -80,11 +80,20 @@ async def call_handler(
     if inspect.iscoroutine(returned) and _is_aborted():
         returned.close()
         current_batch()[0].raise_if_aborted()
-    return await awaited(returned) if inspect.isawaitable(returned) else returned
+    was_cancelled = False
+    if inspect.isawaitable(returned):
+        returned = await awaited(returned)
+        was_cancelled = _is_aborted()
+    # A coroutine that survives its cancellation has seen the signal. And one task's signal may have
+    # made the handler return early for its whole batch (CLIENT-25).
+    if was_cancelled or any(task._stop.was_read for task in current_batch()):
+        for task in current_batch():
+            task._stop.was_read = True
+    return returned
 
 
 def _is_aborted() -> bool:
-    return all(task.abort_cause is not None for task in current_batch())
+    return all(task._stop.cause is not None for task in current_batch())
 
 
 async def _in_thread(

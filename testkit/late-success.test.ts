@@ -1,0 +1,93 @@
+// If this fails, work that is known to have succeeded runs again, or a handler runs beside itself.
+// Run: slow
+// Covers: engine/machine/late-success.ts sdk/worker-signal.ts
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { application, job, type SchedulerClient } from '#sdk'
+import { app, hourMs, recorded } from './testing/recorded-cluster.ts'
+
+const completed = { acceptLate: true }
+
+async function lease(client: SchedulerClient): Promise<{ taskId: string; leaseToken: string }> {
+  const { assignments } = await client.call('LeaseTasks', { workerId: 'w', queues: ['default'] })
+  const { task, attempt } = assignments[0] ?? assert.fail('no task is ready')
+  return { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
+}
+
+test('LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves it out', async (t) => {
+  const { client, clock } = await recorded(t)
+  const once = { worker: {}, deliveryGuarantee: 'AT_MOST_ONCE' } as const
+  await client.createTask({ taskId: 'done', ...once })
+  const report = await lease(client)
+  await client.createTask({ taskId: 'unknown', ...once })
+  await lease(client)
+  await clock.advance('1m')
+  await assert.rejects(client.call('CompleteTask', { report, completed }), { code: 'STALE_LEASE' })
+  const [attempt] = await client.listAttempts('done')
+  assert.deepEqual([attempt?.outcome, attempt?.lateSuccessTime], ['TIMED_OUT', clock.now()])
+  const { explanations } = await client.call('ExplainTask', { taskId: 'done' })
+  const late = explanations.find(({ code }) => code === 'LATE_SUCCESS')
+  assert.match(late?.message ?? '', /^attempt 1 did succeed.*bulk redrive leaves this task out$/)
+  await client.call('RedriveDeadLetters', { filter: {} })
+  await clock.advance('1m')
+  assert.equal((await client.getTask('unknown')).state, 'READY')
+  assert.equal((await client.getTask('done')).state, 'FAILED')
+  await client.call('RedriveDeadLetter', { taskId: 'done' })
+  assert.equal((await lease(client)).taskId, 'unknown')
+  assert.equal((await lease(client)).taskId, 'done')
+})
+
+test('LEASE-9: a late success waits for its children, and counts for its parent', async (t) => {
+  const { client, clock } = await recorded(t)
+  await client.createTask({ taskId: 'parent', worker: {} })
+  const parent = await lease(client)
+  const starter = { taskId: 'parent', fencingToken: Number(parent.leaseToken) }
+  await client.groups.start(starter, [{ name: 'child', task: { worker: {} } }])
+  const child = await lease(client)
+  await clock.advance('1m')
+  await client.call('CompleteTask', { report: parent, completed })
+  assert.equal((await client.getTask('parent')).state, 'PENDING')
+  await client.call('CompleteTask', { report: child, completed })
+  const { state, attemptCount } = await client.getTask('parent')
+  assert.deepEqual([state, attemptCount], ['COMPLETED', 1])
+})
+
+test('LEASE-9: a receiver that reports after its deadline saves the retry', async (t) => {
+  let token = ''
+  const answer = (request: Request): Response => {
+    token = request.headers.get('task-report-token') ?? ''
+    return new Response(null, { status: 202, headers: { 'task-report-within': '60' } })
+  }
+  const { client, clock, calls } = await recorded(t, { answer })
+  const retry = { minBackoffMs: hourMs, maxBackoffMs: hourMs, jitter: 0 }
+  await client.createTask({ taskId: 'a', webhook: app, retry })
+  await clock.advance('2m')
+  assert.equal((await client.getTask('a')).state, 'RETRYING')
+  await client.reports.complete(token)
+  await clock.advance('2h')
+  assert.deepEqual([(await client.getTask('a')).state, calls.length], ['COMPLETED', 1])
+})
+
+test('LEASE-10: a job that outlasts its timeout keeps its place in a limit, and counts', async (t) => {
+  const { schedd, client, clock } = await recorded(t, { attemptWait: '100ms' })
+  const [begun, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()]
+  let calls = 0
+  const run = (): Promise<string> => {
+    calls += 1
+    begun.resolve()
+    return finished.promise
+  }
+  await client.queues.create({ queueId: 'single', limit: { concurrency: 1 } })
+  const slow = job('slow', { queue: 'single', timeout: '2s', run })
+  await schedd.work(application({ name: 'shop', jobs: [slow] }), { log() {} })
+  const first = await slow.enqueue()
+  await slow.enqueue()
+  await clock.advance('5s')
+  await begun.promise
+  await clock.advance('1m')
+  const callsMeanwhile = calls
+  finished.resolve('done')
+  await clock.advance('1m')
+  assert.deepEqual([callsMeanwhile, await first.result(), calls], [1, 'done', 2])
+})
