@@ -26,10 +26,16 @@ export class Comparison {
   readonly model: Model = new Model()
   /** The commands of the steps so far, for the report of a difference. */
   readonly commands: Command[] = []
+  /** The delays that this run gives to tasks. In some runs many wait long for their time. */
+  readonly delaysMs: readonly number[]
+  /** One in so many children is a group. */
+  readonly groupOdds: number
   private readonly shell: ModelShell
 
   constructor(seed: number) {
     this.prng = createPrng(seed)
+    this.delaysMs = this.prng.pick([[0], [0, 0, 0, 2_000, 50_000], [0, 0, 600_000]])
+    this.groupOdds = this.prng.pick([2, 4, 10])
     this.shell = new ModelShell(this.prng, { expiriesPerEntryMax: this.prng.pick([1, 3, 1_000]) })
     this.apply({ type: 'RaiseLevel', level: latestLevel })
     this.apply({ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: foreverMs })
@@ -76,8 +82,16 @@ export class Comparison {
       const record = this.read(task.key)
       const [real, expected] = [record && describeRecord(record, nowMs), describeTask(task, nowMs)]
       if (real !== expected) assert.fail(`${task.key}\n  machine: ${real}\n  model:   ${expected}`)
+      if (task.parent !== undefined) this.assertLinked(task.parent.key, task.key)
     }
     assert.equal(this.shell.machine.taskCount, tasks.length, 'the machine has more tasks')
+  }
+
+  /** A client sees a gap only after a redrive and a cancel, which few runs would come to. */
+  private assertLinked(parentKey: string, childKey: string): void {
+    let key = this.read(parentKey)?.extra?.family?.lastChild
+    while (key && key !== childKey) key = this.read(key)?.extra?.family?.link?.previous
+    assert.equal(key, childKey, 'GROUP-8: a cancel would not reach the child')
   }
 
   private runTimers(): void {

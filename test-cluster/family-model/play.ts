@@ -14,8 +14,11 @@ const shown = `type key keys clockMs fireAtMs definition retentionMs startDeadli
 /** Rejects at the first difference, with the commands that led to it. */
 export async function play(seed: number): Promise<void> {
   const run = new Comparison(seed)
-  // Each run leaves out some kinds of step. With all, cancels would end most families early.
-  const chosen = [...otherSteps, ...bulkSteps].filter(() => run.prng.range(0, 2) === 0)
+  // Each run leaves out some kinds of step, and favours others. In an even mix, cancels would end
+  // most families early, and few digests would fill up.
+  const chosen = [...otherSteps, ...bulkSteps].flatMap((step) =>
+    Array.from({ length: run.prng.pick([0, 0, 0, 1, 1, 5]) }, () => step),
+  )
   const steps = [...basicSteps, ...basicSteps, ...chosen]
   try {
     for (let count = 0; count < stepsPerRun; count += 1) {

@@ -76,7 +76,7 @@ const collect: Step = (run) => {
   const number = run.prng.range(1, 40)
   const kind = number % 2 === 0 ? { orderingKey: 'o' } : { jitterMs: 5_000 }
   const options = { ...drawOptions(run, `n/e${number}`), ...kind, startDeadlineMs: 0 }
-  const [size, countMax] = [number + run.prng.pick([0, 0, 140_000]), run.prng.range(0, 4)]
+  const [size, countMax] = [number + run.prng.pick([0, 140_000]), run.prng.range(0, 4)]
   const digestKey = `n/q\n${number % 2}`
   const expected = run.model.collect({ ...options, digestKey, size, countMax })
   const outcome = run.apply({
@@ -224,8 +224,8 @@ export const otherSteps: readonly Step[] = [
   remove,
 ]
 
-function drawTime({ model, prng }: Comparison): number {
-  return model.nowMs + prng.pick([0, 0, 0, 0, 0, 2_000, 2_000, 50_000])
+function drawTime({ model, prng, delaysMs }: Comparison): number {
+  return model.nowMs + prng.pick(delaysMs)
 }
 
 function drawSeal({ prng }: Comparison): boolean {
@@ -250,7 +250,7 @@ function drawChildren(run: Comparison, prefix: string): Child[] {
   if (prng.range(0, 2) === 0) keys.reverse()
   return keys.map((key, at) => {
     const after = keys.slice(0, at).filter(() => prng.range(0, 3) === 0)
-    const group = after.length === 0 && prng.range(0, 4) === 0 ? drawPolicy(run) : undefined
+    const group = after.length === 0 && prng.range(0, run.groupOdds) === 0 ? drawPolicy(run) : undefined
     return { ...drawOptions(run, key), after, runsIfFailed: prng.range(0, 2) === 0, group }
   })
 }
