@@ -59,8 +59,13 @@ export interface HeldAttempt {
 interface Parent {
   readonly request: MessageInputs['AddChildrenRequest']
   readonly seals: boolean
-  /** It or a group around it is named by its position. */
-  readonly isByPosition?: boolean
+  /** A second try would add to this same group. Default: true. */
+  readonly isResumable?: boolean
+  /**
+   * An inner group that is sealed already is not taken for the work of an earlier try. Its children
+   * are sent anyway, so that the server refuses those that differ.
+   */
+  readonly checksSealed?: boolean
   readonly options: NamespaceOptions
   readonly trace: TraceContext | undefined
 }
@@ -95,7 +100,9 @@ export class GroupClient {
       const namespace = group.task.namespace || this.calls.scope(options).namespace
       const task = { ...withTrace(wireTaskOf(group.task, requestId), trace), namespace }
       const [policy, seals] = [policyToWire(group.policy), !group.leaveOpen]
-      const parts = partsOf(group.children, trace)
+      // Without KEEP a second try makes another group, and what this one stored would run twice.
+      const isResumable = group.task.ifExists === 'KEEP'
+      const parts = partsOf(group.children, trace, isResumable)
       try {
         const first = (await parts.next()).value as Part
         const leaveOpen = !(seals && first.isLast)
@@ -104,7 +111,7 @@ export class GroupClient {
         const { existing } = made
         const { taskId, awaited } = answered(made.task, 'CreateGroup')
         if (existing && awaited?.sealed) return { taskId, existing }
-        const parent = { request: { namespace, taskId }, seals, options, trace }
+        const parent = { request: { namespace, taskId }, seals, options, trace, isResumable }
         if (existing) await this.send(parent, first)
         else await this.fillInner(parent, first, made.childIds, false)
         for await (const part of parts) await this.send(parent, part)
@@ -164,13 +171,16 @@ export class GroupClient {
   ): Promise<void> {
     const request = { ...this.calls.scope(options), ...to }
     await tracedCreate({}, async (trace) => {
-      await this.sendAll({ request, seals: false, options, trace }, children)
+      // A handler's retry may read other rows. But nothing says that an `add` is a second try.
+      const checksSealed = to.leaseToken === undefined
+      await this.sendAll({ request, seals: false, checksSealed, options, trace }, children)
       return to
     })
   }
 
   private async sendAll(parent: Parent, children: AnyIterable<ChildInput>): Promise<void> {
-    for await (const part of partsOf(children, parent.trace)) await this.send(parent, part)
+    const { trace, isResumable = true } = parent
+    for await (const part of partsOf(children, trace, isResumable)) await this.send(parent, part)
   }
 
   private async send(parent: Parent, part: Part): Promise<void> {
@@ -191,12 +201,12 @@ export class GroupClient {
     if (inner?.children === undefined) return
     const request = { namespace: outer.request.namespace ?? '', taskId: childIds.at(-1) ?? '' }
     // Another group may have had this position before. Only its children tell, so they are sent.
-    const isByPosition = outer.isByPosition || inner.name.startsWith(positionMark)
-    if (mayExist && !isByPosition) {
+    const checksSealed = outer.checksSealed || inner.name.startsWith(positionMark)
+    if (mayExist && !checksSealed) {
       const { task } = await this.calls.call('AddChildren', request, outer.options)
       if (task?.awaited?.sealed) return
     }
-    await this.sendAll({ ...outer, request, seals: true, isByPosition }, inner.children)
+    await this.sendAll({ ...outer, request, seals: true, checksSealed }, inner.children)
   }
 }
 
@@ -226,22 +236,31 @@ export function claimName(names: Set<string>, { name, children }: ChildInput): v
 async function* partsOf(
   inputs: AnyIterable<ChildInput>,
   trace: TraceContext | undefined,
+  isResumable: boolean,
 ): AsyncGenerator<Part, void, undefined> {
   const children: Part['children'] = []
   const names = new Set<string>()
   let bytes = 0
   let position = 0
-  for await (const input of unread(inputs, 'children')) {
-    const child = childToWire(input, `children[${position}]`, trace)
-    claimName(names, input)
-    position += 1
-    const size = roughBytesOf(child.task) + Buffer.byteLength(child.name + child.after.join())
-    const isFull = children.length === apiLimits.batchCountMax || bytes + size > partBytesMax
-    if (isFull && children.length > 0) yield { children: children.splice(0), isLast: false }
-    bytes = children.length === 0 ? size : bytes + size
-    children.push(child)
-    // Its children may come from the cursor that the next sibling moves on.
-    if (child.group) yield { children: children.splice(0), inner: input, isLast: false }
+  try {
+    for await (const input of unread(inputs, 'children')) {
+      const child = childToWire(input, `children[${position}]`, trace)
+      claimName(names, input)
+      position += 1
+      const size = roughBytesOf(child.task) + Buffer.byteLength(child.name + child.after.join())
+      const isFull = children.length === apiLimits.batchCountMax || bytes + size > partBytesMax
+      if (isFull && children.length > 0) yield { children: children.splice(0), isLast: false }
+      bytes = children.length === 0 ? size : bytes + size
+      children.push(child)
+      // Its children may come from the cursor that the next sibling moves on.
+      if (child.group) yield { children: children.splice(0), inner: input, isLast: false }
+    }
+  } catch (error) {
+    // A cursor does not give its rows twice, so those that were read are stored. An invalid child
+    // is another matter: the caller has to correct the list before any of this part runs.
+    const isInvalid = error instanceof SchedulerError && error.code === 'INVALID_ARGUMENT'
+    if (isResumable && !isInvalid && children.length > 0) yield { children, isLast: false }
+    throw error
   }
   yield { children, isLast: true }
 }

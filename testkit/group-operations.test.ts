@@ -68,3 +68,31 @@ test('a refusal names the dead letter of a deleted group that is in the way', as
   await client.call('DeleteTask', { taskId })
   await group(chain)
 })
+
+const task = { worker: { handler: 'h' } }
+
+test('an add is refused if it has other children for a sealed inner group', async (t) => {
+  const { client } = await familyRig(t)
+  const { taskId } = await client.groups.create({ task, children: [], leaveOpen: true })
+  const add = (name: string) =>
+    client.groups.add(taskId, [{ name: 'north', task, children: [{ name, task }] }])
+  await add('a')
+  await add('a')
+  await assert.rejects(add('b'), /is sealed/)
+})
+
+test('the rows of a broken cursor are stored only if a second try can add the rest', async (t) => {
+  const { client, get } = await familyRig(t)
+  const row = { name: 'a', task }
+  function* broken() {
+    yield row
+    throw new Error('connection lost')
+  }
+  const kept = { ...task, taskId: 'night', ifExists: 'KEEP' } as const
+  await assert.rejects(client.groups.create({ task, children: broken() }), /connection lost/)
+  await assert.rejects(client.groups.create({ task: kept, children: [row, row] }), /earlier child/)
+  assert.equal((await client.countTasks({})).count, 0)
+  await assert.rejects(client.groups.create({ task: kept, children: broken() }), /connection lost/)
+  await client.groups.create({ task: kept, children: [{ name: 'b', task }] })
+  assert.equal(Number((await get('night')).awaited?.totalCount), 2)
+})

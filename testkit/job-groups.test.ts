@@ -58,7 +58,7 @@ test('a producer that broke off starts over, and nothing runs twice or too soon'
   await assert.rejects(first.enqueue(options), /cursor is gone/)
   await assert.rejects(first.enqueue(options), /were read before/)
   await clock.advance('1m')
-  const open = { completedCount: 1_000, sealed: false }
+  const open = { completedCount: 1_050, sealed: false }
   assert.partialDeepStrictEqual(await join.handle('night').progress(), open)
   const again = (some: string[]) => all(some.map((text) => echo.with(text))).next(join.with())
   await assert.rejects(again(texts.slice(1)).enqueue(options), /children\["#0"\]\.name: /)

@@ -286,6 +286,22 @@ export const groupMutants: readonly Mutant[] = [
     effect: 'a batch cancel makes dead letters of its own tasks',
   },
   {
+    id: 'read-rows-dropped',
+    rule: 'CLIENT-23',
+    file: 'sdk/group-client.ts',
+    find: 'isResumable && !isInvalid',
+    replace: 'false',
+    effect: 'a second try over a used cursor seals a short group',
+  },
+  {
+    id: 'sealed-inner-group-skipped',
+    rule: 'CLIENT-23',
+    file: 'sdk/group-client.ts',
+    find: 'to.leaseToken === undefined',
+    replace: 'false',
+    effect: 'an add succeeds without storing its children',
+  },
+  {
     id: 'full-digest-needs-no-room',
     rule: 'COLLECT-1',
     file: 'engine/api/tasks/task-additions.ts',

@@ -15,7 +15,7 @@ export const groupProducerCases: Cases<Scene> = {
     assert.match(broken.message, /broken/)
     const { awaited, scheduleTime } = await admin.getTask(taskId)
     assert.partialDeepStrictEqual(awaited, {
-      totalCount: 1_000,
+      totalCount: 1_010,
       sealed: false,
       toleratedFailures: 0,
     })

@@ -104,7 +104,7 @@ func (g Groups) Open(ctx context.Context, task Task, members Members) (id string
 
 // Add adds members to an open group. They need names.
 func (g Groups) Add(ctx context.Context, id string, members ...Member) error {
-	return g.fill(ctx, parent{id: id}, All(members...), "")
+	return g.fill(ctx, parent{id: id, checksSealed: true}, All(members...), "")
 }
 
 // Seal says that no more members follow.
@@ -139,8 +139,10 @@ type parent struct {
 	seals  bool
 	token  int64
 	policy object
-	// isByPosition: it or a group around it is named by its position.
-	isByPosition bool
+	// checksSealed sends the children of a sealed inner group, so that the server refuses those that differ.
+	checksSealed bool
+	// isOnlyTry says that a second try would make another group, so what this one stored would run twice.
+	isOnlyTry bool
 	// names is set if several sets of members share them.
 	names *siblingNames
 }
@@ -194,8 +196,8 @@ var errSealedBefore = errors.New("the group has all its members")
 
 func (g Groups) create(ctx context.Context, task Task, members Members, seals bool) (string, error) {
 	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
-	to := parent{seals: seals}
-	err := members.split(positionMark, &siblingNames{}, func(part groupPart) error {
+	to := parent{seals: seals, isOnlyTry: task.IfExists != IfExistsKeep}
+	err := members.split(positionMark, to, func(part groupPart) error {
 		if to.id != "" {
 			return g.send(ctx, to, part)
 		}
@@ -218,8 +220,7 @@ func (g Groups) create(ctx context.Context, task Task, members Members, seals bo
 }
 
 func (g Groups) fill(ctx context.Context, to parent, members Members, prefix string) error {
-	names := cmp.Or(to.names, &siblingNames{})
-	return members.split(prefix, names, func(part groupPart) error { return g.send(ctx, to, part) })
+	return members.split(prefix, to, func(part groupPart) error { return g.send(ctx, to, part) })
 }
 
 func (g Groups) send(ctx context.Context, to parent, part groupPart) error {
@@ -237,10 +238,10 @@ func (g Groups) fillInner(ctx context.Context, outer parent, part groupPart, ans
 	if part.inner == nil {
 		return nil
 	}
-	to := parent{id: answer.ChildIDs[len(part.children)-1], seals: true}
+	to := parent{id: answer.ChildIDs[len(part.children)-1], seals: true, isOnlyTry: outer.isOnlyTry}
 	// Another group may have had this position before. Only its children tell, so they are sent.
-	to.isByPosition = outer.isByPosition || strings.HasPrefix(part.inner.Name, positionMark)
-	if mayExist && !to.isByPosition {
+	to.checksSealed = outer.checksSealed || strings.HasPrefix(part.inner.Name, positionMark)
+	if mayExist && !to.checksSealed {
 		if found, err := g.add(ctx, to, groupPart{}); err != nil || found.isSealed() {
 			return err
 		}
@@ -287,13 +288,18 @@ func (p groupPart) byName(said string) string {
 }
 
 // split ends with a part that isLast, which may be empty. Without a prefix, no position is a name.
-func (m Members) split(prefix string, names *siblingNames, send func(groupPart) error) error {
+func (m Members) split(prefix string, to parent, send func(groupPart) error) error {
 	if m.each == nil {
 		return invalid("Members", "are missing: make them with All or Stream")
 	}
+	names := cmp.Or(to.names, &siblingNames{})
 	var part groupPart
 	position := 0
 	for member, err := range m.each {
+		// A cursor does not give its rows twice, so those that were read are stored.
+		if err != nil && !to.isOnlyTry && len(part.children) > 0 {
+			return cmp.Or(send(part), err)
+		}
 		if err = cmp.Or(err, member.err); err != nil {
 			return err
 		}

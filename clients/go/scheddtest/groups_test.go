@@ -39,6 +39,11 @@ func ignoredStart(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applica
 	ctx, groups := t.Context(), app.Client.Groups
 	id := must(groups.Open(ctx, must(part.Task(none{})), schedd.All()))
 	expect(t, errors.Is(groups.Add(ctx, id, part.With("", none{})), schedd.ErrInvalidArgument), "true")
+	north := func(name string) schedd.Member {
+		return schedd.All(part.With(name, none{})).Next(part.With("north", none{}))
+	}
+	expect(t, errors.Join(groups.Add(ctx, id, north("x")), groups.Add(ctx, id, north("x"))), "<nil>")
+	expect(t, strings.Contains(fmt.Sprint(groups.Add(ctx, id, north("y"))), "is sealed"), "true")
 	expect(t, errors.Join(groups.Add(ctx, id, part.With("a", none{})), groups.Seal(ctx, id)), "<nil>")
 	cluster.Advance(time.Minute)
 	expect(t, must(app.Client.Tasks.Get(ctx, id)).State, string(schedd.TaskCompleted))

@@ -162,7 +162,10 @@ class JobsTest(unittest.TestCase):
 
         groups, fields = self.cluster.client.groups, part.prepare().fields
         group = part.handle(groups.create(fields, [], leave_open=True))
-        groups.add(group.id, [Child("a", fields)])
+        for _ in range(2):
+            groups.add(group.id, [Child("a", fields, children=[Child("x", fields)])])
+        with self.assertRaisesRegex(Exception, "is sealed"):
+            groups.add(group.id, [Child("a", fields, children=[Child("y", fields)])])
         groups.seal(group.id)
         group.result(WAIT)
         self.assertEqual(len(list(group.children(["COMPLETED"]))), 1)

@@ -23,8 +23,10 @@ class _Parent(NamedTuple):
     task_id: str
     seals: bool
     lease: Optional[Json] = None
-    is_by_position: bool = False
-    """It or a group around it is named by its position."""
+    checks_sealed: bool = False
+    """Sends the children of a sealed inner group, so that the server refuses those that differ."""
+    is_resumable: bool = True
+    """A second try would add to this same group."""
 
 
 class AsyncGroups:
@@ -46,14 +48,15 @@ class AsyncGroups:
         With a `task_id` and `if_exists` KEEP, a second call finishes what the first left open.
         """
         body = {"task": new_task_json(task), "policy": encode(GroupPolicy, policy, "policy")}
-        parent = _Parent("", not leave_open)
-        async for part in _parts_of(children):
+        # Without KEEP a second try makes another group, and what this one stored would run twice.
+        parent = _Parent("", not leave_open, is_resumable=task.get("if_exists") == "KEEP")
+        async for part in _parts_of(parent, children):
             if parent.task_id:
                 await self._send(parent, part)
                 continue
             body["leaveOpen"] = leave_open or not part.is_last
             made = await self._write(self._calls.path("tasks:createGroup"), body, part)
-            parent = _Parent(decode(Task, made.get("task")).task_id, parent.seals)
+            parent = parent._replace(task_id=decode(Task, made.get("task")).task_id)
             if not made.get("existing"):
                 await self._fill_inner(parent, part, made, may_exist=False)
             elif _is_sealed(made):
@@ -64,7 +67,7 @@ class AsyncGroups:
 
     async def add(self, task_id: str, children: Children) -> None:
         """Adds children to a group that was left open."""
-        await self._fill(_Parent(task_id, seals=False), children)
+        await self._fill(_Parent(task_id, seals=False, checks_sealed=True), children)
 
     async def seal(self, task_id: str) -> None:
         """Says that no more children follow."""
@@ -109,7 +112,7 @@ class AsyncGroups:
             fields["pageToken"] = page["nextPageToken"]
 
     async def _fill(self, parent: _Parent, children: Children) -> None:
-        async for part in _parts_of(children):
+        async for part in _parts_of(parent, children):
             await self._send(parent, part)
 
     async def _send(self, parent: _Parent, part: Part) -> None:
@@ -131,10 +134,12 @@ class AsyncGroups:
             return
         task_id = answer["childIds"][-1]
         # Another group may have had this position before. Only its children tell, so they are sent.
-        is_by_position = outer.is_by_position or part.inner.name.startswith(POSITION_MARK)
-        may_skip = may_exist and not is_by_position
+        checks_sealed = outer.checks_sealed or part.inner.name.startswith(POSITION_MARK)
+        may_skip = may_exist and not checks_sealed
         if not (may_skip and _is_sealed(await self._write(self._path(task_id), {}, Part()))):
-            parent = _Parent(task_id, seals=True, is_by_position=is_by_position)
+            parent = outer._replace(
+                task_id=task_id, seals=True, lease=None, checks_sealed=checks_sealed
+            )
             await self._fill(parent, part.inner.children)
 
     async def _write(self, path: str, body: Json, part: Part) -> Json:
@@ -152,18 +157,26 @@ def _is_sealed(answer: Json) -> bool:
     return counts is not None and counts.sealed
 
 
-async def _parts_of(children: Children) -> AsyncIterator[Part]:
+async def _parts_of(parent: _Parent, children: Children) -> AsyncIterator[Part]:
     """Ends with a part that `is_last`, which may be empty."""
     part = Part()
     names: dict[str, object] = {}
-    async for child in each(unread(children)):
-        json = child_json(child)
-        claim_name(names, child)
-        while not part.take(json):
+    try:
+        async for child in each(unread(children)):
+            json = child_json(child)
+            claim_name(names, child)
+            while not part.take(json):
+                yield part
+                part = Part()
+            # Its children may come from the cursor that the next sibling moves on.
+            if child.children is not None:
+                yield Part(part.children, inner=child)
+                part = Part()
+    except Exception as error:
+        # A cursor does not give its rows twice, so those that were read are stored. An invalid
+        # child is another matter: the caller has to correct the list before any of this part runs.
+        is_invalid = isinstance(error, SchedulerError) and error.code == "INVALID_ARGUMENT"
+        if parent.is_resumable and part.children and not is_invalid:
             yield part
-            part = Part()
-        # Its children may come from the cursor that the next sibling moves on.
-        if child.children is not None:
-            yield Part(part.children, inner=child)
-            part = Part()
+        raise
     yield Part(part.children, is_last=True)
