@@ -250,7 +250,8 @@ function drawChildren(run: Comparison, prefix: string): Child[] {
   if (prng.range(0, 2) === 0) keys.reverse()
   return keys.map((key, at) => {
     const after = keys.slice(0, at).filter(() => prng.range(0, 3) === 0)
-    const group = after.length === 0 && prng.range(0, run.groupOdds) === 0 ? drawPolicy(run) : undefined
+    const group =
+      after.length === 0 && prng.range(0, run.groupOdds) === 0 ? drawPolicy(run) : undefined
     return { ...drawOptions(run, key), after, runsIfFailed: prng.range(0, 2) === 0, group }
   })
 }
