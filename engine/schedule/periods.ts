@@ -43,7 +43,9 @@ const calendarPeriods: readonly (readonly [lengthMs: number, Numbering])[] = [
 
 export function comparePeriods(change: ChangedTimes): 'REPEATED' | 'DROPPED' | undefined {
   const { before, after, last, plannedMs, nextMs } = change
-  if (nextMs === plannedMs || before.followsRuns || after.followsRuns) return undefined
+  if (before.followsRuns || after.followsRuns) return undefined
+  // With fixed hours even the same instant may count for another date, if the zone has changed.
+  if (nextMs === plannedMs && !after.hasFixedHours) return undefined
   if (plannedMs !== 0 && after.toLocal(nextMs) === before.toLocal(plannedMs)) return undefined
   const gapsMs = [
     measureGap(before, last.nominalMs || plannedMs),

@@ -200,7 +200,7 @@ function rangeOf({ sources }: ScheduleContext, key: string, task: TaskRecord): R
 
 /** Skips that no step has recorded yet: times in a pause, and on days that a calendar excludes. */
 function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Range[] {
-  const { pause, pauses, settledMs } = lifeOf(schedule)
+  const { pause, pauses, settledMs, isExhausted } = lifeOf(schedule)
   const times = tryTimesOf(context, schedule)
   const nowMs = context.clock.wallMs()
   const open = pause === undefined ? [] : [{ fromMs: pause.atMs, untilMs: nowMs + 1 }]
@@ -211,7 +211,9 @@ function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Ra
     times,
     endedAtMs: nowMs,
   })
-  const ranges = [...pauses, ...open].map(({ fromMs, untilMs }) => range(fromMs, untilMs, 'PAUSED'))
+  // A schedule that has ended has no further occurrences for a pause to skip.
+  const spans = isExhausted ? [] : [...pauses, ...open]
+  const ranges = spans.map(({ fromMs, untilMs }) => range(fromMs, untilMs, 'PAUSED'))
   if (times?.evaluator.skips !== true) return ranges
   return [...ranges, range(0, nowMs + 1, 'CALENDAR'), range(0, nowMs + 1, 'DST_GAP')]
 }

@@ -201,6 +201,16 @@ test('a backfill does not repeat a replaced run that had an attempt', async (t) 
   assert.equal(await states(), 'CANCELLED, READY')
 })
 
+test('a paused schedule that an update ends keeps the skips so far, and lists no later ones', async (t) => {
+  const { fixture, pass, states } = await setUp(t, 'SKIP')
+  await pass(1)
+  await fixture.schedules('PauseSchedule', { scheduleId })
+  await pass(1)
+  await fixture.schedules('UpdateSchedule', { schedule: { scheduleId, maxRuns: 1 } })
+  await pass(2)
+  assert.equal(await states(), 'READY, SKIPPED PAUSED')
+})
+
 test('a buffered run can be read and awaited by its id', async (t) => {
   const { fixture, id, pass } = await setUp(t, 'BUFFER_ALL')
   await pass(2)

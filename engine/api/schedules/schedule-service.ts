@@ -50,7 +50,7 @@ import {
   type WrittenSchedule,
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
-import { currentOf, templateToWire } from './schedule-output.ts'
+import { currentOf, runsLeft, templateToWire } from './schedule-output.ts'
 import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
 import { planContinuation } from './time-change.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
@@ -279,7 +279,8 @@ async function tryUpdate(
   const isSameSpec = hasSameTimes(schedule, checked)
   // ApplyResources checks every schedule as if it were COMPLETED, so that past times are no error.
   const completes = staysCompleted(context, changes) && !update.validateOnly
-  const keepsTimes = isSameSpec && !completes
+  const usesUpRuns = runsLeft({ ...lifeOf(schedule), policy: checked.policy }) === 0
+  const keepsTimes = isSameSpec && !completes && !usesUpRuns
   // The occurrences of a pause stay undecided, since the resume may catch up with them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
@@ -303,7 +304,7 @@ async function tryUpdate(
     ...warningsAbout(key, checked, subject.nowMs),
     ...ofRuns,
     ...continuation.warnings,
-    ...skippedInPause(schedule, step),
+    ...(usesUpRuns ? [] : skippedInPause(schedule, step)),
   ]
   if (update.validateOnly) {
     return { schedule: draft(context, read, checked, settledMs), inFlightAttempt: null, warnings }

@@ -137,6 +137,13 @@ const changes: readonly (readonly [
   ['an earlier hour after the run', monthly, '01-15T09:30', cron('0 8 15 * *'), nothing],
   ['a much later day', cron('0 9 2 * *'), '01-10T00:00', cron('0 9 27 * *'), repeats('0127')],
   ['a much earlier day', cron('0 9 27 * *'), '02-10T00:00', cron('0 9 2 * *'), drops('0227')],
+  [
+    'the same instant on another local date',
+    cron('0 4 * * *'),
+    '01-02T12:00',
+    cron('0 20 * * *', 'America/Los_Angeles'),
+    repeats('0103T04'),
+  ],
   ['daily instead of monthly', monthly, '01-20T00:00', cron('0 9 * * *'), nothing],
   ['monthly instead of daily', cron('0 9 * * *'), '01-04T00:00', cron('0 9 2 * *'), nothing],
   [
@@ -214,7 +221,8 @@ test('a moved run takes place although its own day is opened afterwards', async 
 })
 
 test('a run is not repeated when its day is closed afterwards', async (t) => {
-  const { passTo, change, close } = await setUp(t, fridays, '01-22T12:00')
+  const more = { catchup: { mode: 'CATCHUP_MODE_ALL' } }
+  const { passTo, change, close } = await setUp(t, fridays, '01-22T12:00', more)
   await close('01-22', '01-23', '01-24', '01-25', '01-26')
   assert.deepEqual((await passTo('01-29T12:00')).slice(2), ['01-22T09:00', '01-29T09:00'])
   await close('01-29')

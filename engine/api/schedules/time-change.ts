@@ -132,7 +132,7 @@ function warnOfRepeat({ key }: ScheduleRecord, lastMs: number, nextMs: number): 
 
 function warnOfDrop({ key }: ScheduleRecord, droppedMs: number, detail: string): Warning {
   const message =
-    `the run ${idOf(occurrenceKey(key, droppedMs))} will not take place, so its period has no ` +
+    `the run ${idOf(occurrenceKey(key, droppedMs))} was planned for a period that now has no ` +
     `run: ${detail}; trigger the schedule if that period needs one`
   return { code: 'PERIOD_DROPPED', field: 'schedule.spec', message }
 }

@@ -374,8 +374,9 @@ export class ScheduleModel {
     this.drain()
   }
 
-  /** What was due is settled before, by the old definition; of a pause, unless it `keepsPause`. */
-  redefine(policy: SchedulePolicy, everyMs: number, nowMs: number, keepsPause = false): void {
+  /** What was due is settled before, by the old definition; a pause, only if it cannot go on. */
+  redefine(policy: SchedulePolicy, everyMs: number, nowMs: number, sameTimes = false): void {
+    const keepsPause = sameTimes && (policy.runsMax === 0 || this.ownRuns < policy.runsMax)
     if (this.pausedAtMs !== undefined && !this.isExhausted && !keepsPause) {
       for (const timeMs of this.timesUntil(nowMs)) {
         const isPaused = timeMs >= this.pausedAtMs || this.isInPause(timeMs)
