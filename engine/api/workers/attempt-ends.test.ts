@@ -15,6 +15,7 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import { limits, type TaskRecord } from '#machine'
 import { type Handler, serve } from '../request/methods.ts'
 import { explain } from '../tasks/task-explain.ts'
+import { redriveCommand } from '../tasks/task-steps.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
 import { workersHere } from './list-workers.ts'
@@ -307,6 +308,18 @@ test('LEASE-9: the success of a cancelled handler frees its place, and is record
   await shard.cancel('a')
   await assert.rejects(shard.ask('CompleteTask', late), /its success is recorded/)
   assert.deepEqual([shard.task('a').state, shard.task('a').lease], ['CANCELLED', undefined])
+})
+
+test('LEASE-9: a bulk redrive misses a dead letter that succeeds late, even in a race', async (t) => {
+  const shard = await start(t)
+  await createWork(shard, 'a', { attemptTimeoutMs: 5_000, guarantee: 'AT_MOST_ONCE' })
+  const late = { report: await shard.lease(), completed: { acceptLate: true } }
+  await shard.pass(5_000)
+  const planRedrive = () => redriveCommand(shard.task('a'), { details: {} } as never, 1)
+  const plannedBefore = planRedrive() ?? assert.fail('its outcome is still unknown')
+  await assert.rejects(shard.ask('CompleteTask', late), /its success is recorded/)
+  await propose(shard, plannedBefore)
+  assert.deepEqual([shard.task('a').state, planRedrive()], ['FAILED', undefined])
 })
 
 test('LEADER-11: a result that a stall has held up wins against its timeout', async (t) => {

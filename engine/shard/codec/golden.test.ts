@@ -138,6 +138,12 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   AdvanceClock: [
     { type: 'AdvanceClock', clockMs: 1_800_000_000_000, sparesSessions: false },
     { type: 'AdvanceClock', clockMs: 0, sparesSessions: true },
+    {
+      type: 'AdvanceClock',
+      clockMs: 1,
+      sparesSessions: true,
+      sparedLeases: { token: 2, untilMs: 3 },
+    },
   ],
   CreateTask: [
     { type: 'CreateTask', key: 'default/a', definition, requestHash: hash },
@@ -219,8 +225,9 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     { type: 'GrantLeases', sessionId: 2 ** 40 + 5, start: true, keys: ['default/a', 'default/b'] },
     { type: 'GrantLeases', sessionId: 7, start: false, keys: [] },
     workers.workerGrant,
+    { ...workers.workerGrant, mayOverrun: true },
   ],
-  TouchLeases: [workers.touched],
+  TouchLeases: [workers.touched, workers.timedOut],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
   RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],
   EndWaits: [{ type: 'EndWaits', keys: ['default/a', 'default/b'], notes: ['x', ''] }],

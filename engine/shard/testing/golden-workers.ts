@@ -92,6 +92,7 @@ export function workerLeases(lease: Lease | undefined): Lease[] {
     { ...held, startedAtMs: 1_800_000_000_360, progress: 'half' },
     // In answers between nodes.
     { ...held, expiresAtMs },
+    { ...held, overrun: 'BEGUN' },
   ]
 }
 
@@ -106,6 +107,7 @@ export function workedTasks(task: TaskRecord): TaskRecord[] {
       return { ...task, attempts, extra: { ...plainTask, released: { token: 345, outcome } } }
     }),
     { ...task, extra: { ...plainTask, agesFromMs } },
+    { ...task, attempts: [{ ...attempt, lateSuccessAtMs: 1_800_000_700_000 }] },
   ]
 }
 
@@ -124,5 +126,15 @@ export function laterResults(
     { type: 'CompleteAttempts', sessionId: 0, results: [accepted] },
     { type: 'CompleteAttempts', sessionId: workerSession, results: [snoozed] },
     { type: 'CompleteAttempts', sessionId: workerSession, results },
+    {
+      type: 'CompleteAttempts',
+      sessionId: 7,
+      results: [{ ...result, outcome: 'SUCCEEDED', key: 'n/a' }],
+    },
   ]
+}
+
+export const timedOut: typeof touched = {
+  ...touched,
+  items: [{ task: 12, token: 345, started: false, hasTimedOut: true }],
 }

@@ -1,0 +1,25 @@
+// If this breaks, the dashboard hides that a handler is still running, or that it has succeeded.
+// Covers: web/tasks/verdict.ts web/tasks/timeline.ts
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startDashboard } from './support.ts'
+
+test('a task shows a handler that overruns, and a success that came too late', async (t) => {
+  const shown = await startDashboard(t)
+  if (shown === undefined) return
+  const { client, page } = shown
+  await client.createTask({ taskId: 'a', worker: {}, attemptTimeoutMs: 1_000 })
+  const spans = { wait: { seconds: 30 }, leaseTtl: { seconds: 600 } }
+  const poll = { workerId: 'w', queues: ['default'], reportsTimeouts: true, ...spans }
+  const { assignments } = await client.call('LeaseTasks', poll, { deadlineMs: 60_000 })
+  await page.goto('/#/default/tasks/a')
+  await page.getByText('Attempt 1 has timed out, but its handler is still running').waitFor()
+  await client.cancelTask('a')
+  const report = { taskId: 'a', leaseToken: assignments[0]?.attempt?.leaseToken ?? '' }
+  const late = client.call('CompleteTask', { report, completed: { acceptLate: true } })
+  await assert.rejects(late, { code: 'STALE_LEASE' })
+  await page.reload()
+  await page.getByText('Attempt 1 did succeed').waitFor()
+  await page.getByText('succeeded too late').waitFor()
+})
