@@ -9,11 +9,14 @@ import { directionsOf } from './scenarios.ts'
 
 const someone = (prng: Prng) => prng.pick(['leader', 'leader', 'other'] as const)
 
+const oneOrMore = (prng: Prng) => prng.pick(['leader', 'other', 'majority', 'all'] as const)
+
 type Draw = (prng: Prng) => Fault
 
 const draws: { readonly [T in Exclude<FaultType, 'version' | 'moves'>]: Draw } = {
   kill: (prng) => ({ type: 'kill', who: prng.range(0, 5) === 0 ? 'all' : someone(prng) }),
-  stop: (prng) => ({ type: 'stop', who: someone(prng) }),
+  stop: (prng) => ({ type: 'stop', who: oneOrMore(prng) }),
+  stalledDisk: (prng) => ({ type: 'stalledDisk', who: oneOrMore(prng) }),
   restart: (prng) => ({ type: 'restart', who: someone(prng) }),
   cut: (prng) => ({ type: 'cut', directions: directionsOf(prng.range(1, 64)) }),
   isolate: (prng) => ({

@@ -39,6 +39,7 @@ const table: { readonly [T in FaultType]: Inflict<T> } = {
   moves,
   clock,
   slowDisk,
+  stalledDisk: slowDisk,
   brokenDisk,
   power,
   damage,

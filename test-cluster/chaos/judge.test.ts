@@ -12,6 +12,7 @@ import { runSeed } from '../sim/run.ts'
 import { hasSecond, nameOfRun } from '../sim/schedule-story.ts'
 import type { Simulation } from '../sim/simulation.ts'
 import type { StoredShard } from '../rig/stored-state.ts'
+import { deriveExecutorFaults } from './executor-faults.ts'
 import { type Evidence, judge, type StoredNode } from './judge.ts'
 
 /** Their simulations have tasks of every kind of end, schedules, changes and readings. */
@@ -50,6 +51,9 @@ function evidenceOf(sim: Simulation): Evidence {
     history,
     untilMs,
     arrivals: receivers.arrivals.filter(({ key }) => !key.includes('/work-')),
+    answeredMs: new Map(receivers.listSuccesses().map((one) => [one, one.arrivedMs])),
+    executorFaults: sim.executorFaults,
+    sessionTtlMs: sim.plan.timing.sessionTtlMs,
     stored: [1, 2].map((node) => ({
       node,
       shards: new Map([...shards].map(([shard, records]) => [shard, storedShard(records)])),
@@ -166,6 +170,16 @@ const falsifications: Readonly<Record<string, Falsify>> = {
         return last === undefined ? one : { ...one, attempts: [...one.attempts, last] }
       })
     )
+  },
+  'a healthy node made a dead letter of a success': (evidence, prng) => {
+    const record = endedAs(evidence, prng, 'COMPLETED')
+    const healthy = { ...evidence, executorFaults: deriveExecutorFaults([], [1, 2, 3]) }
+    const loseSuccess = (one: TaskRecord): TaskRecord => ({
+      ...one,
+      state: 'FAILED',
+      attempts: one.attempts.map((attempt) => ({ ...attempt, outcome: 'LEASE_EXPIRED' })),
+    })
+    return record && withRecord(healthy, record.key, loseSuccess)
   },
   'an attempt came twice': (evidence, prng) => withArrival(evidence, prng, (one) => [one, one]),
   'an attempt came early': (evidence, prng) =>

@@ -7,11 +7,15 @@ import { CallbackChecker } from '../sim/checkers/callbacks.ts'
 import { DeliveryChecker } from '../sim/checkers/deliveries.ts'
 import { checkEndings, checkRecord, endStates } from '../sim/checkers/endings.ts'
 import { OccurrenceChecker } from '../sim/checkers/occurrences.ts'
+import { checkRepeats, type ExecutorFaults } from '../sim/checkers/repeats.ts'
 import { type Span, StartChecker } from '../sim/checkers/starts.ts'
 import { type History, wasAsked } from '../sim/history.ts'
 import { epochMs } from '../sim/machine-clock.ts'
 import type { Arrival } from '../sim/receivers.ts'
 import type { StoredShard } from '../rig/stored-state.ts'
+
+/** The workload's attempts time out after two seconds. The rest is left for the way back. */
+const timelyAnswerMsMax = 1_500
 
 export interface StoredNode {
   readonly node: number
@@ -22,6 +26,10 @@ export interface Evidence {
   readonly history: History
   /** In the order in which they came. */
   readonly arrivals: readonly Arrival[]
+  /** When the receiver answered, for the arrivals that it answered with a success. */
+  readonly answeredMs: ReadonlyMap<Arrival, number>
+  readonly executorFaults: ExecutorFaults
+  readonly sessionTtlMs: number
   readonly stored: readonly StoredNode[]
   readonly beganMs: number
   /** What was due by then has to be over. */
@@ -76,6 +84,17 @@ export function judge(evidence: Evidence): Verdict {
   const arrivalsOf = (key: string): readonly Arrival[] => deliveries.byTask.get(key) ?? []
   const ending = { history, isCalm: evidence.isCalm, slackMs, arrivalsOf, recordOf }
   checkEndings(ending, violated)
+  const repeats = {
+    successes: evidence.arrivals
+      .filter((arrival) => hasSucceededInTime(evidence, arrival, recordOf(arrival.key)))
+      .map((arrival) => asSent(evidence, arrival, recordOf(arrival.key))),
+    arrivals: evidence.arrivals,
+    recordOf,
+    faults: evidence.executorFaults,
+    sessionTtlMs: evidence.sessionTtlMs,
+    saw: (what: string) => history.saw(what),
+  }
+  checkRepeats(repeats, violated)
   for (const story of history.schedules.values()) {
     occurrences.judge(story, evidence.untilMs)
   }
@@ -112,6 +131,23 @@ function asSent(evidence: Evidence, arrival: Arrival, record: TaskRecord | undef
   const startedMs = Math.min(arrival.arrivedMs, attempt.startedAtMs - epochMs)
   const isLate = evidence.mayBeHeldUp(attempt.nodeId, startedMs, arrival.arrivedMs)
   return { ...arrival, node: attempt.nodeId, ...(isLate ? { sentMs: startedMs } : {}) }
+}
+
+/**
+ * Whether the receiver answered with a success before the attempt's timeout. A node that stood
+ * still meanwhile finds that answer in its socket, and must not call the attempt timed out.
+ */
+function hasSucceededInTime(
+  evidence: Evidence,
+  arrival: Arrival,
+  record: TaskRecord | undefined,
+): boolean {
+  const answeredMs = evidence.answeredMs.get(arrival)
+  const attempt = record?.attempts.find(({ token }) => token === arrival.token)
+  if (answeredMs === undefined || attempt === undefined) return false
+  if (attempt.outcome !== 'TIMED_OUT') return true
+  const startedMs = Math.min(arrival.arrivedMs, attempt.startedAtMs - epochMs)
+  return answeredMs - startedMs <= timelyAnswerMsMax
 }
 
 function whatIsOpen(

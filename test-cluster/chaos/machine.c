@@ -26,6 +26,8 @@ struct control {
   // The wall clock is ahead by ahead_us, and by rate_ppm more of the time since since_us.
   int64_t ahead_us, rate_ppm, since_us;
   int64_t sync_delay_us, sync_errno, write_errno;
+  // While this is set, no sync returns.
+  volatile int64_t is_stalled;
   // Counted here, read by the run.
   int64_t clock_lies, syncs_delayed, syncs_failed, writes_failed, writes_undoable;
 };
@@ -157,6 +159,8 @@ static int sync_with(int (*sync)(int), int file) {
     has_journal = rename(path, synced) == 0;
     pthread_mutex_unlock(&journal_lock);
   }
+  if (control->is_stalled) count(&control->syncs_delayed);
+  while (control->is_stalled) nanosleep(&(struct timespec){0, 5000000}, 0);
   int64_t delay_us = control->sync_delay_us, error = control->sync_errno;
   if (delay_us) {
     count(&control->syncs_delayed);

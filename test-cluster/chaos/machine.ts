@@ -26,6 +26,7 @@ const fields = [
   'syncDelayUs',
   'syncErrno',
   'writeErrno',
+  'isStalled',
   'clockLies',
   'syncsDelayed',
   'syncsFailed',
@@ -93,6 +94,8 @@ export class Machine {
   }
 
   setDisk(disk: {
+    /** No sync returns until the disk is set again. */
+    readonly isStalled?: boolean
     readonly syncDelayMs?: number
     readonly syncError?: DiskError
     readonly writeError?: DiskError
@@ -100,6 +103,7 @@ export class Machine {
     const numberOf = (error: DiskError | undefined): number =>
       error === undefined ? 0 : constants.errno[error]
     this.put('syncDelayUs', (disk.syncDelayMs ?? 0) * 1_000)
+    this.put('isStalled', disk.isStalled === true ? 1 : 0)
     this.put('syncErrno', numberOf(disk.syncError))
     this.put('writeErrno', numberOf(disk.writeError))
   }

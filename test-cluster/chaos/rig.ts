@@ -11,6 +11,7 @@ import { Network, type NetworkParts } from './network.ts'
 import type { Recorder } from './recorder.ts'
 import type { Scenario, Version, Who } from './scenario.ts'
 
+export const sessionTtlMs = 4_000
 export const shardCount = 6
 /** On a machine that has other work as well. */
 const readyMsMax = 120_000
@@ -101,7 +102,7 @@ export class Rig {
       shards: shardCount,
       directory: options.directory,
       name: 'chaos',
-      timing: { sessionTtlMs: 4_000 },
+      timing: { sessionTtlMs },
       ...(network === undefined ? {} : { hosts }),
       webhook: { allowNetworks: ['127.0.0.0/8', '10.77.0.0/24'] },
       of: (id) => ({
@@ -158,6 +159,7 @@ export class Rig {
     }
     const byShards = free.sort((a, b) => this.shardsLedBy(b).length - this.shardsLedBy(a).length)
     const [first, ...rest] = byShards
+    if (who === 'majority') return rest
     if (who === 'leader' || rest.length === 0) return first === undefined ? [] : [first]
     return [this.prng.pick(rest)]
   }

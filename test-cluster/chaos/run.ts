@@ -15,12 +15,13 @@ import { workKinds } from '../sim/plan-work.ts'
 import { Workers } from '../sim/workload/workers.ts'
 import { readStoredShards } from '../rig/stored-state.ts'
 import { Clients } from './clients.ts'
+import { deriveExecutorFaults, type FaultSpan } from './executor-faults.ts'
 import { type Evidence, judge, type StoredNode, type Verdict } from './judge.ts'
 import { play, wordsOf } from './nemesis.ts'
 import type { NetworkParts } from './network.ts'
 import { build } from './programs.ts'
 import { Recorder } from './recorder.ts'
-import { Rig, shardCount } from './rig.ts'
+import { Rig, sessionTtlMs, shardCount } from './rig.ts'
 import { needsNetwork, type Scenario, type Step } from './scenario.ts'
 import { Target } from './target.ts'
 import { Watch } from './watch.ts'
@@ -111,6 +112,8 @@ class Run {
   private readonly watch: Watch
   private readonly workers: Workers
   private readonly steps: readonly Step[]
+  /** The restarts by `settle`, which may cut attempts short like any other restart. */
+  private readonly finalStops: FaultSpan[] = []
   private stored: readonly StoredNode[] = []
   private states: ReadonlyMap<string, string> = new Map()
 
@@ -231,6 +234,12 @@ class Run {
       const { processes } = rig.cluster
       const codes = await Promise.all(processes.map((process) => process.stop()))
       if (codes.some((code) => code !== 0)) this.violated(`nodes ended with ${codes.join(', ')}`)
+      this.finalStops.push({
+        type: 'restart',
+        nodes: rig.ids,
+        fromMs: stoppedMs,
+        untilMs: recorder.nowMs(),
+      })
       this.stored = await this.readStored()
       const verdict = this.judge(Math.floor((stoppedMs - freshMs) / 1_000) * 1_000)
       if (verdict.open === '' || recorder.nowMs() > givenUpMs) {
@@ -265,6 +274,9 @@ class Run {
       untilMs,
       isCalm,
       arrivals: target.arrivals,
+      answeredMs: target.answeredMs,
+      executorFaults: deriveExecutorFaults([...recorder.faults, ...this.finalStops], this.rig.ids),
+      sessionTtlMs,
       beganMs: Math.floor(recorder.beganMs / 1_000) * 1_000,
       slackMs: slackMsOf(this.steps),
       aheadMs: recorder.aheadMs() + misledMsOf(this.steps),

@@ -7,10 +7,17 @@ import type { DiskError } from './machine.ts'
 import type { Direction, Way } from './network.ts'
 
 /**
- * A node; or a role, resolved at the fault: the one that leads most, one that leads less, all, or
- * all of a zone or of a machine.
+ * A node; or a role, resolved at the fault: the one that leads most, one that leads less, all, all
+ * but the one that leads most (`majority`), or all of a zone or of a machine.
  */
-export type Who = number | 'leader' | 'other' | 'all' | `zone ${string}` | `host ${string}`
+export type Who =
+  | number
+  | 'leader'
+  | 'other'
+  | 'all'
+  | 'majority'
+  | `zone ${string}`
+  | `host ${string}`
 
 export type Fault =
   /** kill -9; it starts again when the fault is over. */
@@ -43,6 +50,8 @@ export type Fault =
       readonly ratePpm?: number
     }
   | { readonly type: 'slowDisk'; readonly who: Who; readonly syncMs: number }
+  /** No sync returns until the fault is over. */
+  | { readonly type: 'stalledDisk'; readonly who: Who }
   | {
       readonly type: 'brokenDisk'
       readonly who: Who

@@ -36,6 +36,29 @@ function turns(name: string, about: string, what: Turns & Partial<Scenario>): Sc
   }
 }
 
+/** Like `turns`, but each fault has its own duration in seconds. */
+function timedTurns(
+  name: string,
+  about: string,
+  faults: readonly (readonly [Fault, seconds: number])[],
+): Scenario {
+  const pauseMs = 6_000
+  const steps: Step[] = []
+  let atMs = pauseMs
+  for (const [fault, seconds] of faults) {
+    steps.push({ atMs, lastsMs: seconds * 1_000, fault })
+    atMs += seconds * 1_000 + pauseMs
+  }
+  return {
+    name,
+    about,
+    zones: threeZones,
+    seconds: atMs / 1_000,
+    steps: () => steps,
+    isInTurn: true,
+  }
+}
+
 /** The directions among three nodes that a number from 0 to 63 names, one bit each. */
 export function directionsOf(mask: number): Direction[] {
   const all = [1, 2, 3].flatMap((from) =>
@@ -236,6 +259,25 @@ const machines: readonly Scenario[] = [
   }),
 ]
 
+const stalls: readonly Scenario[] = [
+  timedTurns('stall', 'one process or all stand still, for a second and up to a minute', [
+    [{ type: 'stop', who: 'all' }, 1],
+    [{ type: 'stop', who: 'all' }, 5],
+    [{ type: 'stop', who: 'all' }, 60],
+    [{ type: 'stop', who: 'leader' }, 15],
+  ]),
+  timedTurns('disk-stall', 'one disk or all stand still, for a second and up to a minute', [
+    [{ type: 'stalledDisk', who: 'leader' }, 1],
+    [{ type: 'stalledDisk', who: 'all' }, 5],
+    [{ type: 'stalledDisk', who: 'leader' }, 15],
+    [{ type: 'stalledDisk', who: 'all' }, 60],
+  ]),
+  timedTurns('no-majority', 'two nodes are away for longer than any lease of the third lasts', [
+    [{ type: 'stop', who: 'majority' }, 20],
+    [{ type: 'kill', who: 'majority' }, 45],
+  ]),
+]
+
 export const scenarios: readonly Scenario[] = [
   {
     name: 'calm',
@@ -272,4 +314,5 @@ export const scenarios: readonly Scenario[] = [
     pauseMs: 8_000,
     manners: ['answers', 'answers', 'asksForRetry', 'refuses', 'hangs', 'losesAnswer'],
   }),
+  ...stalls,
 ]

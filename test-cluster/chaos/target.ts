@@ -23,6 +23,8 @@ export interface TargetOptions {
 
 export class Target {
   readonly arrivals: Arrival[] = []
+  /** When each success had been answered. On a busy machine that is later than planned. */
+  readonly answeredMs = new Map<Arrival, number>()
   /** From the heal on everything is answered. */
   isKind = false
   private readonly options: TargetOptions
@@ -65,7 +67,12 @@ export class Target {
     recorder.aheadMs()
     this.arrivals.push(arrival)
     recorder.write('arrival', { ...arrival, dueMs: request.scheduledMs - epochMs })
-    return answerOf(manner, prng)
+    const answer = answerOf(manner, prng)
+    if (manner === 'answers') {
+      const note = (): void => void this.answeredMs.set(arrival, recorder.nowMs())
+      setTimeout(note, (answer.delayMs ?? 0) + 1).unref()
+    }
+    return answer
   }
 }
 

@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { maskName } from './fault-injector.ts'
+import { backlogEvents } from './peaks.ts'
 import { workCalls, workLooks } from './plan-work.ts'
-import { faultKinds, maskCount } from './plan.ts'
+import { faultKinds, maskCount, stallKinds } from './plan.ts'
 import { sumsOf } from './run.ts'
 import { testSeeds } from './seed-tests.ts'
 import { lies, logRots } from './virtual-disk.ts'
@@ -16,7 +17,7 @@ const results = testSeeds({ from: 1, count: 250 })
 test('every fault struck and every call was answered', () => {
   // Simulations in which nothing happens prove nothing.
   const sums = sumsOf(results)
-  const faults = faultKinds.map((kind) => `fault ${kind}`)
+  const faults = [...faultKinds, ...stallKinds].map((kind) => `fault ${kind}`)
   const ends = ['SUCCEEDED', 'FAILED_RETRYABLE', 'THROTTLED', 'TIMED_OUT', 'LEASE_EXPIRED']
   const others = ['elections', 'retries', 'unknown', 'diskTroubles', 'digestsCompared']
   const rots = logRots.map((kind) => `fault rot ${kind}`)
@@ -28,6 +29,8 @@ test('every fault struck and every call was answered', () => {
     ...faults,
     ...workCalls.map((call) => `call ${call}`),
     ...workLooks.map((what) => `saw ${what}`),
+    'saw success lost by a death',
+    ...Object.values(backlogEvents).map((what) => `saw ${what}`),
     'callbacks',
     ...ends.map((end) => `attempt ${end}`),
     ...others,

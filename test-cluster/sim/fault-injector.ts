@@ -5,7 +5,15 @@ import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
 import { mayHold } from '#engine/cluster/metadata/placement'
 import type { EventQueue } from './event-queue.ts'
-import { type FaultKind, maskCount, placeOf, type SimulationPlan } from './plan.ts'
+import {
+  type FaultKind,
+  maskCount,
+  placeOf,
+  type SimulationPlan,
+  type StallKind,
+  stallKinds,
+} from './plan.ts'
+import { Stalls } from './stalls.ts'
 import type { Trace } from './trace.ts'
 import { lies, logRots } from './virtual-disk.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
@@ -34,7 +42,10 @@ export const maskName = (number: number): string => `mask ${number}`
 /** Wall clocks jump by up to this much (Jepsen's range). */
 export const jumpMsMax = 288_000
 
+const isStall = (kind: FaultKind): kind is StallKind => stallKinds.some((each) => each === kind)
+
 export class FaultInjector {
+  readonly stalls: Stalls
   private readonly sim: FaultContext
   private readonly prng: Prng
   private isOver = false
@@ -51,6 +62,7 @@ export class FaultInjector {
     this.sim = sim
     this.prng = prng
     this.maskNumber = sim.plan.firstMask
+    this.stalls = new Stalls(sim, prng, (kind) => this.counted(kind))
   }
 
   begin(): void {
@@ -63,7 +75,7 @@ export class FaultInjector {
     const { plan, queue } = this.sim
     queue.after((plan.faultEveryMs * this.prng.range(10, 200)) / 100, () => {
       if (this.isOver) return
-      this.strike(this.prng.pick(plan.faults))
+      if (!this.stalls.isActive) this.strike(this.prng.pick(plan.faults))
       this.next()
     })
   }
@@ -74,8 +86,12 @@ export class FaultInjector {
 
   private strike(kind: FaultKind): void {
     this.faultCount += 1
+    if (isStall(kind)) {
+      this.stalls.next = kind
+      return
+    }
     const machine = this.prng.pick(this.sim.machines)
-    const acts: Readonly<Record<FaultKind, () => boolean>> = {
+    const acts: Readonly<Record<typeof kind, () => boolean>> = {
       powerLoss: () => this.crash(machine, 'lost power'),
       kill: () => this.crash(machine, 'killed'),
       powerLossOfAll: () => {
@@ -423,6 +439,7 @@ export class FaultInjector {
   /** The faults are over; what was lost has to be made anew from what others have. */
   end(): void {
     this.isOver = true
+    this.stalls.next = undefined
     const { network, machines } = this.sim
     this.say('is over: everything is healed')
     network.healAll()

@@ -40,8 +40,18 @@ export const faultKinds = [
   'moveReplica',
 ] as const
 
+/** Faults that last from one to sixty seconds (stalls.ts). */
+export const stallKinds = [
+  'stall',
+  'stallOfAll',
+  'diskStall',
+  'diskStallOfAll',
+  'majorityLoss',
+] as const
+export type StallKind = (typeof stallKinds)[number]
+
 /** `hostLoss` is not drawn: it is for plans with `nodesPerHost`. */
-export type FaultKind = (typeof faultKinds)[number] | 'hostLoss'
+export type FaultKind = (typeof faultKinds)[number] | StallKind | 'hostLoss'
 
 export interface SimulationPlan {
   readonly seed: number
@@ -89,6 +99,8 @@ export interface SimulationPlan {
   readonly workers: number
   /** Work of one kind beside that of the clients (workload/extra-workload.ts); '' : none. */
   readonly extra: ExtraKind | ''
+  /** Whether the nodes are in a peak for most of the time (peaks.ts). */
+  readonly hasPeaks: boolean
   readonly work: WorkPlan
   /** The safety phase: faults and new work. */
   readonly safetyMs: number
@@ -103,6 +115,10 @@ const masksPerRun = 5
 const replaceMs = [3_000, 3_000, 0] as const
 /** In one simulation of so many the processors are busy with something else now and then. */
 const starvedRuns = 5
+/** One simulation of so many has long stalls beside its other faults. */
+const stallRuns = 8
+/** One simulation of so many has peaks. They are slow, so the quick tier's seeds have none. */
+const peakRuns = 5
 /** One simulation of so many has workers: what the others found they go on to find. */
 const workerRuns = 7
 /** Others of the same seven have one of these each, in turn. */
@@ -179,6 +195,7 @@ export function drawPlan(seed: number): SimulationPlan {
     schedules: prng.pick([0, 1, 3]),
     workers: seed % workerRuns === 3 ? 2 + (Math.floor(seed / workerRuns) % 3) : 0,
     extra,
+    hasPeaks: seed % peakRuns === 4 && seed > peakRuns,
     work: drawWork(createPrng(Math.imul(seed, 0x85ebca6b) + 1)),
     safetyMs: prng.pick([8_000, 15_000, 15_000, 30_000]),
   }
@@ -221,6 +238,7 @@ function withOthers(
 ): FaultKind[] {
   const { seed, cutsLinks, hasSpares } = of
   const others = withMoves(withMasks(faults, cutsLinks), hasSpares)
+  if (seed % stallRuns === 0) others.push(...stallKinds)
   return seed % starvedRuns === 2 ? [...others, 'starve'] : others
 }
 
@@ -284,7 +302,7 @@ export function describePlan(plan: SimulationPlan): string[] {
     `          ${plan.bootsUnderFaults ? 'from the first start; ' : ''}` +
       `${plan.lossesAtOnce} disk(s) lose data at a time; ` +
       `with clocks that lie: ${plan.misledClocks.join(', ') || 'nobody'}`,
-    `work      ${describeWork(plan.work)}`,
+    `work      ${describeWork(plan.work)}${plan.hasPeaks ? '; with peaks' : ''}`,
     `          ${plan.clients} client(s) every ${plan.thinkMs} ms, ${plan.schedules} ` +
       `schedule(s), ${plan.workers} worker(s), ${plan.extra || 'no extra workload'}, ` +
       `${plan.concurrency} attempts at a time; ` +

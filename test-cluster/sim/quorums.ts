@@ -56,7 +56,7 @@ export function lookAtGroup(
 
 function isWorking({ process, disk, isPaused, starvedMs }: VirtualMachine): boolean {
   if (process === undefined || process.hasFailed || isPaused || starvedMs > 0) return false
-  return disk.mood === 'well' && disk.slowness === 1 && !disk.hasFailed
+  return disk.mood === 'well' && disk.slowness === 1 && !disk.hasFailed && !disk.isStalled
 }
 
 const hasMajority = (set: readonly NodeId[], voters: readonly NodeId[]): boolean =>

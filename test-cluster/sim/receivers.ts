@@ -41,6 +41,7 @@ export const reportWithinMs = 5_000
 
 export class Receivers {
   readonly arrivals: Arrival[] = []
+  private readonly succeeded: Attempt[] = []
   private readonly prng: Prng
   private readonly manners: readonly Manner[]
   /** From the heal on everything is answered. */
@@ -49,6 +50,16 @@ export class Receivers {
   constructor(prng: Prng, manners: readonly Manner[]) {
     this.prng = prng
     this.manners = manners
+  }
+
+  /** Notes that the executor has read a successful answer before the attempt timed out. */
+  noteSuccess(attempt: Attempt): void {
+    this.succeeded.push(attempt)
+  }
+
+  listSuccesses(): Arrival[] {
+    const names = new Set(this.succeeded.map((attempt) => `${keyOf(attempt)} ${attempt.token}`))
+    return this.arrivals.filter(({ key, token }) => names.has(`${key} ${token}`))
   }
 
   mannerOf(body: string): Manner {

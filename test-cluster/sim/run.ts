@@ -4,6 +4,7 @@
 
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
+import { checkRepeats } from './checkers/repeats.ts'
 import { jumpMsMax } from './fault-injector.ts'
 import { type TaskStory, wasAsked } from './history.ts'
 import { epochMs } from './machine-clock.ts'
@@ -102,8 +103,9 @@ async function livePhases(sim: Simulation): Promise<void> {
   }
   injector.begin()
   sim.watchLeaders()
+  sim.executorFaults.watch()
   const untilMs = queue.nowMs + plan.safetyMs
-  const isOver = (): boolean => queue.nowMs >= untilMs
+  const isOver = (): boolean => queue.nowMs >= untilMs + injector.stalls.totalMs
   for (const client of sim.clients) {
     client.run(isOver).catch((error: unknown) => sim.violated(`client: ${stackOf(error)}`))
   }
@@ -111,6 +113,9 @@ async function livePhases(sim: Simulation): Promise<void> {
     sim.violated(`workers: ${stackOf(error)}`)
   })
   sim.extra?.run(isOver).catch((error: unknown) => sim.violated(`extra: ${stackOf(error)}`))
+  if (plan.hasPeaks) {
+    sim.peaks.run(isOver).catch((error: unknown) => sim.violated(`peaks: ${stackOf(error)}`))
+  }
   await live(sim, isOver)
   injector.end()
   sim.receivers.isKind = true
@@ -252,6 +257,15 @@ function judge(sim: Simulation): void {
   }
   const violated = (what: string): void => sim.violated(what)
   checkEndings(ending, violated)
+  const repeats = {
+    successes: sim.receivers.listSuccesses(),
+    arrivals: sim.receivers.arrivals,
+    recordOf: ending.recordOf,
+    faults: sim.executorFaults,
+    sessionTtlMs: plan.timing.sessionTtlMs,
+    saw: (what: string) => history.saw(what),
+  }
+  checkRepeats(repeats, violated)
   sim.workers.judge()
   sim.extra?.judge()
   const untilMs = queue.nowMs - freshMs

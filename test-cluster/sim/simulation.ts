@@ -24,9 +24,11 @@ import { ReplicaChecker } from './checkers/replicas.ts'
 import { type Span, StartChecker } from './checkers/starts.ts'
 import { Client } from './client.ts'
 import { EventQueue } from './event-queue.ts'
+import { SampledExecutorFaults } from './executor-faults.ts'
 import { FaultInjector, jumpMsMax } from './fault-injector.ts'
 import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
+import { Peaks } from './peaks.ts'
 import { type FaultKind, placeOf, type SimulationPlan } from './plan.ts'
 import { canElect, leaderWaitMsMax, lookAtGroup } from './quorums.ts'
 import { handlesOf, isRebuilt } from './rebuilt.ts'
@@ -66,6 +68,7 @@ export class Simulation {
   readonly clients: readonly Client[]
   readonly workers: Workers
   readonly extra: RunningWorkload | undefined
+  readonly peaks: Peaks
   readonly raftLog: RaftLogChecker
   readonly replicas: ReplicaChecker
   readonly deliveries: DeliveryChecker
@@ -74,6 +77,7 @@ export class Simulation {
   readonly callbacks: CallbackChecker
   readonly starts: StartChecker
   readonly leaders: LeaderChecker
+  readonly executorFaults: SampledExecutorFaults = new SampledExecutorFaults(this)
   readonly entryTimes: EntryTimes = new EntryTimes()
   /** Leaders that were elected. */
   elections = 0
@@ -146,6 +150,8 @@ export class Simulation {
     const api = new RecordingClient(this.clientContext(), 0, stream(6))
     const stateOf = (key: string): string | undefined => recordOf(key)?.state
     this.workers = new Workers(api, { leases, recordOf, stateOf, aheadMsMax }, plan.workers)
+    const peakApi = new RecordingClient(this.clientContext(), 98, stream(8))
+    this.peaks = new Peaks(peakApi, this.machines, plan.timing.tickMs)
     this.extra = extraOf(plan, {
       api: new RecordingClient(this.clientContext(), 99, stream(7)),
       recordOf,
@@ -205,6 +211,7 @@ export class Simulation {
           const { key, attempt, manner, node } = arrival
           trace.say('receiver', `${key} attempt ${attempt} of node ${node}: ${manner}`)
           this.receivers.arrivals.push(arrival)
+          this.injector.stalls.onArrival(arrival)
           if (isExtra(arrival.body)) this.extra?.arrived(arrival)
           else this.deliveries.arrived(arrival)
         },

@@ -69,6 +69,8 @@ export class VirtualDisk {
   isSuspect = false
   /** Told of a lie when it is told. */
   onLie: (lie: Lie) => void = () => {}
+  /** Set while the disk stands still. It resolves when the disk goes on. */
+  private stallEnd: Promise<void> | undefined
   private lie: Lie | undefined
   private unreadable: Rot['unreadable']
   private readonly moments: DiskImage[] = []
@@ -101,7 +103,7 @@ export class VirtualDisk {
     this.store = new MemoryStateStore({
       rows: this.rows,
       sync: async () => {
-        await process.delay(this.spanMs(this.speed.writeMs + this.speed.syncMs))
+        await this.takeTime(process, this.speed.writeMs + this.speed.syncMs)
         if (this.mood === 'well') return
         this.troubles += 1
         throw new DiskFailure(this.mood === 'full' ? 'DISK_FULL' : 'DISK_FAILED', 'simulated')
@@ -148,14 +150,14 @@ export class VirtualDisk {
   private slowed(file: OpenFile, process: DiskProcess): OpenFile {
     const { writeMs, syncMs } = this.speed
     const sync = async (): Promise<void> => {
-      await process.delay(this.spanMs(syncMs))
+      await this.takeTime(process, syncMs)
       this.written.syncs += 1
       await file.datasync()
     }
     return inTwoSteps({
       ...file,
       write: async (buffers, position) => {
-        await process.delay(this.spanMs(writeMs))
+        await this.takeTime(process, writeMs)
         this.written.bytes += buffers.reduce((sum, { length }) => sum + length, 0)
         await file.write(buffers, position)
       },
@@ -190,9 +192,23 @@ export class VirtualDisk {
     })
   }
 
-  private spanMs(meanMs: number): number {
-    const part = this.prng.range(50, 200) / 100
-    return meanMs * part * this.slowness
+  get isStalled(): boolean {
+    return this.stallEnd !== undefined
+  }
+
+  /** Holds up every new write and sync until the returned function is called. */
+  stall(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.stallEnd = promise
+    return () => {
+      this.stallEnd = undefined
+      resolve()
+    }
+  }
+
+  private takeTime(process: DiskProcess, meanMs: number): Promise<void> {
+    const spanMs = meanMs * (this.prng.range(50, 200) / 100) * this.slowness
+    return this.stallEnd?.then(() => process.delay(spanMs)) ?? process.delay(spanMs)
   }
 
   /** The process ended; what it wrote is in the page cache. */

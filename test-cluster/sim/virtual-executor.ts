@@ -150,6 +150,7 @@ export class VirtualExecutor implements Executor {
   private tell(running: Running, report: AttemptReport): void {
     running.isDone = true
     this.running.delete(running)
+    if (report.outcome === 'SUCCEEDED') this.sim.receivers.noteSuccess(running.attempt)
     running.done(report)
     if (this.running.size === 0) this.drained()
   }

@@ -72,6 +72,8 @@ export class VirtualMachine {
   starvedMs = 0
   private hasProcessor = true
   startCount = 0
+  /** The true times at which its processes ended. */
+  readonly deathTimes: number[] = []
   /** So many of the next starts end soon, in the middle of what a start does. */
   stumbles = 0
   stumbleCount = 0
@@ -101,6 +103,11 @@ export class VirtualMachine {
 
   get name(): string {
     return `node ${this.id}`
+  }
+
+  /** Whether its process is paused, or is starved and waits for its turn. */
+  get isStalled(): boolean {
+    return this.isPaused || !this.hasProcessor
   }
 
   start(): void {
@@ -150,6 +157,7 @@ export class VirtualMachine {
     this.sim.trace.say(this.name, how)
     this.process = undefined
     this.isOff ||= how === 'lost power'
+    this.deathTimes.push(this.sim.queue.nowMs)
     process?.die()
     if (how === 'killed') this.disk.killed()
     else this.disk.lostPower()
@@ -194,7 +202,7 @@ export class VirtualMachine {
   /** Runs code of a process now, after a pause, or never. */
   enter(process: VirtualProcess, act: () => void, isTimer = false): void {
     if (process !== this.process) return
-    if (this.isPaused || !this.hasProcessor) {
+    if (this.isStalled) {
       const late = isTimer ? this.lateTimers : this.deferred
       late.push(() => this.enter(process, act, isTimer))
       return

@@ -62,19 +62,22 @@ async function handOver(rig: Rig, nodes: readonly number[]): Promise<string> {
   return `; it went on leading ${ledNow()} shards${someoneIsFit ? '' : ', all others being slow'}`
 }
 
+/** Each sync takes `syncMs` longer. If that is absent, syncs hang until the fault is healed. */
 export async function slowDisk(
   rig: Rig,
-  { nodes, syncMs }: { readonly nodes: readonly number[]; readonly syncMs: number },
+  { nodes, syncMs }: { readonly nodes: readonly number[]; readonly syncMs?: number },
 ): Promise<ActiveFault> {
   const machines = machinesOf(rig, nodes)
   const before = machines.map((machine) => machine.count('syncsDelayed'))
-  for (const machine of machines) machine.setDisk({ syncDelayMs: syncMs })
+  const disk = syncMs === undefined ? { isStalled: true } : { syncDelayMs: syncMs }
+  for (const machine of machines) machine.setDisk(disk)
   return {
     heal: async () => {
       for (const machine of machines) machine.setDisk({})
       const slow = machines.map((machine, i) => machine.count('syncsDelayed') - (before[i] ?? 0))
       const isMet = slow.length > 0 && slow.every((count) => count > 0)
-      return isMet ? `${slow.join(', ')} syncs took ${syncMs} ms longer` : undefined
+      const effect = syncMs === undefined ? 'hung' : `took ${syncMs} ms longer`
+      return isMet ? `${slow.join(', ')} syncs ${effect}` : undefined
     },
   }
 }

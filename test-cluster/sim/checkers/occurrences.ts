@@ -156,7 +156,9 @@ export class OccurrenceChecker {
     const paused = this.isPaused(story, trueMs)
     const record =
       recordOf(name) ?? (word === 'yes' ? this.rangeOf(story, trueMs, untilMs) : undefined)
-    const isExtra = this.isFilled(story, trueMs, 'maybe')
+    // A run that is triggered exactly on a whole second has the name of an occurrence.
+    const isTriggered = story.triggers.some(({ key }) => key === name)
+    const isExtra = isTriggered || this.isFilled(story, trueMs, 'maybe')
     if (record === undefined) {
       if (word === 'yes' && paused !== 'yes') this.violated(`${name} is missing`)
       return
