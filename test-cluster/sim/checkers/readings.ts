@@ -105,7 +105,12 @@ export class ReadingChecker {
       return
     }
     const when = `${attemptCount} attempt(s), at ${JSON.stringify(endTime)}`
-    const text = `${state} ${endReason} v${version} after ${when}`
+    const text = `${state} ${endReason} after ${when}`
+    // A late success is recorded on its attempt even after the end, which makes a new version.
+    const lateSuccessesMax = attemptCount - (state === 'TASK_STATE_COMPLETED' ? 1 : 0)
+    if (known !== undefined && Math.abs(version - known.version) > Math.max(0, lateSuccessesMax)) {
+      this.violated(`${key} ended twice: at versions ${known.version} and ${version}`)
+    }
     if (known === undefined) ends.set(redriveCount, { text, version })
     else if (known.text !== text) this.violated(`${key} ended twice: ${known.text}; ${text}`)
     else this.history.saw('same end')
