@@ -141,10 +141,9 @@ function releaseOf(version: string, names: readonly string[]): Release {
   if (names.length === 0 || names.some((name) => !comparableWithVersions.includes(name))) {
     throw new UsageError(`--against: name one or more of ${comparableWithVersions.join(', ')}`)
   }
-  const versions = [...recordedVersions, { version: '0.6.0', commit: 'cc34c0ef' }]
-  const release = versions.find((each) => each.version === version)
+  const release = recordedVersions.find((each) => each.version === version)
   if (release !== undefined) return release
-  const known = versions.map((each) => each.version).join(', ')
+  const known = recordedVersions.map((each) => each.version).join(', ')
   throw new UsageError(`--against: there is no recorded version ${version}; there are ${known}`)
 }
 

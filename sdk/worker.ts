@@ -38,7 +38,7 @@ const graceMsDefault = 1_000
 /** How long `stop` waits for a node to hear of the handlers that it gives up on. */
 const lastReportsMsMax = 1_000
 const leaseTtlMsDefault = 15_000
-const clientVersion = '@schedd/client 0.6.0'
+const clientVersion = '@schedd/client 0.7.0'
 
 /** These refuse the report itself; other errors concern the node or connection, and are retried. */
 const reportRefusals = new Set(['STALE_LEASE', 'TASK_NOT_FOUND', 'INVALID_ARGUMENT'])

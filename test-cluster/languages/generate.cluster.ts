@@ -96,7 +96,7 @@ test("Python: it imports beside Python's own sched, and calls a node", async (t)
 test('Python: code from the last release calls a node', async (t) => {
   const project = await projectWith(t, python)
   if (project === undefined) return
-  const files = ['task_service', 'task', 'task_state', 'policy', 'target']
+  const files = ['task_service', 'task', 'task_state', 'policy', 'target', 'group', 'warning']
   await project.run(`
     protoc --descriptor_set_in="$PROTO/baseline.binpb" --python_out=. --grpc_out=. \\
       --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" \\

@@ -20,6 +20,8 @@ const mayDiffer: readonly MayDiffer[] = [
   { place: /\.currentRateLimit$/, reason: 'grows slowly after a start' },
   { place: /\.tzdataVersion$/, reason: 'of the Node that runs' },
   { place: /\.lastUsedTime$/, reason: 'asking with a key is using it' },
+  { place: /\.stats\.workerCount$/, reason: 'a node knows of a worker only once it has polled' },
+  { place: /\.leaseExpireTime$/, reason: 'a new leader gives each lease its full time again' },
   // What ran is compared in the list of tasks.
   {
     place: /\/occurrences.*\.(endTime|expireTime)$/,

@@ -1,12 +1,16 @@
 // One node whose clock shows another day, over data that is kept between its starts.
 // Owns: the time that it begins at.  Does not: know what it holds.
 
+import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
 import { ProcessCluster } from '#cli/local-cluster'
+import { configure } from '../backup/operator.ts'
 
 const hook = join(import.meta.dirname, './clock-hook.ts')
+const schedctl = join(import.meta.dirname, '../../cli/main.ts')
 
 export interface NodeAtOptions {
   /** Holds the key of secrets, and the node's data. */
@@ -15,6 +19,12 @@ export interface NodeAtOptions {
   readonly atMs: number
   /** The folder of another version; this one when not given. */
   readonly program?: string
+  /** The cluster's name. A restored cluster needs another one than the recorded one. */
+  readonly name?: string
+  /** The section `backup` of its configuration. */
+  readonly backup?: object
+  /** Before the start, this version restores the node's data from the location of `backup`. */
+  readonly restoresFirst?: boolean
 }
 
 export interface NodeAt {
@@ -30,18 +40,35 @@ export const shardCount = 2
 /** Without one a cluster has no keys; made up, like all secrets in this folder. */
 export const rootKey: string = 'for-tests-only'.repeat(3)
 
-export async function startNodeAt({ directory, atMs, program }: NodeAtOptions): Promise<NodeAt> {
+export async function startNodeAt(options: NodeAtOptions): Promise<NodeAt> {
+  const { directory, atMs, program, backup } = options
   const aheadMs = Math.round(atMs - Date.now())
+  const execArguments = ['--import', pathToFileURL(hook).href]
+  const env = { SCHEDD_TEST_CLOCK_AHEAD_MS: String(aheadMs) }
   const cluster = await ProcessCluster.create({
     nodes: 1,
     shards: shardCount,
     directory,
-    name: 'released',
+    name: options.name ?? 'released',
     access: { rootKeyFile: writeRootKey(directory) },
-    execArguments: ['--import', pathToFileURL(hook).href],
-    env: { SCHEDD_TEST_CLOCK_AHEAD_MS: String(aheadMs) },
+    execArguments,
+    env,
     ...(program === undefined ? {} : { of: () => ({ program: () => program }) }),
   })
+  if (backup !== undefined) configure(cluster, backup)
+  if (options.restoresFirst === true) {
+    const args = [
+      ...execArguments,
+      schedctl,
+      'backup',
+      'restore',
+      '-c',
+      cluster.process(1).configPath,
+    ]
+    await promisify(execFile)(process.execPath, args, {
+      env: { ...env, XDG_CONFIG_HOME: directory },
+    })
+  }
   await cluster.start()
   return { cluster, address: cluster.nodes[0]?.admin ?? '', nowMs: () => Date.now() + aheadMs }
 }

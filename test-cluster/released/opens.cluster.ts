@@ -15,10 +15,11 @@ import { differences } from './differences.ts'
 import { signingSecret } from './fill/resources.ts'
 import { receiverPort, webhook } from './fill/step.ts'
 import { lateTasks } from './fill/tasks.ts'
+import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { answersTo, listOf } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
-import { type Release, recordedVersions } from './released-program.ts'
+import { hasLevel10, type Release, recordedVersions } from './released-program.ts'
 import { ask, type JsonObject, Refused, textOf } from './rest.ts'
 import { readRecording, type Recording, unpackData } from './stored.ts'
 
@@ -48,12 +49,18 @@ async function open(t: TestContext, release: Release): Promise<void> {
   assert.equal(requests.length, 0, `sent again: ${some(requests.map(({ taskId }) => taskId))}`)
   // From here on, what is written in today's format lies among the release's rows.
   await ask(now.address, 'POST /v1/cluster:finalizeUpgrade', {})
+  if (hasLevel10(release)) await extendDigest(now.address)
   await now.cluster.killAll()
 
   const later = await startAt(recording.atMs + dayMs)
   await t.test('does a day later what was due, once', () => awaitDue(later, requests))
   await t.test('runs its schedules', () => awaitRuns(later))
   await t.test('redrives dead letters', () => redrive(later))
+  if (hasLevel10(release)) {
+    await t.test('finishes its groups and digests', () =>
+      finishGroupsAndDigest(later.address, requests, [[1, 2, 3]]),
+    )
+  }
   await t.test('keeps held what was held', () => assertHeld(later, requests))
 }
 

@@ -7,13 +7,13 @@ import test from 'node:test'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { eventMsMax, startReleased } from './mixed-cluster.ts'
-import { lastRelease } from './released-program.ts'
+import { lastBeforeLevel10 } from './released-program.ts'
 import { ask } from './rest.ts'
 
 test('a new node among released ones lists what they tell, and says what they do not', {
   timeout: 280_000,
 }, async (t) => {
-  const mixed = await orSkip(t, startReleased(t, lastRelease))
+  const mixed = await orSkip(t, startReleased(t, lastBeforeLevel10))
   if (mixed === undefined) return
   const { cluster, client, install } = mixed
   await client.queues.create({ queueId: 'night' })

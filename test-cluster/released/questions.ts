@@ -15,6 +15,8 @@ const ofNamespace = [
   'connections',
   'disabledTargets',
   'hostLimits',
+  'notificationChannels',
+  'notificationRules',
   'resources',
   'usage',
   'tasks:count',
@@ -29,7 +31,7 @@ interface OfEach {
 }
 
 const ofEach: readonly OfEach[] = [
-  { list: 'tasks', id: 'taskId', questions: [`attempts?${full}`] },
+  { list: 'tasks', id: 'taskId', questions: [`attempts?${full}`, 'log'] },
   { list: 'schedules', id: 'scheduleId', questions: [`occurrences?${full}`] },
   { list: 'queues', id: 'queueId', questions: ['keys', `deadLetters?${full}`] },
 ]

@@ -3,15 +3,17 @@
 // Owns: the order of things.  Does not: know what there is to make (fill/).
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { metric } from '../backup/operator.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { some } from '../checkers/delivery-check.ts'
 import { headerOf } from '../receiver/receiver.ts'
 import { readStoredShards } from '../rig/stored-state.ts'
 import { startAnswering } from './answering.ts'
 import { differences } from './differences.ts'
+import { digests, fanOutSteps, level10Home, level10Steps } from './fill/level-10.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -23,11 +25,11 @@ import {
   tasks,
   workerTasks,
 } from './fill/tasks.ts'
-import { shardCount, startNodeAt } from './node-at.ts'
-import { type Answers, answersTo, askEverything } from './questions.ts'
+import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
+import { type Answers, answersTo, askEverything, listOf } from './questions.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
-import { ask, textOf } from './rest.ts'
-import { writeRecording } from './stored.ts'
+import { ask, type JsonObject, textOf } from './rest.ts'
+import { backupFolder, writeRecording } from './stored.ts'
 import { work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
@@ -51,6 +53,25 @@ async function settled(address: string): Promise<void> {
     return changed.length === 0 || some(changed, 300)
   }
   await eventually('nothing changes any more', isSettled, { everyMs: 1_000 })
+}
+
+async function fanOut(address: string): Promise<void> {
+  const lease = { workerId: 'splitter', queues: ['default'], maxTasks: 1 }
+  const { attempt } = await eventually('a worker has the task that fans out', async () => {
+    const answer = await ask(address, `POST ${level10Home}/tasks:lease`, lease)
+    return listOf(answer, 'assignments')[0] ?? 'not yet'
+  })
+  await follow(address, fanOutSteps(textOf((attempt as JsonObject)['leaseToken'])))
+}
+
+/** Resolves when the archive holds all that has happened so far. */
+async function awaitArchive({ cluster }: NodeAt): Promise<void> {
+  const fromMs = Date.now()
+  await eventually('the archive has caught up', async () => {
+    const waitedMs = Date.now() - fromMs
+    const ageMs = 1_000 * (await metric(cluster, 'archive_age_seconds'))
+    return ageMs < waitedMs || `it is ${ageMs} ms old`
+  })
 }
 
 /** The log alone holds nothing when the state on disk has all of it. */
@@ -78,21 +99,32 @@ async function record(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-record-'))
   const program = await unpackReleased(lastRelease)
   const { receiver, requests } = await startAnswering({ isLater: false, port: receiverPort })
-  const start = (atMs: number) => startNodeAt({ directory, atMs, program })
+  const backup = { location: join(directory, backupFolder), every: '360d', continuous: true }
+  mkdirSync(backup.location)
+  let running: NodeAt | undefined
+  const start = async (atMs: number): Promise<NodeAt> => {
+    running = await startNodeAt({ directory, atMs, program, backup })
+    return running
+  }
   try {
     const friday = await start(fridayMs)
+    // The base backup is taken while the node is empty, so a restore must replay everything.
+    await friday.cluster.process(1).event('backupCompleted')
     await follow(friday.address, resources)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
-    await follow(friday.address, [...tasks, ...schedules])
+    await follow(friday.address, [...tasks, ...schedules, ...level10Steps])
+    await fanOut(friday.address)
     await settled(friday.address)
+    await awaitArchive(friday)
     await friday.cluster.killAll()
 
     const monday = await start(mondayMs)
     await settled(monday.address)
     await follow(monday.address, workerTasks)
     await work(monday.address)
-    await follow(monday.address, lateTasks)
+    await follow(monday.address, [...lateTasks, ...digests])
     await settled(monday.address)
+    await awaitArchive(monday)
     const answers = await askEverything(monday.address)
     await follow(monday.address, lastTasks)
     // A list would bring them into the state on disk, and so would three seconds.
@@ -110,6 +142,7 @@ async function record(): Promise<void> {
       answers: recorded,
     })
   } finally {
+    await running?.cluster.killAll()
     await receiver.close()
     rmSync(directory, { recursive: true, force: true })
   }

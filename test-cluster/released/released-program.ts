@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
+import { isOlder } from '#engine/kernel/version'
 import { findInstalled } from '../servers/installed.ts'
 import { madeOnce } from '../servers/made-once.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
@@ -20,9 +21,11 @@ export interface Release {
 }
 
 export const firstRelease: Release = { version: '0.1.0', commit: 'c888b94' }
-export const lastRelease: Release = { version: '0.5.0', commit: 'd5d725b3' }
+/** The last release without groups, the list of problems and continuous backup. */
+export const lastBeforeLevel10: Release = { version: '0.5.0', commit: 'd5d725b3' }
+export const lastRelease: Release = { version: '0.6.0', commit: 'cc34c0ef' }
 /** Rolling upgrades and rollbacks are tested from these. */
-export const releases: readonly Release[] = [firstRelease, lastRelease]
+export const releases: readonly Release[] = [firstRelease, lastBeforeLevel10, lastRelease]
 
 /** The last version that writes state format 2. */
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }
@@ -32,8 +35,14 @@ export const recordedVersions: readonly Release[] = [
   { version: '0.2.0', commit: 'e481b7ab' },
   lastWithoutCreationIndex,
   { version: '0.4.0', commit: '25fb9698' },
+  lastBeforeLevel10,
   lastRelease,
 ]
+
+/** Whether its fixture also holds the data of `fill/level-10.ts`, and a log archive. */
+export function hasLevel10({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel10.version, version)
+}
 
 /**
  * The folder with its sources, which use the packages that are installed here. It is kept and

@@ -19,6 +19,9 @@ const answersFile = (release: Release): string => fileOf(release, 'answers.json.
 /** The release's `proto/baseline.binpb`. */
 export const schemaFile = (release: Release): string => fileOf(release, 'schema.binpb')
 
+/** The folder beside the node's data that holds its base backup and its log archive. */
+export const backupFolder = 'backups'
+
 export interface Recording {
   /** What the clock of the node showed when it was asked. */
   readonly atMs: number
@@ -46,7 +49,7 @@ export function writeRecording(release: Release, directory: string, recording: R
   mkdirSync(dirname(dataFile(release)), { recursive: true })
   copyFileSync(join(import.meta.dirname, '../../proto/baseline.binpb'), schemaFile(release))
   // Space is laid out ahead in the log: nothing but zeros, which take none here.
-  const parts = ['secrets.key', 'node-1/data']
+  const parts = ['secrets.key', 'node-1/data', backupFolder]
   const names = ['--sort=name', '--owner=0', '--group=0', '--exclude=schedd.pid']
   execFileSync('tar', ['-C', directory, ...names, '-czf', dataFile(release), ...parts])
   writeFileSync(answersFile(release), gzipSync(JSON.stringify(recording, null, 2)))

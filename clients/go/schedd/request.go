@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	userAgent        = "schedd-go/0.6.0"
+	userAgent        = "schedd-go/0.7.0"
 	responseBytesMax = 32 << 20
 )
 
