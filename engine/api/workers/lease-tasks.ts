@@ -147,17 +147,15 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
   for (const group of [...shards.slice(first), ...shards.slice(0, first)]) {
     const { interests, deadlineMs, mayOverrun } = wanted
     const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
-    const orders = left
-      .slice(0, linkLimits.orderMax)
-      .map((sessionId) => ({
-        sessionId,
-        nodeId,
-        ttlMs: lifeMs,
-        worker,
-        interests,
-        count: 1,
-        mayOverrun,
-      }))
+    const orders = left.slice(0, linkLimits.orderMax).map((sessionId) => ({
+      sessionId,
+      nodeId,
+      ttlMs: lifeMs,
+      worker,
+      interests,
+      count: 1,
+      mayOverrun,
+    }))
     if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {
       const { tasks, clockMs } = await router.call(
