@@ -4,6 +4,8 @@
 //   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
 //       start over, so a slow replica might never finish. Only a hanging disk, a wrong clock or a
 //       drain overrides this.
+//   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
+//       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -11,11 +13,13 @@ import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { GroupHandle } from '#raft/host'
 import type { ClockHealth } from './clock-health.ts'
-import { DiskHealth } from './disk-health.ts'
+import { DiskHealth, restMsMin, windowMs } from './disk-health.ts'
 
 const balanceIntervalMs = 2_000
 /** A transfer is given up after an election timeout; then it may be tried again. */
 const giveWayIntervalMs = 1_000
+/** An overload is remembered for as long as it can make the disk look slow. */
+const overloadRestMs = windowMs + restMsMin
 /** Entries that a node may lag behind and still be given the leadership. */
 const lagEntriesMax = 100
 
@@ -37,6 +41,8 @@ export interface LeadershipsOptions {
   readonly isFit: (peer: NodeId) => boolean
   /** An operator wants this node to lead nothing. */
   readonly isDrained: () => boolean
+  /** Whether the node is in a peak and its event loop lags. */
+  readonly isOverloaded?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -45,6 +51,7 @@ export class Leaderships {
   private readonly options: LeadershipsOptions
   private isDiskSlow = false
   private isClockWrong = false
+  private overloadedUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipsOptions) {
     this.options = options
@@ -64,6 +71,7 @@ export class Leaderships {
     const { self, replicas, isFit, clockHealth } = this.options
     return [
       { name: 'campaign as the only voter', run: () => leadAlone(replicas()) },
+      { name: 'check the load', run: () => this.noteLoad() },
       { name: 'check the disk', run: () => this.noteDisk(this.disk.isSlow()) },
       { name: 'check the clock', run: () => this.noteClock(clockHealth.isWrong()) },
       {
@@ -86,8 +94,14 @@ export class Leaderships {
     giveWay(self, isUrgent ? replicas() : this.settled(), isFit)
   }
 
-  /** Without those that send a snapshot (NODE-6). */
+  private noteLoad(): void {
+    const { isOverloaded, clock } = this.options
+    if (isOverloaded?.() === true) this.overloadedUntilMs = clock.monotonicMs() + overloadRestMs
+  }
+
+  /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
   private settled(): readonly Replica[] {
+    if (this.options.clock.monotonicMs() < this.overloadedUntilMs) return []
     return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
       return !handle.status().peers.some((peer) => peer.state === 'snapshot' && peer.recentActive)

@@ -253,6 +253,9 @@ export class SchedNode implements NodeParts {
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
       isDrained: () => this.isDrained(),
+      isOverloaded: () =>
+        this.background.postpones('move leaderships') &&
+        this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
       warn: this.warn,
     })
   }

@@ -9,7 +9,7 @@ export const removalLimits = {
   /** Each costs every replica a read: together about a millisecond. */
   perEntryMax: 64,
   /** This allows for the longest postponement, and a minute to catch up. */
-  lagMsMax: 180_000,
+  lagMsMax: 300_000,
 } as const
 
 /** The level of `AdvanceClock.removalsMax`. Below it the field would be dropped. */

@@ -100,7 +100,11 @@ export class Applier {
   #applyFromBacklog(group: Group): boolean {
     const { bytes } = group.applyQueue
     const fromMs = this.#clock.monotonicMs()
-    const hasMore = group.applySlice(group.isAwaited ? 0 : this.#shares.get(group))
+    // A whole backlog is applied in slices of the smallest size. A fixed share of it would make
+    // turns so long that the node's other groups stall.
+    const hasMore = group.isAwaited
+      ? group.applySlice(0, 0)
+      : group.applySlice(this.#shares.get(group))
     this.#budget.noteApplied(bytes - group.applyQueue.bytes, this.#clock.monotonicMs() - fromMs)
     if (group.applyQueue.isEmpty) this.#backlogged.delete(group)
     return hasMore

@@ -232,10 +232,10 @@ export class Group {
    * Applies a slice of the queue. Returns false if at most `keptBytes` are left, or if the machine
    * has to load records before it can go on.
    */
-  applySlice(keptBytes = 0): boolean {
+  applySlice(keptBytes = 0, shareMin: number = applyShareMin): boolean {
     const queue = this.applyQueue
     if (queue.isEmpty) return false
-    const entries = queue.peek(Math.max(applySliceBytes, (queue.bytes - keptBytes) * applyShareMin))
+    const entries = queue.peek(Math.max(applySliceBytes, (queue.bytes - keptBytes) * shareMin))
     const taken = this.applyNow(entries)
     queue.removeOldest(taken)
     this.resolveAppliedWaiters()

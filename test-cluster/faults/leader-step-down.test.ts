@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { restMsMin } from '#engine/node/disk-health'
+import { hangMsMin, restMsMin } from '#engine/node/disk-health'
 import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
 import { createTicker } from '#engine/testing/job-ticker'
 import { StandingClock } from '#engine/testing/solo-group'
@@ -225,3 +225,39 @@ test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t)
   await until(() => trio.leader !== undefined && trio.leader.id !== leader.id)
   trio.check()
 })
+
+test(
+  'NODE-8: an overloaded leader stays while its writes are slow, until one hangs',
+  limits,
+  async (t) => {
+    const { trio, leader, others, replicas } = await start(t)
+    const clock = new StandingClock()
+    const leaderships = new Leaderships({
+      self: leader.id,
+      clock,
+      slowWriteMs: 100,
+      clockHealth: { isWrong: () => false, aheadMs: 0 },
+      replicas,
+      isFit: (node) => node === others[1],
+      isDrained: () => false,
+      isOverloaded: () => true,
+      warn: () => {},
+    })
+    const tick = createTicker(clock, leaderships.backgroundJobs())
+    const disk = leaderships.disk.watch({
+      recovered: () => [],
+      damagedGroups: () => [],
+      write: () => new Promise(() => {}),
+      release: () => {},
+      close: async () => {},
+    })
+    void disk.write([])
+    clock.pass(hangMsMin / 2)
+    tick()
+    for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
+    assert.deepEqual([leaderships.hasSlowDisk, leader.core.role], [true, 'leader'])
+    clock.pass(hangMsMin / 2)
+    tick()
+    await until(() => trio.leader?.id === others[1])
+  },
+)

@@ -47,8 +47,8 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'leader-keeps-backlog',
     rule: 'HOST-11',
     file: 'raft/host/applier.ts',
-    find: 'group.isAwaited ? 0 : ',
-    replace: '',
+    find: 'const hasMore = group.isAwaited',
+    replace: 'const hasMore = false',
     effect: 'a new leader does not serve',
   },
   {
@@ -114,5 +114,13 @@ export const backlogMutants: readonly Mutant[] = [
     find: 'this.#node.heldBytes >= this.#node.budgetBytes',
     replace: 'false',
     effect: 'many shards together fill the heap',
+  },
+  {
+    id: 'overloaded-leader-gives-way',
+    rule: 'NODE-8',
+    file: 'engine/node/leaderships.ts',
+    find: 'isOverloaded?.() === true',
+    replace: 'false',
+    effect: 'shards move from node to node in a peak, and calls time out',
   },
 ]

@@ -223,7 +223,7 @@ test('a follower with a backlog takes over, and neither loses nor repeats what w
 })
 
 test('PEAK-1: in a peak that never ends, the followers of one shard after another keep pace', async () => {
-  const { cluster, create, live, backlogged } = sceneOf(3, 3)
+  const { cluster, live, backlogged } = sceneOf(3, 3)
   await live(async () => {
     const counts = new Set<number>()
     for (let second = due; second < due + 5 + peakLimits.postponeMsMax / 1_000; second += 1) {
@@ -231,7 +231,11 @@ test('PEAK-1: in a peak that never ends, the followers of one shard after anothe
       for (const { process } of cluster.machines) {
         process?.node?.background.noteLateStarts(peakLimits.lateCount)
       }
-      await create(`at-${second}`, 200, 86_400)
+      const scheduleTime = timestamp(86_400_000)
+      const tasks = Array.from({ length: 40 }, (_, i) => {
+        return { taskId: `at-${second}-${i}`, target, scheduleTime, payload: Buffer.alloc(200) }
+      })
+      await cluster.call('TaskService/BatchCreateTasks', { tasks })
       await cluster.until(second + 0.9)
       if (second > due + 5) counts.add(backlogged().length)
     }

@@ -1,7 +1,7 @@
 // Detects peaks, and decides how long each kind of work waits for one. A node is in a peak while
 // many attempts of the shards that it leads start late. A backlog alone is no peak, because a pause
 // may hold it while the node is idle.
-//   PEAK-1. A peak postpones each kind of work for between one and two minutes, and the next peak
+//   PEAK-1. A peak postpones each kind of work for between two and four minutes, and the next peak
 //       can postpone it only after a calm. The limit differs from kind to kind, so under a load
 //       that never ends they resume one after another, and never all at once.
 
@@ -12,8 +12,8 @@ export const peakLimits = {
   lateCount: 200,
   windowMs: 2_000,
   /** Each kind of work has its own limit between these two. */
-  postponeMsMin: 60_000,
-  postponeMsMax: 120_000,
+  postponeMsMin: 120_000,
+  postponeMsMax: 240_000,
   /** Two peaks with less time between them count as one. */
   calmMs: 10_000,
 } as const
