@@ -48,6 +48,7 @@ test('fields that a newer build added at the end are ignored', () => {
         CreateTask: 7,
         CancelTask: 5,
         GrantLeases: 6,
+        RetryTask: 7,
         DeleteTask: 7,
         RemoveSchedule: 7,
       }
@@ -59,6 +60,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const fields = [...whole, ...more] as unknown as CommandFields
       assert.deepEqual(decodeBatch(encodeBatch(1, [fields])).commands, [drawn])
     }),
+    { seed: 1, numRuns: 1_000 },
   )
 })
 
