@@ -41,8 +41,8 @@ function timedTurns(
   name: string,
   about: string,
   faults: readonly (readonly [Fault, seconds: number])[],
+  pauseMs = 6_000,
 ): Scenario {
-  const pauseMs = 6_000
   const steps: Step[] = []
   let atMs = pauseMs
   for (const [fault, seconds] of faults) {
@@ -272,10 +272,16 @@ const stalls: readonly Scenario[] = [
     [{ type: 'stalledDisk', who: 'leader' }, 15],
     [{ type: 'stalledDisk', who: 'all' }, 60],
   ]),
-  timedTurns('no-majority', 'two nodes are away for longer than any lease of the third lasts', [
-    [{ type: 'stop', who: 'majority' }, 20],
-    [{ type: 'kill', who: 'majority' }, 45],
-  ]),
+  timedTurns(
+    'no-majority',
+    'two nodes are away for longer than any lease of the third lasts',
+    [
+      [{ type: 'stop', who: 'majority' }, 20],
+      [{ type: 'kill', who: 'majority' }, 45],
+    ],
+    // No call succeeds during these faults, so the pauses must hold enough work for a verdict.
+    16_000,
+  ),
 ]
 
 export const scenarios: readonly Scenario[] = [
