@@ -232,3 +232,24 @@ test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows
     assert.ok(latestMs > 0 && latestMs <= 1, 'by two right clocks of three')
   }
 })
+
+test('CLOCK-3: pings that a stall has held up move no right clock, and shorten no delay', () => {
+  const nodes = [1, 2, 3] as NodeId[]
+  const stallMs = 15_000
+  // The peers answer before this node's stall, or after a stall of their own.
+  for (const answeredAfterMs of [0, stallMs]) {
+    const clock = new StandingClock()
+    const quorum = new ClockQuorum(self, clock)
+    const bounded = quorumBoundedClock(clock, quorum, {
+      nodeIds: () => nodes,
+      replicaCount: () => 3,
+    })
+    const ping = { sentMs: clock.monotonicMs(), peerWallMs: clock.wallMs() + answeredAfterMs }
+    clock.pass(stallMs)
+    for (const peer of nodes.slice(1))
+      quorum.observe(peer, { ...ping, receivedMs: clock.monotonicMs() })
+    assert.equal(bounded.wallMs(), clock.wallMs())
+    const aheadMs = (bounded.latestMs?.() ?? 0) - clock.wallMs()
+    assert.ok(aheadMs >= 0 && aheadMs <= clockErrorMaxMs, `${aheadMs} ms`)
+  }
+})

@@ -5,7 +5,7 @@
 //   CLOCK-2. A sample is used for `sampleAgeMaxMs` at most; without samples of a majority no time
 //       is approved.
 //   CLOCK-3. While a majority is known, no timestamp that a node records is behind the majority's
-//       time, or more than `clockErrorMaxMs` ahead of it.
+//       time, or more than `clockErrorMaxMs` ahead of it, as far as the pings can tell.
 //   CLOCK-4. A node whose clock is far from the majority's reports that, and transfers its
 //       leaderships to eligible nodes, if there are any (node/clock-health.ts).
 //   CLOCK-5. A delay counts from a time that no majority of the shard's clocks has passed when the
@@ -91,6 +91,15 @@ export class ClockQuorum {
     if (walls.length < majority) return undefined
     walls.sort((a, b) => b - a)
     return Math.floor(walls[majority - 1] as number)
+  }
+
+  /** Like `approvedMs`, but with each known clock at the upper end of what its pings allow. */
+  possiblyReachedMs(nodes: readonly NodeId[]): number | undefined {
+    const nowMs = this.clock.monotonicMs()
+    const known = nodes
+      .map((node) => (node === this.self ? this.clock.wallMs() : this.highestWallMs(node, nowMs)))
+      .filter((wallMs) => wallMs !== undefined)
+    return known.toSorted((a, b) => b - a)[Math.floor(nodes.length / 2)]
   }
 
   /**
@@ -181,13 +190,19 @@ function highestAt(sample: Sample, nowMs: number): number {
  */
 export function quorumBoundedClock(
   clock: Clock,
-  quorum: Pick<ClockQuorum, 'approvedMs' | 'latestMs'>,
+  quorum: Pick<ClockQuorum, 'approvedMs' | 'possiblyReachedMs' | 'latestMs'>,
   known: { nodeIds(): readonly NodeId[]; replicaCount(): number },
 ): Clock {
   const nearMs = (ownMs: number): number => {
     const agreedMs = quorum.approvedMs(known.nodeIds())
     if (agreedMs === undefined) return ownMs
-    return Math.min(Math.max(ownMs, agreedMs), agreedMs + clockErrorMaxMs)
+    const limitMs = agreedMs + clockErrorMaxMs
+    if (ownMs <= limitMs) return Math.max(ownMs, agreedMs)
+    // After a stall, the answers to old pings make the approved time lag by the whole stall. A
+    // right clock that was set back to it would end delays early, and start schedules in the past.
+    const possibleMs = Math.ceil(quorum.possiblyReachedMs(known.nodeIds()) ?? 0)
+    const plausibleMs = Math.min(possibleMs, clock.wallMs() + clockErrorMaxMs)
+    return Math.min(ownMs, Math.max(limitMs, plausibleMs))
   }
   return {
     monotonicMs: () => clock.monotonicMs(),

@@ -260,4 +260,12 @@ export const nodeMutants: readonly Mutant[] = [
     replace: 'session.reported(report, [])',
     effect: 'what ran while its leader died is run again',
   },
+  {
+    id: 'stall-sets-clock-back',
+    rule: 'CLOCK-3',
+    file: 'engine/scheduler/clock-quorum.ts',
+    find: 'Math.max(limitMs, plausibleMs)',
+    replace: 'limitMs',
+    effect: 'a delay that is asked for just after a stall ends early',
+  },
 ]
