@@ -1,5 +1,5 @@
 // If this breaks, real processes lose a task or fire one early under one kind of fault.
-// Run: slow, 24 parts
+// Run: slow, 28 parts
 // Covers: raft/ storage/ engine/cluster/
 
 import { isShort, testScenario } from './scenario-test.ts'
