@@ -35,16 +35,16 @@ async function setUp(t: TestContext, overlap: string, more: object = {}, level?:
   return {
     fixture,
     id,
-    async pass(minutes: number): Promise<void> {
+    pass: async (minutes: number): Promise<void> => {
       for (let minute = 0; minute < minutes; minute += 1) await fixture.pass(minuteMs)
     },
-    async failNext(count: number): Promise<void> {
+    failNext: async (count: number): Promise<void> => {
       for (let minute = 1; minute <= count; minute += 1) {
         await fixture.pass(minuteMs)
         await fixture.run(id(minute), 'FAILED_PERMANENT')
       }
     },
-    async states(): Promise<string> {
+    states: async (): Promise<string> => {
       const listed = await occurrences(fixture, startMs)
       return listed
         .map((line) => line.split(': ')[1])
