@@ -78,7 +78,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'no repetition',
-    cites: ['docs/concepts.md', 'delivered again only if its outcome is unknown'],
+    cites: ['docs/concepts.md', 'only if nobody who can reach the majority knows its outcome'],
     *judge(h) {
       for (const run of h.runs) {
         const final = run.deliveries.slice(0, -1).find((one) => {

@@ -100,7 +100,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   },
   {
     name: 'pauses',
-    cites: ['docs/guides/schedules.md', 'Occurrences during a pause are skipped unless you resume'],
+    cites: ['docs/guides/schedules.md', 'its occurrences are skipped unless you resume'],
     judge: ofSchedules(function* (h) {
       const { c, event } = h
       const own = selfPauses(h)
