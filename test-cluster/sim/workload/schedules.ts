@@ -239,7 +239,9 @@ export class Schedules {
     for (const story of this.own) {
       if (story.deletion !== undefined) continue
       const last = story.pauses.at(-1)
-      if (last?.type === 'pause') await this.resume(story, { isFirm: true })
+      // A resume that was given up during an outage has left the schedule paused, too.
+      const mayBePaused = last?.type === 'pause' || last?.outcome === 'refused'
+      if (mayBePaused) await this.resume(story, { isFirm: true })
       // Runs that wait for the one before them end with their schedule.
       const oneIn = story.overlap.startsWith('BUFFER') ? 2 : 8
       if (!isInDoubt(story) && this.api.prng.range(0, oneIn) === 0) await this.remove(story)
