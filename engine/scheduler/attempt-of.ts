@@ -1,4 +1,5 @@
-// Builds the attempt that an executor runs from a leased task.
+// Turns a leased task into the attempt that this node's executor runs: a complete webhook request
+// or broker message, with its payload, headers and trace context.
 
 import { isUtf8 } from 'node:buffer'
 import type { Attempt, MessageDestination } from '#engine/delivery/attempt'
@@ -13,11 +14,11 @@ import { idOf, namespaceOf, type Tally, type TaskRecord } from '#machine'
 interface AttemptContext {
   readonly shard: number
   readonly trust?: LeaseDeadline
-  /** Replaces the task's own trace context. */
+  /** Trace headers to send instead of the trace context that is stored with the task. */
   readonly trace?: TraceHeaders | undefined
 }
 
-/** The attempt that the task's lease allows, or why it can never be made. */
+/** Builds the attempt for the task's lease, or returns a message that says why it is impossible. */
 export function attemptOf(
   task: TaskRecord,
   spec: SpecParts,
@@ -30,7 +31,8 @@ export function attemptOf(
     namespace: namespaceOf(task.key),
     taskId: idOf(task.key),
     attempt: lease.attempt,
-    // Receivers compare it with the attempt's number, which includes those that do not count.
+    // Receivers compare the maximum with the attempt's number. That number includes attempts that
+    // do not count towards the limit, so they are added here too. A maximum of 0 means no limit.
     maxAttempts: maxAttempts === 0 ? 0 : maxAttempts + (task.extra?.attemptsBefore ?? 0),
     token: lease.token,
     scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
@@ -57,14 +59,17 @@ export function attemptOf(
   return { ...base, message: { ...content, connection, destination } }
 }
 
-/** A dictionary of RFC 8941. */
+/** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */
 function tallyText(tally: Tally | undefined): string | undefined {
   if (tally === undefined) return undefined
   const columns = ['completed', 'failed', 'cancelled', 'unfinished'] as const
   return columns.map((column) => `${column}=${tally[column]}`).join(', ')
 }
 
-/** The target's own `traceparent` wins: receivers discard both if a request has two. */
+/**
+ * Returns the trace headers to add, or undefined if the target sets a `traceparent` header itself.
+ * Receivers discard both values if a request has two.
+ */
 function traceBeside(
   headers: Readonly<Record<string, string>>,
   trace: TraceHeaders | undefined,
@@ -75,7 +80,10 @@ function traceBeside(
     : trace
 }
 
-/** The ordering key is the default partition or message group, so the broker keeps the order. */
+/**
+ * Builds the broker destination of a message. The task's ordering key is the default for Kafka's
+ * message key and SQS's message group, so that the broker preserves the order.
+ */
 function destinationOf(message: SpecMessage, orderingKey: string): MessageDestination | undefined {
   const { rabbitmq, nats, redisStream, kafka, sqs } = message
   if (rabbitmq) return { type: 'RABBITMQ', ...rabbitmq }
@@ -97,8 +105,8 @@ export interface TemplateValues {
 const namePattern = /\{\{(task_id|attempt|schedule_id|scheduled_time)\}\}/g
 
 /**
- * Fills in placeholders such as `{{attempt}}`; unknown ones stay. Undefined: the payload is not
- * UTF-8. None of the values needs escaping within JSON.
+ * Fills in placeholders such as `{{attempt}}`, and leaves unknown ones as they are. Returns
+ * undefined if the payload is not UTF-8. None of the values needs escaping within JSON.
  */
 export function filledIn(payload: Uint8Array, values: TemplateValues): Uint8Array | undefined {
   if (!isUtf8(payload)) return undefined

@@ -1,5 +1,6 @@
-// Attempt timeouts of workers, however they are connected: finds the leases whose time is over.
-// It keeps no list of them, so a new leader knows as much as the old one.
+// Finds the attempts of pull workers that have exceeded their timeout, so that the shard's leader
+// can end them. It scans the replicated leases instead of keeping its own list. It therefore works
+// the same however a worker is connected, and a new leader needs nothing from the old one.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { type LeasedTask, timeoutAtMs } from '#machine'
@@ -8,12 +9,15 @@ import type { LeaderContext } from './work-plan.ts'
 
 /** Minimum time between two scans of all leases. */
 const scanIntervalMs = 100
-/** Attempts that one entry ends. */
+/** The maximum number of attempts that one log entry times out. */
 const timeoutsPerEntryMax = 256
 /** Results that were held up by a failover or a stall get this long to reach the leader. */
 export const afterFailoverMs = 3_000
 
-/** The report of a timeout. It keeps what the worker has `said` about the handler's end. */
+/**
+ * Builds the report of a timed-out attempt. If the worker sent a report of its own (`said`), that
+ * report's error, response and details are preserved.
+ */
 export function timedOut(nowMs: number, said?: AttemptReport): AttemptReport {
   const { errorType = '', contentType = '', truncated = false } = said?.details ?? {}
   return {
@@ -30,9 +34,12 @@ export function timedOut(nowMs: number, said?: AttemptReport): AttemptReport {
 
 export class AttemptTimeouts {
   private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
-  /** Shard time of the next scan. */
+  /** The time of the next scan, on the shard's replicated clock. */
   private scanAtMs = 0
-  /** The leases granted before this term or the last stall, and their earliest timeout. */
+  /**
+   * The grace period after a failover or a stall. Leases with a fencing token up to `token` were
+   * granted before it, and do not time out before `notBeforeMs`.
+   */
   private inherited: { readonly token: number; readonly notBeforeMs: number } | undefined
 
   constructor(options: AttemptTimeouts['options']) {
@@ -45,12 +52,12 @@ export class AttemptTimeouts {
     this.inherited = undefined
   }
 
-  /** An attempt may time out at this shard time. */
+  /** Makes sure that a scan runs by `atMs`, the shard time at which an attempt may time out. */
   expect(atMs: number): void {
     this.scanAtMs = Math.min(this.scanAtMs, atMs)
   }
 
-  /** The attempts that have timed out by `asOfMs`. */
+  /** Returns the attempts that have timed out by `asOfMs`, and schedules the next scan. */
   take(asOfMs: number): HeldTask[] {
     const { machine, clock, wakeAt } = this.options
     this.inherited ??= { token: machine().appliedIndex, notBeforeMs: asOfMs + afterFailoverMs }
@@ -67,7 +74,8 @@ export class AttemptTimeouts {
     for (const lease of this.options.machine().leases()) {
       if (!isWorkerSession(lease.sessionId)) continue
       const atMs = this.endOf(lease)
-      // Those that are taken count too: their entry may be dropped.
+      // Leases that time out now also count towards the next scan: the entry that ends them may be
+      // dropped, and then they must be found again.
       nextMs = Math.min(nextMs, atMs)
       if (atMs > asOfMs) continue
       if (over.push({ key: lease.key, token: lease.token }) === timeoutsPerEntryMax) break

@@ -1,5 +1,5 @@
-// Queue of calls that wait at a shard's leader for its next log entry.
-// A call leaves the queue exactly once: it is planned, it times out, or the leadership ends.
+// A queue of calls that wait at a shard's leader until it plans its next log entry. A call leaves
+// the queue exactly once: it is included in an entry, it times out, or the leadership ends.
 
 import { nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
@@ -68,7 +68,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
     dropped?.reject(new SchedulerError('PROPOSAL_DROPPED', `${why}; nothing happened`))
   }
 
-  /** The leadership has ended: redirects all callers to the new leader. */
+  /** Rejects all waiting calls with a redirect to the new leader. Called when leadership ends. */
   follow(): void {
     for (const { reject } of this.takeAll()) reject(notLeading(this.options.handle))
   }

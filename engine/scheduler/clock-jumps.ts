@@ -1,9 +1,13 @@
-// Clock-jump tracker (LEADER-5): measures how much TTL sessions lose when the shard clock advances
-// faster than the leader's monotonic clock. The lead is the shard clock minus the monotonic clock,
-// minus the time refunded by sparing (extending) sessions. A session has lost as much as the lead
-// has grown since its renewal. Every live session was renewed within one TTL, so the minimum lead
-// over that window is enough. Older values are dropped, or slowly drifting clocks would extend
-// sessions for ever.
+// Keeps a jump of the shard's replicated clock from expiring healthy executor sessions (LEADER-5).
+//
+// A session's TTL counts on the shard clock, so the session loses time whenever that clock advances
+// faster than the leader's monotonic clock. The leader can "spare" the sessions: they are then
+// extended by as much as the clock advances. This file decides when that is needed.
+//
+// The "lead" is the shard clock minus the monotonic clock, minus all time refunded by sparing. A
+// session has lost as much as the lead has grown since its renewal. Every live session was renewed
+// within one TTL, so it is enough to know the minimum lead over that window. Older values are
+// dropped, because slowly drifting clocks would otherwise extend sessions for ever.
 
 export interface ClockJumpTracker {
   /** Total time refunded to sessions. */
@@ -28,11 +32,14 @@ export interface Advance {
   readonly ttlMs: number
   /** How much of its TTL a session may lose. */
   readonly lossMaxMs: number
-  /** The advance covers a stall, in which no session could be renewed (LEADER-11). */
+  /**
+   * True if the advance spans a stall of the leader. No session could be renewed during the stall,
+   * so it must not count against them (LEADER-11).
+   */
   readonly coversStall?: boolean
 }
 
-/** Whether a clock advance must spare the sessions, and the tracker after it. */
+/** Decides whether a clock advance must spare the sessions, and returns the updated tracker. */
 export function afterAdvance(
   jumps: ClockJumpTracker | undefined,
   { from, to, ttlMs, lossMaxMs, coversStall = false }: Advance,
@@ -44,7 +51,10 @@ export function afterAdvance(
   return { spares, jumps: withReading({ ...jumps, sparedMs }, to, ttlMs) }
 }
 
-/** Records a reading: a session that is renewed now counts its TTL from it. */
+/**
+ * Returns the tracker with a reading added. A session that is renewed now counts its TTL from this
+ * reading.
+ */
 export function withReading(
   jumps: ClockJumpTracker,
   reading: Reading,

@@ -1,15 +1,17 @@
-// Clock quorum: the time that a majority of clocks has reached, estimated from ping responses.
-// The leader consults it before it proposes AdvanceClock; followers never veto a time.
+// Estimates, from ping responses, the time that a majority of the nodes' clocks has reached. Such a
+// time is called approved. A shard's leader advances the replicated clock (`AdvanceClock`) only to
+// an approved time. Followers never veto a time.
 //   CLOCK-1. A time is approved only when a majority of the voters' clocks has reached it, taking
 //       the lower bound for each peer. So one fast clock cannot fire a task early.
 //   CLOCK-2. A sample is used for `sampleAgeMaxMs` at most; without samples of a majority no time
 //       is approved.
 //   CLOCK-3. While a majority is known, no timestamp that a node records is behind the majority's
 //       time, or more than `clockErrorMaxMs` ahead of it, as far as the pings can tell.
-//   CLOCK-4. A node whose clock is far from the majority's reports that, and transfers its
+//   CLOCK-4. A node whose clock is far from the majority's reports the problem, and transfers its
 //       leaderships to eligible nodes, if there are any (node/clock-health.ts).
-//   CLOCK-5. A delay counts from a time that no majority of the shard's clocks has passed when the
-//       request is accepted, so it never elapses early, whichever clocks decide.
+//   CLOCK-5. A relative delay ("run in 10 s") counts from an upper bound of the time that the shard
+//       could approve when the request is accepted. So it never elapses early, whichever clocks
+//       form the majority.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -19,26 +21,26 @@ export const clockErrorMaxMs = 1_000
 
 /** Older samples of a peer's clock are ignored. */
 export const sampleAgeMaxMs = 10_000
-/** Samples retained per peer; the one with the shortest round trip counts. */
+/** The number of samples kept per peer. Estimates use the most precise of them. */
 export const samplesKeptMax = 16
-/** Clocks may drift by this share while a sample is extrapolated (200 ppm). */
+/** The clock drift, in parts per million, that is allowed for when a sample is extrapolated. */
 const driftPerMillion = 200
 
 interface Sample {
   readonly atMonotonicMs: number
   readonly roundTripMs: number
-  /** The peer's wall clock at `atMonotonicMs`, at the lower end of what is possible. */
+  /** A lower bound of the peer's wall clock at `atMonotonicMs`. */
   readonly lowestWallMs: number
-  /** The same at the upper end. */
+  /** An upper bound of the peer's wall clock at `atMonotonicMs`. */
   readonly highestWallMs: number
 }
 
 export interface PeerClock {
   readonly node: NodeId
-  /** Peer's wall clock minus ours, and how far it may be off either way. */
+  /** The peer's wall clock minus this node's. The true offset is within `errorMs` of it. */
   readonly offsetMs: number
   readonly errorMs: number
-  /** Of the fastest recent ping, which is the most precise. */
+  /** The round-trip time of the fastest recent ping, which gives the most precise estimate. */
   readonly roundTripMs: number
 }
 
@@ -62,12 +64,13 @@ export class ClockQuorum {
     const sample: Sample = {
       atMonotonicMs: ping.receivedMs,
       roundTripMs: ping.receivedMs - ping.sentMs,
-      // The answer was written before it arrived: the peer's clock shows at least this now.
+      // The peer read its clock before the response arrived, so it shows at least this now.
       lowestWallMs: ping.peerWallMs,
-      // It was written after the ping left. A clock of whole milliseconds cuts off the rest.
+      // The peer read its clock at most one round trip ago. The extra millisecond covers the
+      // fraction that its clock truncates.
       highestWallMs: ping.peerWallMs + ping.receivedMs - ping.sentMs + 1,
     }
-    // A sample that contradicts the new one was taken before the peer's clock was set.
+    // Drop samples that contradict the new one: the peer's clock has been reset since.
     const samples = (this.samples.get(peer) ?? []).filter(
       (old) =>
         lowestAt(old, ping.receivedMs) <= sample.highestWallMs &&
@@ -79,7 +82,10 @@ export class ClockQuorum {
     this.best.delete(peer)
   }
 
-  /** The latest time that a majority of `voters` has reached; undefined: too few are known. */
+  /**
+   * Returns the latest time that a majority of `voters` has certainly reached, or undefined if too
+   * few of their clocks are known.
+   */
   approvedMs(voters: readonly NodeId[]): number | undefined {
     const nowMs = this.clock.monotonicMs()
     const walls: number[] = []
@@ -93,7 +99,10 @@ export class ClockQuorum {
     return Math.floor(walls[majority - 1] as number)
   }
 
-  /** Like `approvedMs`, but with each known clock at the upper end of what its pings allow. */
+  /**
+   * Returns the latest time that a majority may have reached. Unlike `approvedMs`, it uses the
+   * upper bound of each known clock.
+   */
   possiblyReachedMs(nodes: readonly NodeId[]): number | undefined {
     const nowMs = this.clock.monotonicMs()
     const known = nodes
@@ -103,12 +112,13 @@ export class ClockQuorum {
   }
 
   /**
-   * An upper bound of the time that any group of `voters` of these nodes can approve now. An
-   * unknown clock may show any time.
+   * Returns an upper bound of the time that a Raft group could approve now, whichever of `nodes`
+   * are its voters. `voters` is their number. An unknown clock is assumed to be arbitrarily far
+   * ahead.
    */
   latestMs(nodes: readonly NodeId[], voters: number): number {
     const nowMs = this.clock.monotonicMs()
-    // A clock of whole milliseconds cuts off the rest, unless it says otherwise.
+    // Unless the clock has an upper bound of its own, add 1 ms for the truncated fraction.
     const ownMs = this.clock.latestMs?.() ?? this.clock.wallMs() + 1
     const walls: number[] = []
     for (const node of nodes) {
@@ -121,7 +131,7 @@ export class ClockQuorum {
     return Math.ceil(walls[position] ?? ownMs)
   }
 
-  /** The lowest of the upper bounds that a peer's samples give for its clock now. */
+  /** Returns the tightest upper bound that a peer's samples give for its clock now. */
   private highestWallMs(peer: NodeId, nowMs: number): number | undefined {
     let lowest: number | undefined
     for (const sample of this.samples.get(peer) ?? []) {
@@ -131,7 +141,7 @@ export class ClockQuorum {
     return lowest
   }
 
-  /** The highest of the lower bounds that a peer's samples give for its clock now. */
+  /** Returns the tightest lower bound that a peer's samples give for its clock now. */
   private lowestWallMs(peer: NodeId, nowMs: number): number | undefined {
     let best = this.best.get(peer)
     if (best === undefined || nowMs - best.atMonotonicMs > sampleAgeMaxMs) {
@@ -142,7 +152,10 @@ export class ClockQuorum {
     return lowestAt(best, nowMs)
   }
 
-  /** All bounds grow at the same rate, so the best sample stays the best. */
+  /**
+   * Finds the unexpired sample with the highest lower bound. All lower bounds grow at the same
+   * rate, so the result can be cached.
+   */
   private bestOf(peer: NodeId, nowMs: number): Sample | undefined {
     let best: Sample | undefined
     for (const sample of this.samples.get(peer) ?? []) {
@@ -153,7 +166,7 @@ export class ClockQuorum {
     return best
   }
 
-  /** The peers' offsets, for status and alarms. */
+  /** Returns each peer's estimated clock offset, for status reports and alarms. */
   peers(): PeerClock[] {
     const nowMs = this.clock.monotonicMs()
     const wallMs = this.clock.wallMs()
@@ -171,22 +184,23 @@ export class ClockQuorum {
   }
 }
 
-/** Lower bound of the peer's clock at this node's monotonic time `nowMs`. */
+/** Returns a lower bound of the peer's clock at this node's monotonic time `nowMs`. */
 function lowestAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.lowestWallMs + ageMs * (1 - driftPerMillion / 1_000_000)
 }
 
-/** The matching upper bound. */
+/** Returns an upper bound of the peer's clock at this node's monotonic time `nowMs`. */
 function highestAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.highestWallMs + ageMs * (1 + driftPerMillion / 1_000_000)
 }
 
 /**
- * The clock for timestamps that a node records: its own, clamped to the majority's time if that is
- * known (CLOCK-3). A clock that is minutes off then cannot skip occurrences of a schedule updated
- * through this node, delay a task that should run now, or end a pause.
+ * Creates the clock for the timestamps that a node records. It is the node's own clock, clamped to
+ * the majority's time if that is known (CLOCK-3). A clock that is minutes off then cannot skip
+ * occurrences of a schedule updated through this node, delay a task that should run now, or end a
+ * pause.
  */
 export function quorumBoundedClock(
   clock: Clock,
@@ -198,8 +212,10 @@ export function quorumBoundedClock(
     if (agreedMs === undefined) return ownMs
     const limitMs = agreedMs + clockErrorMaxMs
     if (ownMs <= limitMs) return Math.max(ownMs, agreedMs)
-    // After a stall, the answers to old pings make the approved time lag by the whole stall. A
-    // right clock that was set back to it would end delays early, and start schedules in the past.
+    // This clock seems to be ahead, but it may be right: after the process has stalled, responses
+    // to old pings make the approved time lag by the whole stall. Clamping a correct clock to that
+    // time would end delays early and start schedules in the past, so clamp to the majority's upper
+    // bound instead.
     const possibleMs = Math.ceil(quorum.possiblyReachedMs(known.nodeIds()) ?? 0)
     const plausibleMs = Math.min(possibleMs, clock.wallMs() + clockErrorMaxMs)
     return Math.min(ownMs, Math.max(limitMs, plausibleMs))

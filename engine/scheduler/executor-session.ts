@@ -1,7 +1,9 @@
-// Executor session: this node's leases in one shard, its running attempts and unreported results.
+// Tracks the attempts that this node's executor runs for one shard, and their unreported results.
+// All of the node's leases in the shard belong to one session, which keeps them alive for as long
+// as it is renewed. The session is "trusted" while the node can be sure that it has not expired.
 //   LEADER-3. An attempt starts only while the session is trusted, and trust ends before the shard
-//       can reassign its leases: it counts from the proposal of the renewal, on the monotonic
-//       clock.
+//       can reassign the leases. To ensure that, trust counts on the monotonic clock from when the
+//       renewal was proposed.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -20,25 +22,28 @@ import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#
 import { attemptOf } from './attempt-of.ts'
 import { defaultRules, rulesOf, snoozeIfUnsent } from './retry-policy.ts'
 
-/** While leases are held, the shard clock lags by this much at most (LEADER-4). */
+/** While leases are held, the shard's replicated clock lags by this much at most (LEADER-4). */
 export const clockLagMaxMs = 1_000
-/** Results in one entry. */
+/** The maximum number of results in one log entry. */
 export const resultsPerEntryMax = 500
-/** Bytes of results in one entry: a single one may be of 64 KiB. */
+/** The maximum size of the results in one log entry. A single result can be 64 KiB. */
 export const resultBytesPerEntryMax: number = 1 << 20
-/** Rough size of a result in an entry, without its texts. */
+/** The approximate size of a result in a log entry, without its error message and response. */
 const resultBytes = 64
 
 interface Running {
   /** The fencing token; all tasks of one grant share it. */
   readonly token: number
   readonly run: RunningAttempt
-  /** Its lease is gone: only a success is still worth a report. */
+  /** True once the attempt has lost its lease. Its result is then reported only if it succeeds. */
   isRevoked: boolean
 }
 
 interface PendingResult extends AttemptResult {
-  /** It is sent, as `key`, only with a success whose lease may have ended (LEASE-9). */
+  /**
+   * The task's key. It is sent, as `key`, only with a success whose lease may have ended, so that
+   * the shard can find the task without the lease (LEASE-9).
+   */
   readonly taskKey: string | undefined
 }
 
@@ -50,7 +55,7 @@ export interface SessionReport {
   readonly atMonotonicMs: number
 }
 
-/** Targets to which nothing is sent any more. */
+/** Checks and records disabled webhook targets, to which nothing is sent any more. */
 export type TargetGuard = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
 interface ExecutorSessionOptions {
@@ -60,12 +65,12 @@ interface ExecutorSessionOptions {
   readonly ttlMs: number
   readonly clock: Clock
   readonly executor: Pick<Executor, 'start'>
-  /** Uniform in [0, 65536): the jitter of retries. */
+  /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
   readonly onResult: () => void
-  /** Absent: every target is enabled. */
+  /** The disabled targets. If this is absent, every target is enabled. */
   readonly targets?: TargetGuard
-  /** Absent: every host has the executor's default. */
+  /** The connection limits per host. If this is absent, the executor's default applies. */
   readonly connections?: HostConnections
   readonly tracer?: TaskTracer | undefined
 }
@@ -75,7 +80,7 @@ export class ExecutorSession {
   readonly sessionId: number
   readonly ttlMs: number
   private readonly options: ExecutorSessionOptions
-  /** By task number. */
+  /** The running attempts, keyed by task number. */
   private readonly running = new SlotMap<number, Running>()
   private results: PendingResult[] = []
   /** The results of each report that is in flight. */
@@ -113,20 +118,23 @@ export class ExecutorSession {
     return this.results.some(isIt) || [...this.reporting].some((results) => results.some(isIt))
   }
 
-  /** Whether a lease has no attempt, because the answer to its grant was lost. */
+  /**
+   * Returns whether the session holds a lease for which no attempt was started. That happens when
+   * the response to the grant is lost.
+   */
   hasIdleLease(machine: Machine): boolean {
     const leases = machine.leasesOf(this.sessionId)
     return leases.some(({ number, token }) => !this.isRunning(number, token))
   }
 
-  /** The command that opens or renews the session. It precedes the grants in their entry. */
+  /** Returns the command that opens or renews the session. It must precede the entry's grants. */
   open(): CommandFields {
     this.settledCount += 1
     const { sessionId, nodeId, ttlMs } = this.options
     return commandToFields({ type: 'OpenSession', sessionId, nodeId, ttlMs })
   }
 
-  /** A renewal proposed at `atMonotonicMs` was applied. */
+  /** Extends the trust in the session, after a renewal proposed at `atMonotonicMs` was applied. */
   renewed(atMonotonicMs: number): void {
     this.renewedAtMs = Math.max(this.renewedAtMs, atMonotonicMs)
     // The shard clock may lag by clockLagMaxMs. Leave 1 % for clock drift and 10 % for the network
@@ -139,17 +147,18 @@ export class ExecutorSession {
   start(task: TaskRecord, clockMs: number): void {
     const { lease, number } = task
     if (lease === undefined || lease.sessionId !== this.sessionId) return
-    // A grant that arrived late: a newer lease has replaced it.
+    // Ignore a grant that arrives late, when the task already runs under this or a newer lease.
     if ((this.running.get(number)?.token ?? 0) >= lease.token) return
     const prepared = this.prepare(task, clockMs)
     if ('outcome' in prepared) this.finish(number, lease.token, prepared)
     else this.run(task, lease.token, prepared)
   }
 
-  /** The attempt that is to be made, or why there is none. */
+  /** Builds the task's attempt, or returns a report that says why it must not be sent. */
   private prepare(task: TaskRecord, clockMs: number): PreparedAttempt | AttemptReport {
     const { clock } = this.options
-    // This node stalled after the grant, and another leader accepted an update meanwhile.
+    // The task may no longer be due: this node can stall after the grant, while another leader
+    // accepts an update that postpones the task.
     const isLater = task.definition.fireAtMs > clockMs
     if (isLater) return notStarted(clock, 'it was moved to a later time')
     if (!this.trust.isHeld(this.options.clock.monotonicMs())) {
@@ -165,7 +174,10 @@ export class ExecutorSession {
     return { ...notStarted(clock, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
   }
 
-  /** An unreadable definition must fail only its own task, not the node. */
+  /**
+   * Builds the attempt, or returns an error message. It never throws, because an unreadable
+   * definition must fail only its own task and not the node.
+   */
   private tryAttemptOf(task: TaskRecord): PreparedAttempt | string {
     try {
       const { spec } = task.definition
@@ -189,7 +201,7 @@ export class ExecutorSession {
     const run = this.options.executor.start(limited, (report) => {
       const judged = judge(rules, report)
       ticket?.end(judged)
-      // The lease may have been lost meanwhile, and the task granted again: that is another run.
+      // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked && judged.outcome !== 'SUCCEEDED') {
         this.options.onResult()
@@ -198,7 +210,7 @@ export class ExecutorSession {
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
       this.finish(number, token, snoozeIfUnsent(task, judged), key)
     })
-    // The report never comes within `start`.
+    // The callback above can use `running`, because `start` never calls it synchronously.
     const running: Running = { token, run, isRevoked: false }
     this.running.set(number, running)
   }
@@ -209,7 +221,7 @@ export class ExecutorSession {
       this.options.targets?.disable(target, { taskId: attempt.taskId, reason })
   }
 
-  /** The task was cancelled and its lease is gone: aborts the attempt without a report. */
+  /** Aborts the attempt of a cancelled task. Its lease is gone, so only a success is reported. */
   revoke(task: number, token: number): void {
     const running = this.running.get(task)
     if (running?.token !== token) return
@@ -217,7 +229,7 @@ export class ExecutorSession {
     running.run.cut('the task was cancelled')
   }
 
-  /** A later occurrence replaces this run: aborts the attempt and reports that as its result. */
+  /** Aborts a schedule's run that a later occurrence replaces, and reports that as its result. */
   abortReplaced(task: number, token: number): void {
     const running = this.running.get(task)
     if (running?.token === token) running.run.cut('a later occurrence takes its place')
@@ -235,15 +247,17 @@ export class ExecutorSession {
   }
 
   /**
-   * The pending results and renewal, if any. The caller must follow up with `reported`. A renewal
-   * counts from the shard clock, so it needs an approved time (`mayRenew`).
+   * Takes the pending results and, if it is due, a renewal. The caller must call `reported`
+   * afterwards. A renewal counts from the shard clock, so `mayRenew` must be true only if a
+   * majority of clocks has approved the current time.
    */
   takeReport(mayRenew: boolean): SessionReport | undefined {
     const { sessionId, clock } = this.options
     const nowMs = clock.monotonicMs()
     const commands: CommandFields[] = []
     const { results: taken, bytes } = this.takeResults()
-    // If the session has expired, the entry that refuses a success could also grant its task again.
+    // If the session may have expired, mark successes as late at once. Otherwise the same entry
+    // could refuse a success and grant its task again, before the success can be resent.
     const results = taken.length === 0 || this.trust.isHeld(nowMs) ? taken : taken.map(allowLate)
     if (results.length > 0) {
       commands.push(commandToFields({ type: 'CompleteAttempts', sessionId, results }))
@@ -266,11 +280,14 @@ export class ExecutorSession {
     return { results: this.results.splice(0, count), bytes }
   }
 
-  /** `outcomes` undefined: the report may not have been applied. Resending it is harmless. */
+  /**
+   * Handles the response to a report. If `outcomes` is undefined, the report may not have been
+   * applied, so its results are queued again. Resending them is harmless.
+   */
   reported(report: SessionReport, outcomes: readonly Outcome[] | undefined): void {
     this.reporting.delete(report.results)
     if (outcomes !== undefined) {
-      // A session that was found expired is not renewed: trust must not outlive it.
+      // The renewal fails if the session has expired, and then the trust must not be extended.
       if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)
       this.resendRefusedSuccesses(report, outcomes[0])
       return
@@ -278,7 +295,10 @@ export class ExecutorSession {
     this.results = [...report.results, ...this.results]
   }
 
-  /** A success whose lease turns out to have ended is sent once more, as a late one. */
+  /**
+   * Queues successes that were refused because their lease had ended. They are sent once more, with
+   * the task's key, so that the shard can accept them as late successes.
+   */
   private resendRefusedSuccesses({ results }: SessionReport, outcome: Outcome | undefined): void {
     if (outcome?.ok !== true) return
     for (const position of outcome.stale ?? []) {
@@ -305,7 +325,7 @@ function failedAs(
   return { outcome, details: { kind, errorType: '', contentType: '', truncated: false } }
 }
 
-/** Only webhook targets can be disabled. */
+/** Returns the name by which the attempt's target can be disabled. Only webhooks have one. */
 function targetOf({ namespace, webhook }: Attempt): TargetName | undefined {
   if (webhook === undefined) return undefined
   return { namespace, url: webhook.url, credential: webhook.credential ?? '' }

@@ -15,9 +15,9 @@ import type { ScheduleCache } from './schedules/schedule-times.ts'
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
 
-/** Slots of the node's executor, shared by its shards. */
+/** A pool of capacity that the node's shards share, such as the executor's slots for attempts. */
 export interface Slots {
-  /** Takes up to `wanted` slots. */
+  /** Takes up to `wanted` slots, and returns how many it got. */
   reserve(wanted: number): number
   release(count: number): void
 }
@@ -30,33 +30,39 @@ export interface LeaderSchedulerOptions {
   readonly clock: Clock
   readonly clocks: ClockQuorum
   readonly slots: Slots
-  /** How many schedules the node's shards may step now. Absent: any number. */
+  /** Limits how many schedules the node's shards advance at once. By default there is no limit. */
   readonly scheduleSteps?: Slots
-  /** The session that a node's process uses now; undefined: not known. */
+  /** Returns the executor session of a node's current process, or undefined if it is not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
-  /** Whether all nodes know SCHEDULE-12; absent: they do. */
+  /**
+   * Returns whether all nodes support runs that a schedule owes and starts later (SCHEDULE-12). The
+   * default is true.
+   */
   readonly allowsOwedRuns?: () => boolean
-  /** Absent: no workers are served. */
+  /** Matches due tasks with pull workers. If it is absent, no workers are served. */
   readonly work?: WorkerMatcher
-  /** Absent: other nodes cannot steal work. */
+  /** Hands due tasks to other nodes with free slots. If it is absent, they cannot steal work. */
   readonly stealing?: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** The pauses in force. */
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs'>
   /** Rate and concurrency limits. */
   readonly limits: Omit<GrantLimits, 'waitReasonAt'>
-  /** Circuit breakers of hosts; absent: none. */
+  /** The hosts' connection limits and circuit breakers. If this is absent, there are none. */
   readonly hosts?: ResourceQueues
-  /** Throttling of concurrency keys; absent: responses never throttle a key. */
+  /** Throttles concurrency keys. If this is absent, a receiver's response never throttles a key. */
   readonly keys?: ResourceQueues
-  /** Absent: nothing is archived. */
+  /** The log archive of continuous backup. If it is absent, no task waits for the archive. */
   readonly archive?: ShardArchive
-  /** How long a task of a queue waits until its priority counts one higher. */
+  /** Returns how long a task in this queue must wait for its priority to rise by one. */
   readonly agingMsOf: (namespace: string, queue: string) => number
-  /** The feature level in force. If it is absent, the shard's level is never raised. */
+  /** Returns the cluster's feature level. If this is absent, the shard's level is never raised. */
   readonly clusterLevel?: () => number
-  /** A longer gap between two steps is a stall (LEADER-11). If it is absent, no gap is one. */
+  /**
+   * A longer gap between two scheduler steps is treated as a stall of the leader, which does not
+   * count against sessions (LEADER-11). By default no gap is a stall.
+   */
   readonly stepGapMsMax?: number | undefined
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void

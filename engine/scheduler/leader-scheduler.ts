@@ -1,6 +1,12 @@
-// Leader scheduler: advances a shard's clock, grants leases on due tasks and records their results.
-// One scheduler entry per shard is in flight at a time; work that accumulates shares the next one.
-// In this folder `asOfMs` is the shard clock at the moment when the planned entry is applied.
+// The scheduling loop of a shard's leader. It advances the shard's replicated clock, grants leases
+// on due tasks and records their results. Each step (`pump`) plans one log entry. Only one such
+// entry per shard is in flight at a time, and work that accumulates meanwhile shares the next one.
+//
+// The "machine" is the shard's replicated state machine. The "approved time" is the time that a
+// majority of the voters' clocks has reached. An executor holds its leases under one session with a
+// TTL, and "sparing" the sessions extends them by as much as the clock advances. Due tasks that may
+// not start yet are held in wait lists. In this folder, `asOfMs` is the shard clock at the moment
+// when the planned entry is applied.
 //   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 //   LEADER-4. While leases are held the shard clock stays current, so a session never expires
@@ -32,42 +38,57 @@ import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
 import { joined, planOf, type WorkPlan } from './work-plan.ts'
 
-/** Grants in one entry. */
+/** The maximum number of leases that one log entry grants. */
 export const grantsPerEntryMax = 256
-/** Minimum time between two clock advances: bounds the entries, adds this much dispatch delay. */
+/**
+ * The minimum time between two clock advances. It limits the rate of log entries, and adds up to
+ * this much dispatch delay.
+ */
 export const advanceIntervalMs = 3
 /** How long the scheduler waits for its entry to be applied. */
 const entryTimeoutMs = 5_000
-/** Tasks that one step holds back or releases: bounds its time on the event loop. */
+/**
+ * The maximum number of tasks that one step moves into or out of a wait list. It limits how long
+ * the step blocks the event loop.
+ */
 export const holdsPerStepMax = 5_000
-/** A step starts with a small batch: each task costs a read, and perhaps none may start. */
+/**
+ * The size of a step's first batch of ready tasks. It is small because each task costs a read,
+ * which is wasted if no task may start.
+ */
 const firstBatchSize = 16
 /** The delay before the leader retries a refused entry. */
 const afterRefusalMs = 20
-/** In a peak, results wait this long for an entry that the shard needs anyway. */
+/** During a load peak, results wait up to this long to share an entry with other commands. */
 export const resultsWaitMsMax = 50
 
-/** Rough bytes of an entry without its parts, and of one grant. */
+/** The approximate sizes of an entry without its commands, and of one grant. */
 const entryBytes = 64
 const grantBytes = 48
 
 export class LeaderScheduler {
   private readonly options: LeaderSchedulerOptions
-  /** When it last planned grants for this node's executor or runs, by the monotonic clock. */
+  /**
+   * The monotonic time at which this shard last planned local grants or schedule runs. The node
+   * uses it to let its shards take turns.
+   */
   grantedAtMs = 0
   private leading = false
   private term = 0
   private inFlight: WorkPlan | undefined
   private advancedAtMs = Number.NEGATIVE_INFINITY
   private reportedAtMs = Number.NEGATIVE_INFINITY
-  /** This step found ready tasks, but other shards had taken the slots. */
+  /** True if this step found ready tasks, but other shards had taken all executor slots. */
   private isWaitingItsTurn = false
   private reconcile = false
   /** The longest TTL among the sessions found in the machine in this term. */
   private inheritedTtlMs = 0
   /** The latest due time in the wait lists: the clock must reach it even if nothing starts. */
   private heldDueMs = 0
-  /** Undefined: the sessions were not spared in this term yet (LEADER-5). */
+  /**
+   * Tracks jumps of the shard clock (LEADER-5). It is undefined until the first advance of this
+   * term, which always spares the sessions.
+   */
   private jumps: ClockJumpTracker | undefined
 
   private readonly stalls: StallWatch
@@ -129,12 +150,12 @@ export class LeaderScheduler {
     this.options.stealing?.follow()
   }
 
-  /** Leads and has applied an entry of its own term: the machine is up to date. */
+  /** True if this node leads and has applied an entry of its term, so the machine is up to date. */
   get active(): boolean {
     return this.leading && this.options.replica.appliedTerm >= this.term
   }
 
-  /** No proposal is in flight that could still start an attempt here. */
+  /** True if no proposal is in flight that could still start an attempt on this node. */
   get isSettled(): boolean {
     return this.inFlight === undefined
   }
@@ -144,14 +165,17 @@ export class LeaderScheduler {
     return this.inFlight
   }
 
-  /** An attempt that ends, of whichever shard, may make room for tasks of this one. */
+  /**
+   * True if tasks wait for a host or a concurrency key. The end of an attempt in any of the node's
+   * shards may then let them start.
+   */
   get waitsForResources(): boolean {
     return (
       this.active && this.resources.some((queues) => queues.waits(this.options.replica.machine))
     )
   }
 
-  /** Plans and proposes the next entry. Cheap when there is nothing to do. */
+  /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
     for (const queues of this.resources) queues.begin(this.options.replica.machine)
@@ -182,12 +206,16 @@ export class LeaderScheduler {
       if (error !== undefined) this.stalls.noteFailure()
       plan.settle(error, outcomes)
       for (const queues of this.resources) queues.settled(this.options.replica.machine)
-      // An applied entry triggers the next step itself. An immediate retry would be refused again.
+      // An applied entry triggers the next step by itself. After an error, wait briefly, because an
+      // immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
   }
 
-  /** Reads the monotonic clock after `nowMs`, since the process may stall within a step too. */
+  /**
+   * Detects a stall of this leader, and then postpones the workers' timeouts. The monotonic clock
+   * must be read after `nowMs` was, since the process may also stall within a step.
+   */
   private watchForStall(nowMs: number): void {
     const { clock, replica, work } = this.options
     const { clockMs, appliedIndex } = replica.machine
@@ -224,7 +252,8 @@ export class LeaderScheduler {
     scheduleSteps.release(allowed - count)
     if (allowed === 0) wakeAt(clock.wallMs() + 1)
     if (count === 0) return plan
-    // It goes to the end of the line, unless that would cost it its turn at the slots.
+    // A shard that used all allowed schedule steps lets the other shards go first next time, unless
+    // it is still waiting for its turn at the executor slots.
     if (count === allowed && !this.isWaitingItsTurn) this.grantedAtMs = startedMs
     const settle: WorkPlan['settle'] = (error) => {
       scheduleSteps.release(count)
@@ -233,7 +262,10 @@ export class LeaderScheduler {
     return { ...plan, settle }
   }
 
-  /** An entry costs every replica the same for one result as for a hundred. */
+  /**
+   * Returns whether to hold results back for a later entry. This saves work during a load peak,
+   * because an entry costs every replica the same for one result as for a hundred.
+   */
   private mayReportWait(due: WorkPlan | undefined, startedMs: number): boolean {
     const { replica, wakeAt, clock } = this.options
     const leftMs = this.reportedAtMs + resultsWaitMsMax - startedMs
@@ -251,7 +283,7 @@ export class LeaderScheduler {
     const sessions = [...machine.sessions.values()].sort((a, b) => a.id - b.id)
     for (const { id, nodeId, ttlMs } of sessions) {
       this.inheritedTtlMs = Math.max(this.inheritedTtlMs, ttlMs)
-      // A worker outlives the node that it was connected to.
+      // Keep workers' sessions, because a worker outlives the node that it was connected to.
       if (isWorkerSession(id)) continue
       const current = this.options.currentSession(nodeId as NodeId)
       // A node's session ids grow: an id above the known one belongs to a newer process.
@@ -265,7 +297,7 @@ export class LeaderScheduler {
     return planOf(closings)
   }
 
-  /** A node has restarted: the leases of its old process must be released. */
+  /** Called when a node has restarted, so that the next step releases its old process's leases. */
   sessionsChanged(): void {
     this.reconcile = true
   }
@@ -289,8 +321,9 @@ export class LeaderScheduler {
   }
 
   /**
-   * Advances the clock when something is due, and ahead of any other command: a session's TTL
-   * counts from the shard clock, which must therefore be current (LEADER-4).
+   * Adds a clock advance to the plan if one is needed, and otherwise schedules the next step. The
+   * clock advances when something is due, and ahead of any other command: a session's TTL counts
+   * from the shard clock, which must therefore be current (LEADER-4).
    */
   private withClock(
     others: WorkPlan | undefined,
@@ -325,7 +358,8 @@ export class LeaderScheduler {
         return joined([planOf([advance], this.tracking(jumps, spares)), others])
       }
     } else if (hasOthers && this.jumps !== undefined) {
-      // A session renewed now counts from a clock that has not moved.
+      // The clock does not advance, so a session that this entry renews counts from the old time.
+      // The jump tracker needs that reading too.
       const reading = { clockMs: machine.clockMs, atMs: startedMs }
       plan = joined([planOf([], this.tracking(withReading(this.jumps, reading, this.ttlMs))), plan])
     }
@@ -340,7 +374,10 @@ export class LeaderScheduler {
     return plan
   }
 
-  /** Only after success: if the outcome is unknown, sparing the sessions again is harmless. */
+  /**
+   * Returns a callback that stores the new jump tracker if the entry succeeds. If the outcome is
+   * unknown, the old tracker stays, since sparing the sessions again is harmless.
+   */
   private tracking(jumps: ClockJumpTracker, spares = false): WorkPlan['settle'] {
     return (error) => {
       if (error === undefined) this.jumps = jumps
@@ -348,7 +385,10 @@ export class LeaderScheduler {
     }
   }
 
-  /** When the clock must advance. A due task becomes READY then, even in a wait list. */
+  /**
+   * Returns the next time that the shard clock must reach. Tasks in wait lists count too, because
+   * they only become READY when the clock reaches their due time.
+   */
   private nextDueMs(withRemovals: boolean): number | undefined {
     const { machine } = this.options.replica
     const timerMs = machine.nextDueMs(withRemovals)
@@ -383,11 +423,13 @@ export class LeaderScheduler {
     const granted: TaskRecord[] = []
     const expired: string[] = []
     for (const task of this.takeUnheld(slots, asOfMs)) {
-      // Must match the machine's rule: a task that it does not expire would return here for ever.
+      // This check of the start deadline must match the machine's. A task that the machine refuses
+      // to expire would come back here for ever.
       if (missedStart(task, asOfMs)) expired.push(task.key)
       else granted.push(task)
     }
-    // Due rows stored before the worker lane existed arrive through the webhook lanes.
+    // Older versions stored timers without marking those of worker tasks. Such tasks are only
+    // recognised when they are taken above, so route them now.
     this.routeWorkerTasks(asOfMs)
     this.options.slots.release(slots - granted.length)
     return joined([this.planExpiry(expired), this.planLeases(granted, startedMs)])
@@ -415,7 +457,8 @@ export class LeaderScheduler {
         for (const key of keys) machine.putBackReady(key)
         return
       }
-      // Only now: a refused grant means that the session has expired.
+      // Record the renewal only after the check above: a refused grant means that the session has
+      // expired.
       session.renewed(startedMs)
       for (const position of outcome.granted ?? []) {
         const task = machine.readTask(keys[position] ?? '')
@@ -430,7 +473,9 @@ export class LeaderScheduler {
     this.heldDueMs = Math.max(this.heldDueMs, task.nextAttemptAtMs)
   }
 
-  /** Takes ready tasks. Those that fail a start condition move to a wait list. */
+  /**
+   * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
+   */
   private takeUnheld(slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.options.replica
     const taken: TaskRecord[] = []

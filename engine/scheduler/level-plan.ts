@@ -1,5 +1,6 @@
-// Raises a shard's feature level to the level that is in force in the cluster (APPLY-2). That is
-// below this build's level until the upgrade is finalized.
+// Plans the command that raises a shard's feature level to the cluster's. The level decides which
+// rules the state machine follows, and raising it through the log makes all replicas switch at the
+// same entry (APPLY-2). The cluster's level stays below this build's until an upgrade is finalized.
 
 import { latestLevel, type Machine } from '#machine'
 import { planOf, type WorkPlan } from './work-plan.ts'

@@ -1,4 +1,6 @@
-// The forecast's only access to the store's tasks: the due index, the index of queues, and records.
+// All reads of stored tasks that the load forecast makes. They use the due index (the stored
+// timers, ordered by time), the index of tasks by queue, and the task records. Each read is charged
+// to a `Pacer`, so that long scans yield to the event loop.
 
 import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -21,16 +23,22 @@ export interface DueTask {
   readonly dueMs: number
 }
 
-/** A read is decoded in one turn, and its rows live until it is counted. */
+/**
+ * Reads are kept small, because each is decoded in one turn of the event loop and stays in memory
+ * until its rows are counted.
+ */
 const bytesPerRead = 32 << 10
 const fireKind = timerKinds.indexOf('FIRE')
 
-/** Visits the waiting tasks that are due in the span, unless `goesOn` ends it between two reads. */
+/**
+ * Visits the waiting tasks that are due in the span. After each read it calls `shouldContinue`, and
+ * stops if that returns false.
+ */
 export async function visitDueTasks(
   { view, group, pacer }: Reading,
   span: Span,
   visit: (task: DueTask) => void,
-  goesOn: () => boolean,
+  shouldContinue: () => boolean,
 ): Promise<void> {
   const visitEntry = (dueMs: number, number: number, value: Uint8Array): void => {
     const { kind, key } = keys.decodeDueValue(value)
@@ -41,11 +49,11 @@ export async function visitDueTasks(
       const entryCount = visitDueEntries(row, visitEntry)
       if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.rest()
     }
-    if (!goesOn()) return
+    if (!shouldContinue()) return
   }
 }
 
-/** Whether the span has at most this many timers. It reads no further. */
+/** Returns whether the span has at most `timerCount` timers. It stops reading once it has more. */
 export async function hasAtMost(
   { view, group, pacer }: Reading,
   span: Span,
@@ -60,7 +68,7 @@ export async function hasAtMost(
   return true
 }
 
-/** The queue (`namespace/queue`) of each task in these queues, by the task's number. */
+/** Returns a map from task number to `namespace/queue` for all tasks in these queues. */
 export async function membersOf(
   { view, group, pacer }: Reading,
   queues: readonly string[],
@@ -79,7 +87,10 @@ export async function membersOf(
   return members
 }
 
-/** Whether a task of these namespaces waits for others. It reads one entry of each at most. */
+/**
+ * Returns whether any task in these namespaces waits for other tasks. It reads at most one index
+ * entry per namespace.
+ */
 export async function hasBlockedTasks(
   { view, group, pacer }: Reading,
   namespaces: Iterable<string>,

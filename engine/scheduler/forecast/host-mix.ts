@@ -1,18 +1,18 @@
-// Which hosts the recent attempts of a queue went to. Timers do not name their targets, so the
-// forecast assumes that the coming tasks have the same mix.
+// Counts which hosts the recent attempts of a queue went to. The load forecast reads only timers,
+// which do not name their targets, so it assumes that future tasks have the same mix of hosts.
 
 import type { AttemptGroup } from '#engine/shard/entry-summary'
 
 /** Beyond this many attempts all counts are halved, so that older attempts fade. */
 const attemptsMax = 1_024
-/** Further hosts count under '' until a rare one has faded. */
+/** The maximum number of hosts. Further ones are counted under '' until a rare host drops out. */
 const hostsMax = 64
 
 export class HostMix {
   readonly #counts = new Map<string, number>()
   #total = 0
 
-  /** Takes the successful attempts of one entry. */
+  /** Counts the successful attempts of one log entry. */
   note(groups: readonly AttemptGroup[]): void {
     const counts = this.#counts
     if (this.#total > attemptsMax) this.#halve()
@@ -23,7 +23,7 @@ export class HostMix {
     }
   }
 
-  /** Returns the attempts by `namespace/host`. Those of workers are under ''. */
+  /** Returns the attempt counts by `namespace/host`. Attempts of pull workers are under ''. */
   counts(): [host: string, count: number][] {
     return [...this.#counts]
   }

@@ -1,10 +1,11 @@
-// Divides the forecast's work into slices for the background scheduler, by its estimated cost.
+// Keeps the load forecast from blocking the event loop. Callers report the estimated cost of their
+// work, and wait for the background scheduler's next time slice when the current one is used up.
 
 import type { Clock } from '#base/clock'
 import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { memoized } from '#engine/kernel/caches'
 
-/** The cost of each kind of work, in about microseconds. */
+/** The estimated cost of each kind of work, in microseconds. */
 export const workCosts = {
   row: 1.5,
   entry: 0.25,
@@ -16,7 +17,7 @@ export const workCosts = {
 } as const
 
 export const paceLimits = {
-  /** Work in one turn of the event loop, in the unit of `workCosts`. */
+  /** The maximum work in one turn of the event loop, in the unit of `workCosts`. */
   sliceMax: 2_000,
 } as const
 
@@ -25,7 +26,7 @@ export class Pacer {
   readonly #clock: Clock
   #sliceWork = 0
   #lastExclusive: Promise<unknown> = Promise.resolve()
-  /** All work since the start. */
+  /** The total work that has been charged to this pacer. */
   workCount = 0
 
   constructor(background: BackgroundScheduler) {
@@ -33,7 +34,7 @@ export class Pacer {
     this.#clock = background.clock
   }
 
-  /** Counts work. True: the slice is used up, and the caller has to `rest`. */
+  /** Charges work to the slice. Returns true if it is used up, and the caller must await `rest`. */
   spend(work: number): boolean {
     this.workCount += work
     this.#sliceWork += work
@@ -41,8 +42,9 @@ export class Pacer {
   }
 
   /**
-   * Runs work that may take a thousand times its `cost`, such as the search for a time that never
-   * comes, and takes the excess from the slice. The next `spend` says whether it is used up.
+   * Runs `work`, measures it, and charges the time beyond the estimated `cost` to the slice. This
+   * is for work that may take a thousand times its estimate, such as the search for the next time
+   * of a schedule that never fires. The next `spend` reports whether the slice is used up.
    */
   timed<T>(cost: number, work: () => T): T {
     const fromMs = this.#clock.monotonicMs()
@@ -51,13 +53,16 @@ export class Pacer {
     return result
   }
 
-  /** Callers go on one at a time, in the order in which they came. */
+  /** Waits for the next slice. Waiting callers resume one at a time, in order of arrival. */
   rest(): Promise<void> {
     this.#sliceWork = 0
     return this.#background.nextSlice()
   }
 
-  /** Runs one such job at a time: each holds a view of the store, and views are limited. */
+  /**
+   * Runs `job` after all earlier jobs have ended. Each job holds a read view of the store, and the
+   * number of open views is limited.
+   */
   exclusively(job: () => Promise<void>): Promise<void> {
     const done = this.#lastExclusive.then(job)
     this.#lastExclusive = done.catch(() => {})
@@ -65,7 +70,7 @@ export class Pacer {
   }
 }
 
-/** The shards of a node share one pacer. */
+/** Returns the node's pacer, which all of its shards share. */
 export const pacerOf: (background: BackgroundScheduler) => Pacer = memoized(
   (background: BackgroundScheduler) => new Pacer(background),
 )

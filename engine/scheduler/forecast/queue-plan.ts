@@ -1,5 +1,8 @@
-// Decides how a scan learns the queue of each task. The due index does not name it, and a task's
-// record costs twenty times as much as its row there. No I/O.
+// Decides how the load forecast finds the queue of each task while it scans the due index (the
+// stored timers). That index does not name the queue, and reading a task's record costs twenty
+// times as much as reading an index row. So the tasks of small queues are listed from the index of
+// tasks by queue. If one queue of a namespace remains, it has all other tasks; if several do,
+// records are read. This file does no I/O.
 
 import { isQueueIndexed } from '#engine/shard/index-terms'
 import { countedStates, joinKey, namespaceOf, type QueueCounts, type TaskState } from '#machine'
@@ -7,34 +10,39 @@ import { countedStates, joinKey, namespaceOf, type QueueCounts, type TaskState }
 export const waitingStates: readonly TaskState[] = ['PENDING', 'RETRYING']
 
 export interface CountLimits {
-  /** A span with no more timers than this is counted from their records. */
+  /** If a time span has at most this many timers, records are read without sampling. */
   readonly recordsMax: number
-  /** Tasks that one scan looks up in the index of queues, the smallest queues first. */
+  /**
+   * The maximum number of tasks that one scan lists from the queue index, smallest queues first.
+   */
   readonly listedMax: number
-  /** Of the tasks in the remaining queues, one record in so many is read. A power of two. */
+  /** In the queues that are not listed, one record in this many is read. It is a power of two. */
   readonly sampleEvery: number
 }
 
-/** For each shard. */
+/** The default limits, which apply to each shard separately. */
 export const countLimits: CountLimits = { recordsMax: 2_000, listedMax: 20_000, sampleEvery: 64 }
 
 export interface BusyQueue {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly name: string
   readonly isIndexed: boolean
-  /** With those that have ended, which its index holds too. */
+  /** The number of tasks including finished ones, since the queue index holds those too. */
   readonly taskCount: number
   readonly waitingCount: number
 }
 
 export interface QueuePlan {
-  /** Their tasks are found in the index of queues. */
+  /** The queues whose tasks are listed from the queue index. */
   readonly listed: readonly string[]
-  /** By namespace: the other queues. If there are several, a record has to tell. */
+  /**
+   * The remaining queues, keyed by namespace. If a namespace has several, only a task's record
+   * shows which one it is in.
+   */
   readonly others: ReadonlyMap<string, readonly string[]>
 }
 
-/** The queues that have waiting tasks, the smallest first. */
+/** Returns the queues that have waiting tasks, the smallest first. */
 export function busyQueues(all: readonly QueueCounts[]): BusyQueue[] {
   const sum = (counts: readonly number[]): number => counts.reduce((a, b) => a + b, 0)
   return all
@@ -57,7 +65,7 @@ export function planQueues(busy: readonly BusyQueue[], listedMax: number): Queue
   let left = listedMax
   for (const { name, isIndexed, taskCount } of busy) {
     const siblings = others.get(namespaceOf(name)) ?? []
-    // The last queue of a namespace needs no list: it has the tasks that are in no other.
+    // The last queue of a namespace need not be listed: every unlisted task must belong to it.
     if (!isIndexed || siblings.length === 1 || taskCount > left) continue
     left -= taskCount
     listed.push(name)
@@ -66,7 +74,7 @@ export function planQueues(busy: readonly BusyQueue[], listedMax: number): Queue
   return { listed, others }
 }
 
-/** The queues whose tasks the plan cannot tell apart. */
+/** Returns the queues whose tasks cannot be distinguished without reading their records. */
 export function mixedQueues({ others }: QueuePlan): string[] {
   return [...others.values()].filter((names) => names.length > 1).flat()
 }

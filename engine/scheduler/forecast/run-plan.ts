@@ -1,5 +1,7 @@
-// The coming runs of a shard's schedules: how many fall due in each slot, and who makes them.
-// Does not: foresee overlap policies, so a run that will be skipped still counts.
+// Predicts the future runs of a shard's schedules for the load forecast: how many fall due in each
+// time slot, and which schedules cause them. A "group" here is a set of schedules with the same
+// times, which are computed once. A run's nominal time is its time before jitter is added. Overlap
+// policies are ignored, so a run that will be skipped still counts.
 
 import type { Evaluator } from '#engine/schedule/index'
 import { compiledOf, type TimeSources } from '../schedules/schedule-times.ts'
@@ -8,17 +10,17 @@ import { type GroupedSchedules, type ScheduleGroup, sourceIdsMax } from './sched
 import { SlotCounts, type Span } from './slot-counts.ts'
 
 export const planLimits = {
-  /** Times that one plan computes, shared among its groups. Further ones are extrapolated. */
+  /** The number of run times that one plan computes for all groups. Later ones are extrapolated. */
   timesMax: 200_000,
-  /** A group may compute this many, however many groups there are. */
+  /** The number of times that each group may compute, however many groups there are. */
   timesPerGroupMin: 25,
-  /** And this many at most: a week of minutes. */
+  /** The maximum number of times for one group. It covers a week with a run every minute. */
   timesPerGroupMax: 10_200,
 } as const
 
-/** Sent between nodes. */
+/** Schedules with the same queue, times and jitter, and their runs. It is sent between nodes. */
 export interface RunSource {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
   readonly times: string
   readonly timeZone: string
@@ -31,18 +33,21 @@ export interface RunSource {
 
 interface TimedGroup {
   readonly group: ScheduleGroup
-  /** Ascending nominal times. */
+  /** The nominal times that were computed, in ascending order. */
   readonly timesMs: readonly number[]
-  /** The times repeat with this period; Infinity: all of them were computed. */
+  /**
+   * Later times are extrapolated by repeating `timesMs` with this period. It is Infinity if all
+   * times were computed.
+   */
   readonly periodMs: number
 }
 
 export class RunPlan {
   readonly counts: SlotCounts = new SlotCounts()
   readonly schedules: GroupedSchedules
-  /** Schedules whose later runs are extrapolated, or that this node could not evaluate. */
+  /** The number of schedules that were extrapolated, or that this node could not evaluate. */
   approximateCount = 0
-  /** Its cost, in the unit of `workCosts`. */
+  /** The cost of building this plan, in the unit of `workCosts`. */
   workCount: number
   readonly #groups: TimedGroup[] = []
   readonly #pacer: Pacer
@@ -72,7 +77,7 @@ export class RunPlan {
     return plan
   }
 
-  /** The sources of the runs that fall due in the span, in no order. */
+  /** Returns the sources of the runs that fall due in the span, in no particular order. */
   async sourcesIn(span: Span, isWanted: (queue: string) => boolean): Promise<RunSource[]> {
     const sources: RunSource[] = []
     for (const timed of this.#groups) {
@@ -145,7 +150,10 @@ export function mergedSources(sources: readonly RunSource[]): RunSource[] {
   return [...merged.values()]
 }
 
-/** A zone may be unknown on this node. The schedule's leader warns of that. */
+/**
+ * Compiles the group's times, or returns undefined if that fails, for example because this node
+ * does not know the time zone. The leader that runs the schedule already warns about that.
+ */
 function tryCompile({ key, stored }: ScheduleGroup, sources: TimeSources): Evaluator | undefined {
   try {
     return compiledOf(key, stored, sources).evaluator
@@ -154,7 +162,10 @@ function tryCompile({ key, stored }: ScheduleGroup, sources: TimeSources): Evalu
   }
 }
 
-/** An interval that counts from the end of a run is taken as if runs took no time. */
+/**
+ * Returns the next time after `afterMs`, or Infinity. For an interval that counts from the end of
+ * the previous run, it assumes that runs take no time.
+ */
 function timeAfter(evaluator: Evaluator, afterMs: number): number {
   const afterEndMs = evaluator.followsRuns ? evaluator.nextAfterEnd(afterMs, afterMs) : undefined
   return Math.min(evaluator.next(afterMs) ?? Infinity, afterEndMs ?? Infinity)
@@ -164,13 +175,13 @@ function memberCount({ byOffset }: ScheduleGroup): number {
   return [...byOffset.values()].reduce((sum, { count }) => sum + count, 0)
 }
 
-/** The nominal time of the group's run with this index. */
+/** Returns the nominal time of the group's run with this index, extrapolated if necessary. */
 function timeAt({ timesMs, periodMs }: TimedGroup, index: number): number {
   if (index < timesMs.length) return timesMs[index] ?? Infinity
   return (timesMs[index % timesMs.length] ?? 0) + Math.floor(index / timesMs.length) * periodMs
 }
 
-/** The group's runs with a nominal time before `atMs`, by binary search. */
+/** Counts the group's runs with a nominal time before `atMs`, by binary search. */
 function countBefore(timed: TimedGroup, atMs: number): number {
   const { timesMs, periodMs, group } = timed
   const periods = Math.floor(Math.max(0, atMs - (timesMs[0] ?? atMs)) / periodMs)

@@ -1,10 +1,11 @@
-// Counts tasks whose queue is known only for a sample of them. The sum of a namespace is exact in
-// every slot, and is split among its queues as the sample is.
+// Estimates the due tasks per queue and time slot for the load forecast, when the queue is known
+// only for a sample of the tasks. A namespace's total is exact in every slot, and is split among
+// its queues in the proportions of the sample.
 
 import { keyPrefix, namespaceOf } from '#machine'
 import { pageMs, type QueueSlots, SlotCounts, slotMs, type Span } from './slot-counts.ts'
 
-/** Sampled tasks by `namespace/queue`. */
+/** The number of sampled tasks, keyed by `namespace/queue`. */
 type Shares = Map<string, number>
 
 interface Split {
@@ -15,10 +16,10 @@ interface Split {
 
 export class SampledCounts {
   readonly #sampleEvery: number
-  /** By `namespace/`. */
+  /** The exact totals, keyed by `namespace/`. */
   readonly #sums = new SlotCounts()
   readonly #sample = new SlotCounts()
-  /** By `namespace/`: the queue that gets its tasks if the sample has none. */
+  /** The largest queue of each `namespace/`. It gets all tasks if the sample is empty. */
   readonly #largest = new Map<string, string>()
 
   constructor(sampleEvery: number) {
@@ -29,32 +30,36 @@ export class SampledCounts {
     return Math.min(this.#sums.limitMs, this.#sample.limitMs)
   }
 
-  /** Announces queues whose tasks will be added, the largest last. */
+  /** Registers the queues whose tasks will be added. They must be sorted with the largest last. */
   expect(queues: readonly string[]): void {
     for (const queue of queues) this.#largest.set(keyPrefix(namespaceOf(queue)), queue)
   }
 
-  /** By a hash of the task's number, so that the scan and every flush choose the same tasks. */
+  /**
+   * Returns whether a task is in the sample. This depends on a hash of its number, so that the
+   * first scan and all later corrections choose the same tasks.
+   */
   isSampled(number: number): boolean {
     let hash = Math.imul(number ^ (number >>> 16), 0x85ebca6b)
     hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
     return (hash >>> 16) % this.#sampleEvery === 0
   }
 
-  /** `queue` is given for the tasks of the sample. */
+  /** Adds `count` tasks that are due at `atMs`. `queue` is given only for tasks in the sample. */
   add(namespace: string, queue: string | undefined, atMs: number, count: number): void {
     this.#sums.add(namespace, atMs, count)
     if (queue !== undefined) this.#sample.add(queue, atMs, count)
   }
 
-  /** Each as `namespace/`. */
+  /** Returns the namespaces that have counts, each in the form `namespace/`. */
   namespaces(): string[] {
     return this.#sums.queues()
   }
 
   /**
-   * A slot that is large enough for a sample of its own, such as a burst, is split by that. The
-   * others share the sample of their hour.
+   * Returns the estimated counts for each queue of a namespace. A slot with enough tasks to have
+   * its own sample, such as a burst, is split by that sample. The smaller slots of an hour pool
+   * their samples.
    */
   read(namespace: string, span: Span): QueueSlots[] {
     const { bySlot, overall } = this.#samplesOf(namespace, span)
@@ -96,8 +101,10 @@ function addShare(shares: Shares, queue: string, count: number): Shares {
 }
 
 /**
- * Each queue takes its share of what the queues before it left. It rounds its running total, so a
- * small share is spread evenly, and the last queue takes the rest of each slot.
+ * Splits the slots' totals among the queues in proportion to `shares`, and appends the results to
+ * `splits`. Each queue takes its share of what the previous queues left. Rounding applies to a
+ * queue's running total, so a small share is spread evenly, and the last queue takes the rest of
+ * each slot.
  */
 function split(
   sums: readonly { readonly slot: number; count: number }[],

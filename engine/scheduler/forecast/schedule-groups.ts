@@ -1,5 +1,7 @@
-// Reads a shard's schedules into groups that have the same times, so that the times of a thousand
-// schedules for "0 3 * * *" are computed once. A what-if is applied on the way.
+// Reads a shard's schedules for the load forecast and groups those that have the same times, so
+// that the times of a thousand schedules for "0 3 * * *" are computed once. A query can include a
+// "what-if": a hypothetical change to the cron expression or jitter of some schedules, which is
+// applied before grouping.
 
 import { memoized } from '#engine/kernel/caches'
 import { durationMs } from '#engine/kernel/wire-time'
@@ -16,41 +18,44 @@ import { keys } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import { slotMs } from './slot-counts.ts'
 
-/** Schedules that a what-if may name, and that its answer names. */
+/** The maximum number of schedule ids in a what-if, and in its response. */
 export const changedIdsMax = 1_000
-/** Schedules that a source names. */
+/** The maximum number of schedule ids that are listed as examples for one source of runs. */
 export const sourceIdsMax = 10
-/** Different times that one scan remembers. */
+/** The maximum number of distinct time specifications that one scan keeps decoded. */
 const decodedMax = 2_000
 
 type Spec = NonNullable<StoredSchedule['message']['spec']>
 
-/** Sent between nodes. Empty filters match all schedules. */
+/**
+ * A hypothetical change: the schedules that match the filters get `jitterMs` and `cron`. An empty
+ * filter matches all schedules. It is sent between nodes.
+ */
 export interface WhatIf {
   readonly scheduleIds: readonly string[]
   readonly times: string
   readonly queue: string
-  /** Version 0.5.0 neither sends nor honours these two. */
+  /** Version 0.5.0 neither sends nor honours the filters `timeZone` and `currentJitterMs`. */
   readonly timeZone?: string
   readonly currentJitterMs?: number | undefined
   readonly jitterMs: number | undefined
-  /** '': unchanged. */
+  /** The new cron expression, or '' to keep the current one. */
   readonly cron: string
 }
 
 export interface ScheduleGroup {
-  /** Of its first schedule. */
+  /** The key of the group's first schedule. */
   readonly key: string
   readonly stored: StoredSchedule
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
   readonly times: string
-  /** It runs after this time, at most `runsMax` times. */
+  /** Each schedule of the group runs only after this time, and at most `runsMax` more times. */
   readonly afterMs: number
   readonly runsMax: number
-  /** Of a schedule that counts from the end of a run: its next time, if that is known. */
+  /** The next time, if known, of a schedule whose interval counts from the end of a run. */
   readonly nextMs: number
-  /** Its schedules, by their jitter offset, rounded down to a slot. */
+  /** The group's schedules, keyed by their jitter offset rounded down to a forecast time slot. */
   readonly byOffset: Map<number, { count: number; readonly ids: string[] }>
 }
 
@@ -62,7 +67,7 @@ export interface GroupedSchedules {
 }
 
 export interface GroupQuery {
-  /** '': all. */
+  /** The namespace to read, or '' for all. */
   readonly namespace: string
   readonly whatIf: WhatIf | undefined
 }
@@ -94,7 +99,10 @@ export async function groupSchedules(
   return { ...found, groups: [...groups.values()] }
 }
 
-/** Equal times are decoded once. So of the message, only `spec` is surely this schedule's. */
+/**
+ * Decodes a schedule's times, with `decoded` as a cache. The returned `message` may come from
+ * another schedule with the same times, so only its `spec` may be used.
+ */
 function timesOf({ spec }: ScheduleRecord, decoded: Map<string, StoredSchedule>): StoredSchedule {
   const { times, anchorMs, jitter } = splitSchedule(spec)
   const stored = decoded.get(times) ?? decodeSchedule(spec)
@@ -104,7 +112,7 @@ function timesOf({ spec }: ScheduleRecord, decoded: Map<string, StoredSchedule>)
 
 const textOf = memoized((spec: Spec) => JSON.stringify(spec))
 
-/** Undefined: the what-if is not about this schedule. */
+/** Returns the schedule with the what-if applied, or undefined if the filters do not match it. */
 function tryChange(
   { template }: ScheduleRecord,
   stored: StoredSchedule,
@@ -150,14 +158,15 @@ function join(
     byOffset: new Map(),
   }
   groups.set(name, group)
-  // Random jitter is not drawn yet. The stable offset has the same distribution.
+  // Random jitter has not been drawn yet, so use the offset that is derived from the key. It has
+  // the same distribution.
   const offsetMs = Math.floor(stableJitterMs(key, stored.jitter.maxMs) / slotMs) * slotMs
   const members = group.byOffset.get(offsetMs) ?? { count: 0, ids: [] }
   group.byOffset.set(offsetMs, members)
   if ((members.count += 1) <= sourceIdsMax) members.ids.push(idOf(key))
 }
 
-/** What the times depend on besides the spec. */
+/** Returns the inputs besides the spec that affect the times, such as the key for a cron `H`. */
 function hiddenInputs(key: string, { anchorMs, localDays }: StoredSchedule, spec: Spec): unknown {
   const isHashed = [...spec.cron, ...spec.excludeCron].some((text) => /(?:^|[\s,])H/i.test(text))
   const isAnchored =
@@ -171,7 +180,7 @@ function hiddenInputs(key: string, { anchorMs, localDays }: StoredSchedule, spec
   return [isHashed ? key : '', isAnchored ? anchorMs : 0, localDays]
 }
 
-/** The name by which people and what-ifs refer to these times. */
+/** Formats a schedule's times as the text that users see and that a what-if filters by. */
 function timesText({ cron, intervals, rrules, times }: Spec): string {
   const every = intervals.map((one) => `every ${(durationMs(one.every) ?? 0) / 1_000}s`)
   return [...cron, ...every, ...rrules, ...(times.length > 0 ? ['listed times'] : [])].join('; ')

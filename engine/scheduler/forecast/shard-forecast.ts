@@ -1,6 +1,9 @@
-// A shard's part of a forecast: what falls due when, and how fast backlogs have drained.
-//   FORECAST-2. A call waits a bounded time. Counting goes on in paced slices in the background,
-//       and the answer says how far it has come.
+// Computes one shard's part of the load forecast: how many tasks and schedule runs fall due in each
+// time slot, and how fast past backlogs have drained. Tasks come from a histogram that is kept up
+// to date. Runs come from a cached "plan", which may include a what-if (a hypothetical change to
+// schedules).
+//   FORECAST-2. A call waits for a bounded time. Counting continues in the background in short
+//       slices, and the response says up to which time it is complete.
 
 import { type Clock, nextTurn } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
@@ -21,39 +24,55 @@ import { type QueueThroughput, type Throughput, ThroughputMeter } from './throug
 export const shardForecastLimits = {
   /** A call waits this long for counting to finish. */
   waitMs: 2_000,
-  /** A replica that is not asked for this long leads no more, and drops its counts. */
+  /**
+   * A replica that gets no query for this long has probably lost the leadership, and drops its
+   * counts.
+   */
   unaskedMaxMs: 600_000,
-  /** Plans that a shard keeps: one for each namespace and what-if. */
+  /** The maximum number of cached plans. Each combination of namespace and what-if needs one. */
   plansMax: 16,
-  /** Plans that a shard builds at a time; a further call gets no runs. */
+  /** The maximum number of plans built at once. A call that would need another gets no runs. */
   buildsMax: 4,
-  /** A plan that took less work than this (`workCosts`) is built anew for each call. */
+  /** A plan that cost no more than this, in the unit of `workCosts`, is rebuilt for each call. */
   freshWorkMax: 20_000,
-  /** A larger one is reused for this long per unit of work: 100 times what it took. */
+  /**
+   * A costlier plan is reused for this long per unit of work, which is 100 times its build time.
+   */
   reuseMsPerWork: 0.1,
-  /** A plan reaches this much further than asked, and is never used for longer. */
+  /** A plan covers this much more time than was requested, and is never reused for longer. */
   reuseMaxMs: 3_600_000,
-  /** Slots in an answer, of tasks and of runs each. Queues beyond that are left out. */
+  /**
+   * The maximum number of task slots in a response, and likewise of run slots. Queues that do not
+   * fit are left out.
+   */
   slotsMax: 300_000,
-  /** Sources in an answer, the largest first. */
+  /**
+   * The maximum number of sources (sets of similar schedules) in a response. The largest are kept.
+   */
   sourcesMax: 200,
 } as const
 
-/** Sent between nodes. */
+/** The request for a shard's forecast. It is sent between nodes. */
 export interface ForecastQuery extends GroupQuery, Span {
-  /** '': all. */
+  /** The queue to forecast, or '' for all. */
   readonly queue: string
-  /** Asks only for the sources of the runs in this part of the span. */
+  /**
+   * If this is set, the query asks only which schedules cause the runs in this part of the span.
+   */
   readonly focus: Span | undefined
 }
 
-/** Sent between nodes. */
+/** A shard's response to a `ForecastQuery`. It is sent between nodes. */
 export interface ShardForecast extends Throughput {
-  /** Includes the tasks that are due already. */
+  /** The waiting tasks by queue and slot, including those that are already due. */
   readonly taskSlots: readonly QueueSlots[]
-  /** The queues in `taskSlots` that were told apart by a sample. Version 0.3.0 sends none. */
+  /**
+   * The queues in `taskSlots` whose counts are estimated from a sample. Version 0.3.0 sends none.
+   */
   readonly sampledQueues?: readonly string[]
-  /** Some wait for other tasks, and have no time to be counted at. */
+  /**
+   * True if some tasks wait for other tasks. They have no due time yet, so they are not counted.
+   */
   readonly hasBlockedTasks?: boolean
   readonly runSlots: readonly QueueSlots[]
   readonly sources: readonly RunSource[]
@@ -64,10 +83,13 @@ export interface ShardForecast extends Throughput {
   readonly approximateCount: number
   readonly changedIds: readonly string[]
   readonly changedCount: number
-  /** A what-if's zone and current jitter were honoured. */
+  /** True if the node honours a what-if's filters for time zone and current jitter. */
   readonly narrowsWhatIf?: true
   readonly queues: readonly QueueThroughput[]
-  /** The leader, and the webhooks a second that its connections to the queues' hosts allow. */
+  /**
+   * The leader's node. `hostRates` has the webhooks per second that this node's connections to each
+   * of the queues' hosts allow.
+   */
   readonly nodeId?: number
   readonly hostRates?: readonly (readonly [host: string, rate: number])[]
 }
@@ -101,7 +123,7 @@ export class ShardForecaster {
   #buildCount = 0
   #countedFromMs = 0
   #askedMs = 0
-  /** Absent until the first forecast, so that a follower pays nothing for it. */
+  /** The histogram is created by the first query, so that followers do not pay for it. */
   #tasks: TaskHistogram | undefined
 
   constructor(options: Options) {
@@ -128,7 +150,7 @@ export class ShardForecaster {
     }
     const tasks = this.#tasks
     const cached = this.#planFor(query)
-    // A focus asks for no tasks, so it does not wait for them.
+    // A query with a `focus` returns no task counts, so it does not wait for them.
     const counting = query.focus === undefined ? tasks.extend(query) : undefined
     await atMost(clock, Promise.all([counting, cached.building]))
     const { plan, span } = cached.built ?? {}
@@ -185,13 +207,19 @@ export class ShardForecaster {
     this.#tasks?.flushed(changes)
   }
 
-  /** A histogram that ran out of pages never grows again, so it is replaced now and then. */
+  /**
+   * Returns whether to replace the histogram. One that has hit its memory limit never covers later
+   * times again, so it is rebuilt periodically.
+   */
   #isRecountDue({ limitMs }: TaskHistogram, { fromMs, untilMs }: Span): boolean {
     const isOld = fromMs - this.#countedFromMs >= shardForecastLimits.reuseMaxMs
     return isOld && limitMs < untilMs
   }
 
-  /** Starts a build unless the cached plan is fresh. The old plan serves until it is done. */
+  /**
+   * Returns the query's cache entry, and starts a build unless its plan is fresh. The old plan is
+   * used until the build is done.
+   */
   #planFor(query: ForecastQuery): CachedPlan {
     const name = JSON.stringify([query.namespace, query.whatIf])
     const cached = this.#plans.get(name) ?? {}
@@ -260,14 +288,17 @@ export class ShardForecaster {
   }
 }
 
-/** Reading a week of a queue takes a fraction of a millisecond. */
+/**
+ * The number of queues read per turn of the event loop. Reading a week of one queue takes a
+ * fraction of a millisecond.
+ */
 const queuesPerTurn = 8
 
 function matches({ namespace, queue }: ForecastQuery, name: string): boolean {
   return [namespaceOf(name), ''].includes(namespace) && [idOf(name), ''].includes(queue)
 }
 
-/** Waits for `work`, but not longer than `waitMs`. A later failure shows in the next call. */
+/** Waits for `work`, but not longer than `waitMs`. If it fails later, the next call finds out. */
 function atMost(clock: Clock, work: Promise<unknown>): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const timer = clock.after(shardForecastLimits.waitMs, () => resolve(undefined))

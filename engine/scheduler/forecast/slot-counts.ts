@@ -1,23 +1,24 @@
-// A histogram of due times for each queue, in slots of ten seconds. Its size depends on the hours
-// and queues in use, not on the number of tasks.
+// The load forecast's histogram of due times for each queue, in slots of ten seconds. Slots are
+// allocated in pages, each for one hour of one queue. Memory therefore depends on the hours and
+// queues in use, not on the number of tasks.
 
 export const slotMs = 10_000
 export const pageMs = 3_600_000
 const slotsPerPage = pageMs / slotMs
-/** Pages in one histogram: an hour of a queue each, 14 MB in all. */
+/** The maximum number of pages in one histogram. Together they take 14 MB. */
 export const pagesMax = 10_000
 
-/** Half open. */
+/** A period that includes `fromMs` and excludes `untilMs`. */
 export interface Span {
   readonly fromMs: number
   readonly untilMs: number
 }
 
-/** Sent between nodes. */
+/** The non-empty slots of one queue, with a count for each. It is sent between nodes. */
 export interface QueueSlots {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
-  /** Counted from the start of the requested span; negative ones lie before it. */
+  /** Slot numbers, counted from the start of the requested span. Earlier slots are negative. */
   readonly slots: readonly number[]
   readonly counts: readonly number[]
 }
@@ -25,17 +26,17 @@ export interface QueueSlots {
 interface Page {
   readonly queue: string
   readonly hour: number
-  /** Slots that are not 0. */
+  /** The number of slots whose count is not 0. */
   usedCount: number
   readonly counts: Int32Array
 }
 
 export class SlotCounts {
-  /** By `namespace/queue`, then by hour since the epoch. */
+  /** The pages, keyed by `namespace/queue` and then by hour since the epoch. */
   readonly #queues = new Map<string, Map<number, Page>>()
   #pageCount = 0
   #limitMs = Infinity
-  /** Neighbouring tasks mostly share their page. */
+  /** The page used last. It is cached because consecutive tasks usually fall on the same page. */
   #last: Page | undefined
 
   /** Times from here on are not counted, because that would take more than `pagesMax` pages. */
@@ -43,7 +44,10 @@ export class SlotCounts {
     return this.#limitMs
   }
 
-  /** A negative `count` takes back what was added, or what a running scan is about to add. */
+  /**
+   * Adds `count` to the slot of `atMs`. A negative count removes tasks. A slot can be negative for
+   * a while, if a task is removed before a running scan has added it.
+   */
   add(queue: string, atMs: number, count: number): void {
     if (atMs >= this.#limitMs) return
     const hour = Math.floor(atMs / pageMs)
@@ -60,7 +64,10 @@ export class SlotCounts {
     return [...this.#queues.keys()]
   }
 
-  /** The slots before `untilMs` that are not empty, in no order. `fromMs` starts a slot. */
+  /**
+   * Returns the non-empty slots before `untilMs`, in no particular order. `fromMs` must be the
+   * start of a slot.
+   */
   read(queue: string, { fromMs, untilMs }: Span): QueueSlots {
     const found = { queue, slots: [] as number[], counts: [] as number[] }
     for (const [hour, page] of this.#queues.get(queue) ?? []) {

@@ -1,9 +1,11 @@
-// Counts a shard's waiting tasks by queue and due time. Each part of the due index is read once,
-// when a forecast first reaches it; from then on every flush corrects the counts.
+// Counts a shard's waiting tasks by queue and due time, for the load forecast. Each part of the due
+// index (the stored timers) is scanned once, when a forecast first needs it. From then on, the
+// counts are corrected whenever the replica flushes changes to its store. Where it is too costly to
+// find the queue of every task, queues are estimated from a sample.
 //   FORECAST-1. Before `countedUntilMs`, the histogram equals the waiting tasks in the store: by
 //       queue in `counts`, and by namespace for those in `sampled`.
-//   FORECAST-4. A scan reads no timer beyond its span, and a bounded number of other rows besides
-//       one record for every `sampleEvery` tasks.
+//   FORECAST-4. A scan reads no timer beyond its span. Apart from timers, it reads one record for
+//       every `sampleEvery` tasks and a bounded number of other rows.
 
 import type { ShardReplica } from '#engine/shard/replica'
 import {
@@ -36,7 +38,10 @@ import {
 import { SampledCounts } from './sampled-counts.ts'
 import { pageMs, SlotCounts, type Span } from './slot-counts.ts'
 
-/** With a scan every hour, the count starts anew after two days. */
+/**
+ * A histogram with more sampled spans than this is replaced. With one scan per hour, that happens
+ * after two days.
+ */
 export const sampledSpansMax = 48
 
 interface Sources {
@@ -46,7 +51,10 @@ interface Sources {
   readonly limits?: CountLimits
 }
 
-/** The tasks that a scan did not tell apart. A task created since is counted by its queue. */
+/**
+ * A span in which a scan only sampled the tasks of `queues`. Tasks created after the scan, whose
+ * numbers start at `untilNumber`, are counted exactly.
+ */
 interface SampledSpan extends Span {
   readonly queues: ReadonlySet<string>
   readonly untilNumber: number
@@ -60,7 +68,7 @@ export class TaskHistogram {
   readonly #sampledSpans: SampledSpan[] = []
   readonly counts: SlotCounts = new SlotCounts()
   readonly sampled: SampledCounts
-  /** Flushes correct the counts before this time. A scan may still be on its way there. */
+  /** Flushes correct the counts before this time, even if the running scan has not reached it. */
   #boundMs = 0
   #scannedUntilMs = 0
   #wantedUntilMs = 0
@@ -74,7 +82,7 @@ export class TaskHistogram {
     this.sampled = new SampledCounts(this.#limits.sampleEvery)
   }
 
-  /** The counts from here on did not fit into memory. */
+  /** The time from which counts are missing because they did not fit into memory. */
   get limitMs(): number {
     return Math.min(this.counts.limitMs, this.sampled.limitMs)
   }
@@ -83,13 +91,16 @@ export class TaskHistogram {
     return Math.min(this.#scannedUntilMs, this.limitMs)
   }
 
-  /** False after a snapshot replaced the state or a scan failed: only a new histogram helps. */
+  /**
+   * False if the histogram must be replaced: a snapshot has replaced the shard's state, a scan has
+   * failed, or there are too many sampled spans.
+   */
   get isValid(): boolean {
     const isWorn = this.#sampledSpans.length > sampledSpansMax
     return !this.#hasFailed && !isWorn && this.#machine === this.#options.replica.machine
   }
 
-  /** Resolves when the span is counted. The scan goes on even if nobody waits for it. */
+  /** Counts up to the end of the span. The scan continues even if the caller stops waiting. */
   async extend({ untilMs }: Span): Promise<void> {
     this.#wantedUntilMs = Math.max(this.#wantedUntilMs, hourAfter(untilMs))
     if (this.#scannedUntilMs >= untilMs) return
@@ -97,7 +108,7 @@ export class TaskHistogram {
     await this.#counting
   }
 
-  /** Takes the changes of a flush, once they are written. */
+  /** Corrects the counts for the changes of a flush. Called after they have been written. */
   flushed(changes: readonly RecordChange[]): void {
     for (const change of changes) {
       if (change.type !== 'task') continue
@@ -106,7 +117,8 @@ export class TaskHistogram {
       const after = record?.definition.queue ?? ''
       if (removeDue?.kind === 'FIRE') this.#correct(removeDue, before, -1)
       if (putDue?.kind === 'FIRE') this.#correct(putDue, after, 1)
-      // A task that only moves to another queue keeps its row.
+      // A task that only moves to another queue keeps its row in the due index, so the lines above
+      // miss it.
       if (putDue !== undefined || before === after || record === undefined) continue
       if (!waitingStates.includes(record.state) || isBlocked(record)) continue
       const task = { key, number: record.number, dueMs: record.nextAttemptAtMs }
@@ -146,8 +158,8 @@ export class TaskHistogram {
     const { group } = replica
     const isFew = await this.#isFew(span)
     let cut: { view: ReadView; plan: QueuePlan } | undefined
-    // No write of the shard is under way in this turn: each change is in the view or is reported
-    // to `flushed` under the new bound, never both.
+    // Open the view and move the bound while no flush is in progress. Each change is then either in
+    // the view or corrected by `flushed`, never both.
     await replica.betweenFlushes(() => {
       cut = { view: store.view(), plan: this.#plan(span, replica.durable.shard, isFew) }
       this.#boundMs = span.untilMs
@@ -157,7 +169,7 @@ export class TaskHistogram {
     const { view, plan } = cut
     try {
       if (plan.others.size > 0) await this.#scan({ view, group, pacer }, span, plan)
-      // A histogram that is no longer valid ends its scan early.
+      // If the histogram became invalid, the scan stopped early and the span is incomplete.
       if (this.isValid) this.#scannedUntilMs = span.untilMs
     } finally {
       await view.close()

@@ -1,8 +1,10 @@
-// Measures how fast a shard drains a backlog. Every replica measures, in memory, so the numbers
-// outlive a failover but not a restart of all nodes.
-//   FORECAST-5. Only a backlog that moves is a measurement: the time between two late starts counts
-//       unless an attempt failed meanwhile, the last one to end has failed, or nothing started for
-//       much longer than before. So an outage, a pause or an absent worker teaches nothing.
+// Measures how fast a shard and its queues drain a backlog, so that the load forecast can predict
+// delays. Every replica measures, in memory, so the numbers survive a failover but not a restart of
+// all nodes.
+//   FORECAST-5. Only a backlog that is making progress is measured. The time between two late
+//       starts counts, unless an attempt failed meanwhile, the most recently ended attempt failed,
+//       or the gap is much longer than the previous one. So an outage, a pause or an absent worker
+//       does not lower the measured rate.
 
 import { setBounded } from '#engine/kernel/caches'
 import {
@@ -14,27 +16,27 @@ import {
 import { HostMix } from './host-mix.ts'
 
 export const meterLimits = {
-  /** A start that is this late shows a backlog. */
+  /** An attempt that starts at least this late indicates a backlog. */
   lateMs: 3_000,
   /** A longer gap between two starts ends the backlog. */
   gapMaxMs: 20_000,
-  /** A shorter gap is never a standstill: limits hand out their allowances in portions. */
+  /** A shorter gap is never a stall, because rate limits let tasks start in batches. */
   stallMinMs: 1_500,
-  /** A gap is a standstill if it lasts this many times the gap before, and an attempt. */
+  /** A gap is a stall if it exceeds both the previous gap and a mean attempt by this factor. */
   stallFactor: 4,
-  /** A shorter backlog is no measurement. */
+  /** A backlog must last this long to count as a measurement. */
   busyMinMs: 3_000,
   /** Measurements are used for a week. */
   keptMs: 7 * 86_400_000,
-  /** Queues measured per shard; the one added first is forgotten first. */
+  /** The maximum number of queues measured per shard. The one added first is evicted first. */
   queuesMax: 1_000,
-  /** The mean duration follows about this many attempts. */
+  /** The mean duration is a moving average over about this many attempts. */
   attemptsAveraged: 100,
 } as const
 
 const minuteMs = 60_000
 
-/** A backlog that was drained. Sent between nodes. */
+/** A measured backlog: `startCount` attempts started in `busyMs`. It is sent between nodes. */
 export interface Drain {
   readonly fromMs: number
   startCount: number
@@ -42,47 +44,51 @@ export interface Drain {
 }
 
 /**
- * The attempts that succeeded in one minute, late or not: at least that much can be done. Minutes
- * are those of the clock, so that shards can be added up. Sent between nodes.
+ * The attempts that succeeded in one minute, late or not, which give a lower bound of the capacity.
+ * Minutes are aligned to the clock, so that the bursts of several shards can be added up. It is
+ * sent between nodes.
  */
 export interface Burst {
   readonly minute: number
   count: number
-  /** The start of the first and the end of the last. */
+  /** The start of the first attempt. `untilMs` is the end of the last one. */
   fromMs: number
   untilMs: number
 }
 
-/** Sent between nodes. */
+/** The measurements of a shard or a queue. They are sent between nodes. */
 export interface Throughput {
   readonly drain: Drain | undefined
-  /** Since the latest drain: the largest, and the last two. Version 0.5.0 sends none. */
+  /** The largest burst and the last two since the latest drain. Version 0.5.0 sends none. */
   readonly bursts?: readonly Burst[]
 }
 
-/** Sent between nodes. Its drain is the latest. */
+/** The measurements of one queue, with its most recent drain. They are sent between nodes. */
 export interface QueueThroughput extends Throughput {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
-  /** The mean duration of an attempt; undefined: none has succeeded. */
+  /** The mean duration of a successful attempt, or undefined if there was none. */
   readonly attemptMs: number | undefined
-  /** Its recent successful attempts by host. Version 0.5.0 sends none. */
+  /** The number of recent successful attempts for each host. Version 0.5.0 sends none. */
   readonly hosts?: readonly (readonly [host: string, count: number])[]
 }
 
 class DrainMeter {
   #lateStartMs = -Infinity
   #lastGapMs = 0
-  /** Something came between the last late start and the next. */
+  /** True if the gap since the last late start must not count, for example after a failure. */
   #isInterrupted = true
-  /** Whether the starts at `#lateStartMs` count. They came in one batch, and share its gap. */
+  /**
+   * Whether the starts at `#lateStartMs` count. Starts with the same time are one batch, so the gap
+   * before the batch decides for all of them.
+   */
   #isCounting = false
   #current: Drain | undefined
   #drainedMs = -Infinity
   #bursts: Burst[] = []
-  /** The newest that is long enough. */
+  /** The most recent drain that lasted at least `busyMinMs`. */
   latest: Drain | undefined
-  /** The fastest before `latest`. */
+  /** The fastest of the drains before the current backlog. */
   fastest: Drain | undefined
 
   interrupt(): void {
@@ -139,7 +145,7 @@ class DrainMeter {
 interface MeasuredQueue {
   readonly meter: DrainMeter
   readonly mix: HostMix
-  /** The last attempt to end has failed. */
+  /** True if the most recently ended attempt failed. */
   isFailing: boolean
   attemptCount: number
   attemptMs: number
@@ -164,13 +170,16 @@ export class ThroughputMeter {
     for (const summary of queues.values()) {
       if (summary.attempts.length + summary.starts.length === 0) continue
       const queue = this.#queues.get(summary.name) ?? this.#track(summary.name)
-      // A leader puts the results of an entry before its grants.
+      // Results come first, because that is the order of the commands in a leader's entry.
       this.#noteResults(queue, summary, atMs)
       this.#noteStarts(queue, summary, atMs)
     }
   }
 
-  /** The fastest, because a slow one may have waited for its receiver and not for the cluster. */
+  /**
+   * Returns the shard's throughput. It uses the fastest drain, because a slow one may have been
+   * limited by the receiver and not by the cluster.
+   */
   ofShard(nowMs: number): Required<Throughput> {
     const shard = this.#shard
     return { drain: faster([shard.fastest, shard.latest], nowMs), bursts: shard.burstsAt(nowMs) }
@@ -213,7 +222,7 @@ export class ThroughputMeter {
         this.#shard.interrupt()
       } else if (!queue.isFailing) {
         queue.meter.startedLate(atMs, queue.attemptMs, count)
-        // A backlog behind a configured limit says nothing about the cluster.
+        // A backlog caused by a configured limit says nothing about the cluster's capacity.
         isLimited ??= this.#conditions.isLimited(name)
         if (!isLimited) this.#shard.startedLate(atMs, queue.attemptMs, count)
       }
@@ -233,7 +242,7 @@ export class ThroughputMeter {
   }
 }
 
-/** Starts per second. */
+/** Returns the drain's rate in starts per second. */
 export function rateOf({ startCount, busyMs }: Drain): number {
   return (startCount * 1_000) / busyMs
 }
@@ -242,7 +251,7 @@ function isKept(endedMs: number, nowMs: number): boolean {
   return nowMs - endedMs < meterLimits.keptMs
 }
 
-/** The fastest of those that have not expired. */
+/** Returns the fastest of the drains that have not expired. */
 function faster(drains: readonly (Drain | undefined)[], nowMs: number): Drain | undefined {
   return drains
     .filter((drain) => drain !== undefined)

@@ -1,4 +1,6 @@
-// Adds up the steps of one namespace for a query: first those of a node's shards, then the nodes'.
+// Adds up a namespace's activity history for a query. History is stored as counts per time bucket
+// ("step"), at several resolutions ("tiers"). Each node first sums the steps of its shards into a
+// `HistoryPart`, and the parts of all nodes are then summed in the same way.
 
 import type { Span } from '../forecast/slot-counts.ts'
 import {
@@ -14,26 +16,37 @@ import {
   stepLimits,
 } from './step-counts.ts'
 
-/** Queues that a sum tells apart, and as many receivers. */
+/** The maximum number of queues, and of receivers, that the totals list by name. */
 const namesMax = 5_000
-/** The clocks that stamp a namespace and its first task may differ by this much. */
+/**
+ * The creation times of a namespace and its first task come from different clocks, which may differ
+ * by this much.
+ */
 const clockSkewMs = 1_000
 
-/** Sent between nodes. The span is made of whole steps, and a step of whole steps of the tier. */
+/**
+ * A history query, as it is sent between nodes. The span must be a multiple of `stepMs`, and
+ * `stepMs` a multiple of the tier's step length.
+ */
 export interface HistoryQuery extends Span {
   readonly namespace: string
-  /** Counts from before belong to a deleted namespace of the same name. */
+  /**
+   * When the namespace was created. Older counts belong to a deleted namespace of the same name.
+   */
   readonly createdMs: number
   readonly tier: number
   readonly stepMs: number
-  /** The steps count only this queue or receiver. Absent: all queues. */
+  /** Restricts the steps to one queue or receiver. By default they count all queues. */
   readonly only?: { readonly kind: Kind; readonly name: string } | undefined
 }
 
-/** Sent between nodes. The totals are of the whole span, whatever `only` says. */
+/**
+ * One node's response to a query. Its totals per queue and receiver cover the whole span, and
+ * ignore the query's `only`.
+ */
 export interface HistoryPart extends Record<Kind, readonly (readonly [string, Counts])[]> {
   readonly steps: readonly Counts[]
-  /** Positions in `steps`. */
+  /** The positions in `steps` for which some counts may be missing. */
   readonly incomplete: readonly number[]
 }
 

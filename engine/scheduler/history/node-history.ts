@@ -1,6 +1,7 @@
-// The histories of the shards that this node holds or has held, and the file that keeps them.
-//   HISTORY-4. Nothing depends on the history: a file that cannot be read or written costs a
-//       warning and leaves a gap.
+// Keeps the activity history of every shard that this node holds or has held, and saves it in a
+// file. A history consists of counts per time bucket ("step"), at several resolutions ("tiers").
+//   HISTORY-4. Nothing depends on the history. If its file cannot be read or written, the node logs
+//       a warning and the history has a gap.
 //   HISTORY-5. Memory and file are bounded, whatever the number of shards, queues and receivers.
 
 import { pack, unpack } from 'msgpackr'
@@ -13,26 +14,29 @@ import { type Coverage, type SavedHistory, ShardHistory } from './shard-history.
 import { unpackStep } from './step-counts.ts'
 
 export const historyLimits = {
-  /** Of one tier, shared equally by the node's shards. */
+  /** The memory for one tier, which the node's shards share equally. */
   tierBytesMax: 24 << 20,
-  /** Fewer shards get no larger share, since a query reads a shard in one turn. */
+  /**
+   * The memory is divided into at least this many shares, even if there are fewer shards. A share
+   * must stay small, because a query reads a whole shard in one turn of the event loop.
+   */
   sharesMin: 16,
-  /** A crash leaves a gap of at most this long, before the time in which the node is down. */
+  /** The interval between saves, and so the most history that a crash loses. */
   saveEveryMs: 10_000,
-  /** The file is written anew when its appendices outgrow its content by this much. */
+  /** The file is rewritten when the appended bytes exceed the history's size by this much. */
   slackBytes: 1 << 20,
 } as const
 
 const trimEveryMs = 60_000
 
-/** Sent between nodes. */
+/** The periods for which a node has a shard's history. It is sent between nodes. */
 export interface ShardCoverage extends Coverage {
   readonly group: number
-  /** The replica has applied all that its group has committed. */
+  /** True if the replica has applied everything that its Raft group has committed. */
   readonly isCurrent: boolean
 }
 
-/** Sent between nodes: the steps of the query's tier that a node contributes, by their start. */
+/** The start times of the steps that a node is asked to read. It is sent between nodes. */
 export interface ShardSteps {
   readonly group: number
   readonly stepsMs: readonly number[]
@@ -53,7 +57,10 @@ export class NodeHistory {
   readonly #shards = new Map<number, ShardHistory>()
   readonly #replicas = new Map<number, { replica: Followed; isCurrent: () => boolean }>()
   #saving: Promise<void> | undefined
-  /** Infinity: the end of the file may be torn. */
+  /**
+   * The bytes appended since the last rewrite. Infinity forces a rewrite, and is used whenever the
+   * end of the file may be torn.
+   */
   #appendedBytes = Infinity
   #hasWarned = false
 
@@ -89,7 +96,7 @@ export class NodeHistory {
     })
   }
 
-  /** The replica has left this node. Its history stays, for the time before. */
+  /** Stops recording a replica that has left this node. Its past history is kept. */
   unfollow(group: number): void {
     this.#replicas.delete(group)
   }
@@ -124,20 +131,23 @@ export class NodeHistory {
       {
         name: 'save the history',
         everyMs: historyLimits.saveEveryMs,
-        // The job stays due during a lull, so the first change after it is saved at once.
+        // A disabled job stays due, so the first change after an idle period is saved at once.
         isEnabled: () => [...this.#shards.values()].some(({ hasUnsaved }) => hasUnsaved),
         run: () => this.#save(background),
       },
     ]
   }
 
-  /** Resolves when all that is counted so far is written, or has failed to be. */
+  /** Saves everything counted so far. It resolves even if the write fails. */
   async saved(): Promise<void> {
     await this.#saving
     await this.#save()
   }
 
-  /** With `background`, the changes of each shard are packed in a slice of their own. */
+  /**
+   * Starts a save unless one is running. If `background` is given, each shard's changes are encoded
+   * in a separate time slice.
+   */
   #save(background?: Slices): Promise<void> | undefined {
     const { file } = this.#options
     if (file === undefined || this.#saving !== undefined) return this.#saving
@@ -178,7 +188,10 @@ export class NodeHistory {
     this.#hasWarned = true
   }
 
-  /** A snapshot, or a state that was flushed later than the history, stands for unseen entries. */
+  /**
+   * Records a gap if the replica is ahead of its history. That happens after it installs a
+   * snapshot, or restarts from a state that was flushed after the history was saved.
+   */
   #catchUp({ group, appliedTerm: term, appliedIndex: index }: Followed): void {
     this.#shard(group).skipTo({ term, index }, this.#options.clock.wallMs())
   }

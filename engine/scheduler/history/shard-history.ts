@@ -1,8 +1,10 @@
-// One replica's history of a shard: its counts in steps of three lengths, and the times of which it
-// knows nothing. Replicas apply the same entries, so they agree wherever they have no gap. No I/O.
-//   HISTORY-1. An entry is counted once. The counts are saved together with the position of the
-//       last entry in them, and a replay skips what is not beyond it.
-//   HISTORY-2. Entries that were not counted here, and steps that were dropped, are a gap.
+// One replica's activity history of a shard. It holds counts per time bucket ("step") at three
+// resolutions ("tiers"), and the periods for which it has no data ("gaps"). Replicas apply the same
+// log entries, so their histories agree outside their gaps. This file does no I/O.
+//   HISTORY-1. Each log entry is counted once. The counts are saved together with the position of
+//       the last counted entry, and a replay skips the entries up to that position.
+//   HISTORY-2. Entries that this replica did not count, and steps that it dropped, are reported as
+//       gaps.
 
 import type { EntrySummary } from '#engine/shard/entry-summary'
 import type { Span } from '../forecast/slot-counts.ts'
@@ -12,16 +14,16 @@ import { OpenTally } from './tally.ts'
 const minuteMs = 60_000
 const hourMs = 3_600_000
 
-/** The finest first. Their positions are stored and sent. */
+/** The resolutions, finest first. Do not reorder them: their positions are stored and sent. */
 export const tiers = [
   { stepMs: minuteMs, keptMs: 2 * hourMs },
   { stepMs: 10 * minuteMs, keptMs: 36 * hourMs },
   { stepMs: hourMs, keptMs: 8 * 24 * hourMs },
 ] as const
 
-/** More gaps are joined, the oldest first. */
+/** The maximum number of gaps. Beyond it, the oldest gaps are merged. */
 const gapsMax = 100
-/** What the heap spends on a step, beside its bytes. */
+/** The heap memory that a step takes in addition to its packed bytes. */
 const stepOverheadBytes = 200
 
 export interface LogPosition {
@@ -29,14 +31,17 @@ export interface LogPosition {
   readonly index: number
 }
 
-/** How far a replica has counted, and what it has missed before. */
+/** The log position up to which a replica has counted, and the gaps before it. */
 export interface Coverage extends LogPosition {
-  /** The time of the last entry that had one. */
+  /** The time of the last log entry that carried a time. */
   readonly atMs: number
   readonly gaps: readonly Span[]
 }
 
-/** A stored format: only add fields. A later one replaces the steps that it has, and all else. */
+/**
+ * The stored form of a history, so fields may only be added. When records are read back in order,
+ * each one overwrites the steps that it contains and all other fields.
+ */
 export interface SavedHistory extends Coverage {
   readonly tiers: readonly {
     readonly droppedUntilMs: number
@@ -45,7 +50,7 @@ export interface SavedHistory extends Coverage {
 }
 
 class Tier {
-  /** Packed, by their start. */
+  /** The packed steps, keyed by their start time. */
   readonly steps = new Map<number, Uint8Array>()
   readonly unsaved = new Set<number>()
   droppedUntilMs = 0
@@ -76,7 +81,10 @@ export class ShardHistory {
     return this.#tiers.reduce((sum, { tier }) => sum + tier.bytes, 0)
   }
 
-  /** The replica has come to this position. What it passed without `note` was before `nowMs`. */
+  /**
+   * Moves to a log position without counting the entries on the way, and records a gap that ends at
+   * `nowMs`.
+   */
   skipTo({ term, index }: LogPosition, nowMs: number): void {
     if (index <= this.#position.index) return
     const gaps = [...this.#gaps, { fromMs: this.#atMs, untilMs: Math.max(nowMs, this.#atMs) + 1 }]
@@ -87,13 +95,14 @@ export class ShardHistory {
     this.hasUnsaved = true
   }
 
-  /** Whether entries before this one are missing, so that `skipTo` has to come first. */
+  /** Returns whether entries before `index` were missed, so that `skipTo` must be called first. */
   isBehind(index: number): boolean {
     return index > this.#position.index + 1
   }
 
   note({ term, index }: LogPosition, summary: EntrySummary): void {
-    // After a forced recovery, a higher term may use an index again.
+    // Skip entries that were already counted. The term is compared too, because after a forced
+    // recovery from a lost majority, a higher term may reuse an index.
     if (index <= this.#position.index && term <= this.#position.term) return
     this.#position = { term, index }
     this.hasUnsaved = true
@@ -133,7 +142,7 @@ export class ShardHistory {
     for (const [at, { tier }] of this.#tiers.entries()) {
       const { droppedUntilMs = 0, steps = [] } = saved[at] ?? {}
       tier.droppedUntilMs = droppedUntilMs
-      // Copies, so that the file's content can be freed.
+      // Copy the bytes, so that the buffer with the whole file can be freed.
       for (const [fromMs, packed] of steps) tier.set(fromMs, new Uint8Array(packed))
       for (const fromMs of tier.steps.keys()) {
         if (fromMs < droppedUntilMs) tier.set(fromMs, undefined)
@@ -141,7 +150,7 @@ export class ShardHistory {
     }
   }
 
-  /** Drops the steps that are too old, and the oldest of those for which there is no room. */
+  /** Drops the expired steps, and then the oldest steps until each tier fits its memory limit. */
   trim(nowMs: number): void {
     const bytesMax = this.#tierBytesMax()
     for (const { tier, stepMs, keptMs } of this.#tiers) {

@@ -1,21 +1,23 @@
-// What a shard did in one step of its history, by queue and by receiver, and the packed form in
-// which a step is kept in memory and on disk.
-//   HISTORY-3. A name is listed in a step with all of its counts, or not at all. Those that find no
-//       room share their namespace's row `otherName`, so the totals of a namespace stay exact.
+// The counts for one time bucket ("step") of a shard's activity history, by queue and by receiver
+// (the host that attempts go to). Also defines the packed form in which a step is kept in memory
+// and on disk.
+//   HISTORY-3. A step lists a queue or receiver with all of its counts, or not at all. Names beyond
+//       the limits share their namespace's row `otherName`, so the totals of a namespace stay
+//       exact.
 
 import { pack, unpack } from 'msgpackr'
 import { idOf, namespaceOf } from '#machine'
 
 export const stepLimits = {
-  /** Queues of one namespace that a step lists, and as many receivers. */
+  /** The maximum number of queues, and of receivers, that a step lists for one namespace. */
   namesMax: 100,
-  /** Names that a step lists, of all namespaces. */
+  /** The maximum number of names that a step lists across all namespaces. */
   rowsMax: 1_000,
-  /** Namespaces in a step. For further ones the step is incomplete. */
+  /** The maximum number of namespaces in a step. Further namespaces are not counted. */
   namespacesMax: 1_000,
 } as const
 
-/** The positions in `Counts`. They are stored and sent: only append. */
+/** The position of each counter in `Counts`. Positions are stored and sent, so only append. */
 export const columns = {
   created: 0,
   started: 1,
@@ -35,20 +37,20 @@ export type Rows = Map<string, Counts>
 export const kinds = ['queues', 'receivers'] as const
 export type Kind = (typeof kinds)[number]
 
-/** No queue or receiver has this name. */
+/** The name of the overflow row. No queue or receiver can have this name. */
 export const otherName = ''
 
 export interface NamespaceCounts extends Record<Kind, Rows> {
-  /** No count is older. It tells a namespace from a deleted one of the same name. */
+  /** The time of the first count. It distinguishes a namespace from a deleted one of that name. */
   readonly sinceMs: number
 }
 
-/** By namespace. */
+/** The counts of one step, keyed by namespace. */
 export type StepCounts = Map<string, NamespaceCounts>
 
-/** Counts that are not in a step yet, by `namespace/name`. */
+/** Counts that have not been added to a step yet. Rows are keyed by `namespace/name`. */
 export interface Tally extends Record<Kind, Rows> {
-  /** By namespace: the time of its first count. */
+  /** The time of each namespace's first count. */
   readonly sinceMs: Map<string, number>
 }
 
@@ -64,7 +66,7 @@ export function addCounts(sum: Counts, more: readonly number[]): void {
   }
 }
 
-/** Adds to the row of this name. Without room for a new one, to that of the others. */
+/** Adds counts to the row `name`, or to the overflow row if a new row would not fit. */
 export function addRow(rows: Rows, name: string, counts: readonly number[], hasRoom = true): void {
   const listed = hasRoom || rows.has(name) ? name : otherName
   const sum = rows.get(listed) ?? emptyCounts()
@@ -101,12 +103,13 @@ export function packStep(step: StepCounts): Uint8Array {
     [...queues],
     [...receivers],
   ])
-  // A copy: the packer returns a part of a larger buffer.
+  // Copy the bytes, because `pack` returns a slice of a larger buffer.
   return new Uint8Array(pack(packed))
 }
 
 export function unpackStep(bytes: Uint8Array | undefined): StepCounts {
-  // Through a view of its own, because the unpacker attaches one to what it is given.
+  // Pass a temporary view, because `unpack` attaches a DataView to its argument, which would stay
+  // in memory with the step.
   const packed = bytes === undefined ? [] : (unpack(bytes.subarray()) as PackedStep)
   return new Map(
     packed.map(([namespace, sinceMs, queues, receivers]) => [

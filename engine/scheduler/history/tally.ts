@@ -1,4 +1,5 @@
-// Adds up the summaries of log entries by queue and by receiver, until they are packed into a step.
+// Accumulates the summaries of applied log entries by queue and by receiver, until the counts are
+// moved into a time bucket of the shard's activity history.
 
 import {
   type AttemptGroup,

@@ -1,21 +1,28 @@
-// The start condition for at-most-once tasks that a client has just changed. A restore tells by a
-// task's time that it may have run, and knows only the time that the archive has.
+// Delays an at-most-once task that a client has just changed until continuous backup has archived
+// the change. A restore uses a task's due time to decide whether it may already have run, and it
+// knows only the archived due time. If the task were moved to an earlier time and run before that
+// change is archived, a restored cluster would run it again.
 //   ARCHIVE-11. An AT_MOST_ONCE task that was changed starts only once the archive has that change,
-//       or `archiveWaitMsMax` after it.
+//       or `archiveWaitMsMax` after the change.
 
 import { type TaskRecord, waitListKey, type WaitListType } from '#machine'
 import type { StartCondition } from './start-conditions.ts'
 
-/** The lag that continuous backup promises. An unreachable location delays a task no longer. */
+/**
+ * The longest wait, even if the backup location is unreachable. It equals the maximum lag that
+ * continuous backup promises.
+ */
 export const archiveWaitMsMax = 10_000
-/** Tasks that were changed within one such slot share a wait list. */
+/** Tasks that were changed within the same time slot of this length share a wait list. */
 const slotMs = 250
 const lookAgainMs = 50
 
 export interface ShardArchive {
   /** Whether `backup.continuous` is set. */
   isOn(): boolean
-  /** Whether it has the shard's log up to this index. If not, it hurries. */
+  /**
+   * Returns whether the shard's log is archived up to `index`. If not, asks for an early upload.
+   */
   demand(index: number): boolean
 }
 
@@ -27,16 +34,16 @@ export interface ArchiveWaitOptions {
 
 interface Slot {
   readonly untilMs: number
-  /** The log up to here has the changes that led to `versions`. */
+  /** The log index that must be archived. It covers all changes that led to `versions`. */
   index: number
-  /** By key. */
+  /** The version of each waiting task, keyed by task key. */
   readonly versions: Map<string, number>
 }
 
 export class ArchiveWait implements StartCondition {
   readonly types: readonly WaitListType[] = ['archive']
   private readonly options: ArchiveWaitOptions
-  /** By wait list. A new leader has none, so it looks at each waiting task again. */
+  /** The slots, keyed by wait list. A new leader has none, so it checks each waiting task again. */
   private readonly slots = new Map<string, Slot>()
 
   constructor(options: ArchiveWaitOptions) {
@@ -47,7 +54,7 @@ export class ArchiveWait implements StartCondition {
     return this.slots.size > 0
   }
 
-  /** Called before each step. */
+  /** Drops the slots whose longest wait is over. Called before each scheduler step. */
   expire(asOfMs: number): void {
     for (const [name, { untilMs }] of this.slots) if (untilMs <= asOfMs) this.slots.delete(name)
   }
@@ -56,7 +63,8 @@ export class ArchiveWait implements StartCondition {
     const { archive, appliedIndex } = this.options
     if (!mayBeAhead(task) || !archive.isOn()) return undefined
     const untilMs = task.updatedAtMs - (task.updatedAtMs % slotMs) + archiveWaitMsMax
-    // A change from far in the future is that of a leader with a wrong clock.
+    // A change dated far in the future was stamped by a leader with a wrong clock, so do not wait
+    // for it.
     if (untilMs <= asOfMs || task.updatedAtMs > asOfMs + archiveWaitMsMax) return undefined
     const name = waitListKey({ type: 'archive', untilMs })
     const slot = this.slots.get(name) ?? { untilMs, index: 0, versions: new Map() }
@@ -77,7 +85,11 @@ export class ArchiveWait implements StartCondition {
   }
 }
 
-/** An edit, or a manual run for a time to come, which a restored schedule would make again. */
+/**
+ * Returns whether an at-most-once task may run earlier than the archive suggests. That applies to
+ * an edited task, and to a manual run for a future occurrence, which a restored schedule would run
+ * again.
+ */
 function mayBeAhead({ definition, version, origin, createdAtMs }: TaskRecord): boolean {
   if (definition.guarantee !== 'AT_MOST_ONCE') return false
   return version > 1 || (origin?.run?.source === 'MANUAL' && origin.nominalMs > createdAtMs)
