@@ -1,6 +1,8 @@
-// Reads along a family's links: a task's ancestors and followers, and who still needs its record.
-//   GROUP-4. A record stays while an ancestor is unfinished or a dead letter, while a follower may
-//       read its result, and while it or an ancestor has unfinished children.
+// Walks the links of a task family, which is a root task and all its descendants. It finds a task's
+// ancestors, and decides whether another task still needs its record. A task's followers are the
+// siblings that run after it.
+//   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a follower
+//       may still read its result, and while the task or an ancestor has unfinished children.
 
 import { groupOf } from './family-records.ts'
 import type { TaskRecord } from './records.ts'
@@ -18,14 +20,17 @@ export function parentOf(tasks: Relatives, task: TaskRecord): TaskRecord | undef
   return parent?.number === link.parentNumber ? parent : undefined
 }
 
-/** The parent first. */
+/** Returns the task's ancestors, from its parent up to the root. */
 export function ancestorsOf(tasks: Relatives, task: TaskRecord): TaskRecord[] {
   const ancestors: TaskRecord[] = []
   for (let one = parentOf(tasks, task); one; one = parentOf(tasks, one)) ancestors.push(one)
   return ancestors
 }
 
-/** Not what an earlier parent with the same id has left under the key. */
+/**
+ * Reads the child that is stored under `key`. Task ids can be reused, so a child of an earlier
+ * parent with the same id is ignored. That parent had a different task number.
+ */
 export function childAt(
   tasks: Relatives,
   key: string,
@@ -42,7 +47,10 @@ export function isBelowCancelled(tasks: Relatives, task: TaskRecord): boolean {
   )
 }
 
-/** The task for whose sake this one's record must stay, which may be itself (GROUP-4). */
+/**
+ * Returns the task that prevents the removal of this task's record, if there is one. It may be the
+ * task itself, an ancestor or a follower (GROUP-4).
+ */
 export function keeperOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
   const family = task.extra?.family
   if (family === undefined) return undefined

@@ -1,6 +1,6 @@
 // Applies a log entry to a shard: sets the entry's index and work budget, then dispatches its
 // commands in order. This is the only way in which the log changes a shard.
-//   APPLY-1. Entries are applied once, in order, whole.
+//   APPLY-1. Each entry is applied exactly once, completely and in log order.
 
 import { assert, unreachable } from '#base/assert'
 import { completeAttempts, touchLeases } from './attempts.ts'
@@ -43,7 +43,8 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   state.appliedIndex = entry.index
   state.appliedTerm = entry.term
   state.atMs = batch.atMs
-  // Drop what nobody took after the previous entry: a machine without a shell must not grow.
+  // Discard any output of the previous entry that the caller did not take. Otherwise these lists
+  // would grow forever in a machine whose caller never reads them.
   if (state.events.length > 0) state.events = []
   if (state.measurements.length > 0) state.measurements = []
   if (state.revoked.length > 0) state.revoked = []
@@ -62,7 +63,11 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   return outcomes
 }
 
-/** Maintenance acts on every timer that the clock has passed, so all of them must be loaded. */
+/**
+ * Returns the time up to which timers must be loaded from the on-disk due index before the batch is
+ * applied, or undefined if enough are loaded. Advancing the clock acts on every timer that it
+ * passes, so all of those timers must be in memory.
+ */
 export function loadNeeded(state: State, batch: CommandBatch): number | undefined {
   let reached: number | undefined
   for (const command of batch.commands) {
@@ -76,7 +81,10 @@ export function loadNeeded(state: State, batch: CommandBatch): number | undefine
   return reached + 1
 }
 
-/** ORDER-8: the order is known only once all due rows are loaded. This matters after a restart. */
+/**
+ * Returns whether one of the tasks has an ordering key while due timers are still on disk, as
+ * happens after a restart. The order is known only once all due timers are loaded (ORDER-8).
+ */
 function isOrdered(state: State, keys: readonly string[]): boolean {
   if (state.clockMs < state.timers.loadedUntilMs) return false
   return keys.some((key) => state.tasks.read(key)?.definition.extra?.orderingKey !== undefined)

@@ -1,4 +1,5 @@
-// An attempt's log and counts of progress, which its handler sends while it runs.
+// Maintains the output of an attempt: the log lines and progress counters that its handler sends
+// while it runs.
 //   ATTEMPT-3. A log is bounded, and keeps its newest lines. A numbered line that is sent again is
 //       kept once.
 
@@ -7,10 +8,12 @@ import { limits } from './limits.ts'
 import type { AttemptOutput, LogLine } from './records.ts'
 
 const noOutput: AttemptOutput = { done: 0, total: 0, log: [] }
-/** Of a line beside its message, roughly. */
+/** The approximate size of a log line without its message. */
 const lineBytes = 32
 
-/** The same object if the report has nothing new. */
+/**
+ * Merges a progress report into the output. Returns `before` itself if the report has nothing new.
+ */
 export function outputAfter(
   before: AttemptOutput | undefined,
   { progress, output: sent = noOutput }: TouchedLease,
@@ -28,7 +31,7 @@ export function outputAfter(
   return { done, total, log: newestLines([...old.log, ...added], limits.logCharsMax) }
 }
 
-/** For an attempt that another one has followed. */
+/** Trims the log to the smaller limit that applies once a later attempt has ended. */
 export function withOlderLog(output: AttemptOutput): AttemptOutput {
   return { ...output, log: newestLines(output.log, limits.olderLogCharsMax) }
 }
@@ -45,7 +48,10 @@ export function logBytes(output: AttemptOutput | undefined): number {
   return output.log.reduce((sum, { message }) => sum + lineBytes + message.length, 0)
 }
 
-/** Cuts between characters: half a surrogate pair would not come back from disk as it was. */
+/**
+ * Truncates the text without splitting a surrogate pair. Half a pair cannot be encoded, so the text
+ * would read back differently from disk.
+ */
 export function cutText(text: string, max: number): string {
   if (text.length <= max) return text
   const last = text.charCodeAt(max - 1)

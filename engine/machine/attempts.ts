@@ -1,5 +1,6 @@
-// Ends attempts, by a reported result or a lost lease, and decides on retry, failure or completion.
-// Attempts begin in grants.ts; the lease index is in leases.ts.
+// Ends an attempt when its result is reported or its lease is lost, and decides whether the task
+// completes, fails or is retried. An executor is the node or worker that runs an attempt, and a
+// receiver is the service that a webhook calls. Attempts begin in grants.ts.
 //   ATTEMPT-2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown, the task's
 //       end reason says so.
 
@@ -48,7 +49,10 @@ export function touchLeases(state: State, command: TouchLeases): Outcome {
   return applyReports(state, command.sessionId, command.items, touch)
 }
 
-/** Fencing: a report counts only under the lease in force (LEASE-4). */
+/**
+ * Applies each report whose session and fencing token match the task's current lease. The other
+ * reports are returned as stale (LEASE-4).
+ */
 function applyReports<Report extends AttemptResult | TouchedLease>(
   state: State,
   sessionId: number,
@@ -66,7 +70,8 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
     }
     const task = leasedTask(state, held.key)
     if (hasEnded(task)) {
-      // The result of a cancelled attempt says only that its handler has stopped (LEASE-7).
+      // The task was cancelled, and kept its lease while the handler was stopping. A result only
+      // shows that the handler has now stopped, so the lease can end (LEASE-7).
       if ('outcome' in report) dropLease(state, task)
       stale.push(position)
       continue
@@ -155,7 +160,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
 function completeLate(state: State, result: AttemptResult): void {
   if (result.key === undefined || result.outcome !== 'SUCCEEDED') return
   const task = state.tasks.read(result.key)
-  // A new task under the same key has no attempt with this token (LEASE-2).
+  // If the key now belongs to a new task, nothing matches: tokens are never reused (LEASE-2).
   const attempt = task?.attempts.find(({ token }) => token === result.token)
   if (task === undefined || attempt === undefined || !maySucceedLate(attempt)) return
   if (!isCompletedBy(task, attempt) || cancelIfBelowCancelled(state, task)) {
@@ -181,7 +186,10 @@ function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
   else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
 }
 
-/** The attempt has succeeded, and the task lasts until the children that it started are over. */
+/**
+ * Records the success of an attempt that started children. The task does not complete until those
+ * children have finished.
+ */
 function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
   changeTask(state, task, 'PENDING', (t) => {
     withAttempt(t, attempt)
@@ -190,13 +198,16 @@ function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
   })
   failAbandonedGroups(state, task, attempt.token)
   settleWait(state, task)
-  // The schedule's next run has asked it to make room.
+  // A later run of the task's schedule is replacing it, so it must not keep waiting.
   if (!hasEnded(task) && task.extra?.isReplaced === true && task.origin !== undefined) {
     changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'REPLACED'))
   }
 }
 
-/** The receiver takes over the lease. Accepting again moves the deadline (LEASE-6). */
+/**
+ * Transfers the lease to a receiver that has accepted the attempt and will report its result later.
+ * If the receiver accepts again, the deadline moves (LEASE-6).
+ */
 function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptResult): void {
   const deadlineMs = state.clockMs + (result.backoffMs ?? 0)
   const startedAtMs = lease.startedAtMs ?? result.startedAtMs
@@ -205,7 +216,7 @@ function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptR
   })
 }
 
-/** The receiver took over the attempt and never reported its result (LEASE-6). */
+/** Builds the result of an attempt whose receiver accepted it and never reported back (LEASE-6). */
 function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lease): AttemptResult {
   return {
     task: task.number,
@@ -222,7 +233,10 @@ function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lea
   }
 }
 
-/** `apply` has no randomness, so tasks that fail together are spread by their numbers. */
+/**
+ * Derives a backoff jitter from the task's number. The state machine has no source of randomness,
+ * but tasks that fail together must not all retry at the same moment.
+ */
 function jitterOf({ number }: TaskRecord): number {
   return ((number % 65_536) * 40_503) % 65_536
 }
@@ -237,8 +251,8 @@ function detailsOf(
 }
 
 /**
- * The executor sent nothing, or snoozed the task: the attempt does not count, under either
- * guarantee. Only the task's age can end it here.
+ * Requeues a task whose executor sent nothing or snoozed it. The attempt is not counted, even for
+ * an AT_MOST_ONCE task, so the task can fail here only by exceeding its maximum age.
  */
 function release(
   state: State,
@@ -272,7 +286,9 @@ function release(
   })
 }
 
-/** Whether its start deadline applies again if the attempt in flight never began. */
+/**
+ * Returns whether the task's start deadline applies again if its current attempt was never sent.
+ */
 function awaitsFirstStart(state: State, { definition, attemptCount, extra }: TaskRecord): boolean {
   const isFirst = attemptCount === 1 && (extra?.snoozeCount ?? 0) === 0
   return isFirst && definition.startDeadlineMs > 0 && follows(state, 'deadlinesOutlastReleases')
@@ -292,7 +308,10 @@ function decide(
   return decideRetry(task, state.clockMs + waitMs)
 }
 
-/** A lease has reached its deadline. It goes on if its executor has had no chance to report. */
+/**
+ * Ends a lease that has reached its deadline. If `spared` covers the lease, it is extended instead,
+ * because an election or a stall has kept its executor from reporting.
+ */
 export function expireLease(state: State, key: string, spared?: SparedLeases): void {
   const task = leasedTask(state, key)
   if (spared !== undefined && task.lease.token <= spared.token && spared.untilMs > state.clockMs) {
@@ -300,7 +319,10 @@ export function expireLease(state: State, key: string, spared?: SparedLeases): v
   } else loseLease(state, key)
 }
 
-/** The executor is gone, or silent beyond the deadline: the attempt's result is unknown. */
+/**
+ * Ends a lease whose executor is gone or has not reported by the deadline. The attempt's outcome is
+ * unknown, unless the entry being applied also carries its success.
+ */
 export function loseLease(state: State, key: string): void {
   const task = leasedTask(state, key)
   const { lease } = task
@@ -322,7 +344,11 @@ function lossText({ worker }: Lease): string {
   return `outcome unknown: its ${executor} fell silent; it may have crashed, hung or been cut off`
 }
 
-/** One lost lease is its executor's fault. After the second in a row the task may be the cause. */
+/**
+ * Computes the retry delay after a lost lease. The first loss is blamed on the executor, so the
+ * task is retried at once. After a second loss in a row the task itself may be crashing its
+ * workers, so it backs off.
+ */
 function waitAfterLossMs(state: State, task: LeasedRecord): number {
   const attempt = countedAttempts(task)
   const isAgain = attempt > 1 && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
@@ -335,7 +361,10 @@ function afterUnknown(task: TaskRecord, notBeforeMs: number): RetryDecision {
   return isOnce ? { again: false, reason: 'OUTCOME_UNKNOWN' } : decideRetry(task, notBeforeMs)
 }
 
-/** A stopping node or worker cut the attempt short. It stays on record, but is no failure. */
+/**
+ * Retries an attempt that was interrupted because its node or worker was shutting down. The attempt
+ * is recorded, but does not count against the retry policy.
+ */
 function resume(state: State, task: TaskRecord, attempt: AttemptRecord, waitMs = 0): void {
   const uncounted = { attemptsBefore: (task.extra?.attemptsBefore ?? 0) + 1 }
   const excused = { ...task }
@@ -369,7 +398,7 @@ function retryOrFail(
   notifyFailure(state, task)
 }
 
-/** Called inside `changeTask`. */
+/** Records the attempt, drops the lease and sets the retry time. Call it inside `changeTask`. */
 function awaitRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
   const { details } = attempt
   const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
@@ -383,7 +412,9 @@ interface AttemptEnd {
   readonly reason: EndReason
 }
 
-/** The task was marked as replaced by a later one, and its last attempt did not succeed. */
+/**
+ * The end of a task that is being replaced by a later one and whose last attempt did not succeed.
+ */
 const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
@@ -396,7 +427,7 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
   if (end.to !== 'COMPLETED' && counts) notifyFailure(state, task)
 }
 
-/** The record of an attempt that ended without a reported result. */
+/** Builds the record of an attempt that ended without a reported result. */
 export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome): AttemptRecord {
   return {
     attempt: lease.attempt,
@@ -414,19 +445,19 @@ export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome
   }
 }
 
-/** What the handler has told stays with the attempt, however that ends. */
+/** Returns the handler's progress and output, which the attempt's record keeps for any outcome. */
 function keptOf(state: State, lease: Lease): Pick<AttemptRecord, 'progress' | 'output'> {
   const { progress, output } = lease
   const keepsProgress = Boolean(progress) && follows(state, 'attemptsKeepProgress')
   return { ...(keepsProgress && { progress }), ...(output && { output }) }
 }
 
-/** Called inside `changeTask`. */
+/** Appends an attempt to the task's bounded history. Call it inside `changeTask`. */
 export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
   if (last === undefined) task.attempts = [attempt]
-  // A late success takes the place of the record that gave its attempt up.
+  // A late success replaces the record that was written when the same attempt was given up.
   else if (attempt.lateSuccessAtMs !== undefined)
     task.attempts = [...attempts.slice(0, -1), attempt]
   else {
@@ -435,7 +466,7 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   }
 }
 
-/** Only the last attempt keeps its whole response and log. */
+/** Truncates an attempt's response and log. Only the last attempt keeps them in full. */
 function asOlder(attempt: AttemptRecord): AttemptRecord {
   const response = cutBytes(attempt.response, limits.olderResponseBytesMax)
   const cut = response === attempt.response ? attempt : { ...attempt, response }

@@ -1,8 +1,13 @@
-// Barriers: a task waits until its children or its predecessors are over.
-//   GROUP-1. A barrier's tally equals a recount of the tasks that it waits for. It changes in the
-//       entry that ends or redrives one of them, however often an attempt of that one ran.
-//   GROUP-2. A task passes a barrier only if that is sealed, none of its tasks is unfinished and
-//       the failures are tolerated; or by RunTask. Otherwise it ends by its deadline.
+// A barrier makes a task, the waiter, wait until its children or its predecessors have finished.
+// The barrier holds a tally of those tasks by state, and is sealed once no more can be added. A
+// task can have a barrier at two stages: `before` delays its attempts, and `started` delays its
+// completion until the children that its handler started have finished. To redrive a FAILED task is
+// to start it again.
+//   GROUP-1. A barrier's tally equals a recount of the tasks that it waits for. The tally changes
+//       in the log entry that ends or redrives such a task, however many attempts that task had.
+//   GROUP-2. A task passes a barrier only if the barrier is sealed, all awaited tasks have finished
+//       and their failures are within the tolerance, or if RunTask forces it. Otherwise the task
+//       ends, at its wait deadline at the latest.
 //   GROUP-7. No attempt begins while an awaited task is unfinished, unless RunTask ended the wait.
 //       That also holds for a retry, and for an awaited task that was redriven.
 
@@ -63,7 +68,7 @@ export function countRedrive(state: State, redriven: TaskRecord): void {
   }
 }
 
-/** Closes the barrier of a task that has passed it, and is waiting for an attempt (GROUP-7). */
+/** Blocks a task again that has passed its barrier but has no attempt in flight (GROUP-7). */
 function waitAgain(state: State, waiter: TaskRecord): void {
   const before = reviseBarrier(waiter, nowMs(state))
   const isUntried = waiter.state === 'PENDING' && waiter.attemptCount === 0
@@ -72,7 +77,10 @@ function waitAgain(state: State, waiter: TaskRecord): void {
   changeTask(state, waiter, waiter.state, (t) => addFamily(t, { before }))
 }
 
-/** After a timeout it may be too late to run, so that decision is left to a client. */
+/**
+ * Returns whether redriving an awaited task also revives this failed waiter. A waiter that timed
+ * out is not revived: it may be too late to run it, so a client has to decide.
+ */
 function isRevivable(state: State, waiter: TaskRecord): boolean {
   if (follows(state, 'timeoutsNeedOwnRedrive')) return waiter.endReason === 'DEPENDENCY_FAILED'
   return hasFailedWaiting(waiter)
@@ -129,8 +137,9 @@ export function timeOutWait(state: State, task: TaskRecord): void {
 }
 
 /**
- * For a task without a lease that the sweep has not come to yet: it must neither begin, nor end in
- * another way (GROUP-3). Returns whether it ended the task.
+ * Cancels a task without a lease if one of its ancestors has been cancelled, and returns whether it
+ * did. A cancellation spreads to descendants gradually. Until it arrives, the task must neither
+ * start nor end in another way (GROUP-3).
  */
 export function cancelIfBelowCancelled(state: State, task: TaskRecord): boolean {
   if (!isBelowCancelled(state.tasks, task)) return false
@@ -162,7 +171,8 @@ export function pass(state: State, task: TaskRecord, how: 'PASSED' | 'FORCED'): 
   keepDoubt(state, task)
   changeTask(state, task, task.state, (t) => {
     editBarrier(t, 'before', { state: how })
-    // The wait counts neither for its start deadline and maximum age, nor as dispatch delay.
+    // Move the due time up to now, so that the wait does not use up the task's start deadline or
+    // maximum age, and is not measured as dispatch delay.
     t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
     t.nextAttemptAtMs = Math.max(t.nextAttemptAtMs, editedDueMs(state, t.definition))
   })
@@ -172,11 +182,15 @@ export function hasFailedWaiting({ endReason }: TaskRecord): boolean {
   return endReason === 'DEPENDENCY_FAILED' || endReason === 'WAIT_TIMEOUT'
 }
 
-/** A redrive that no client asked for by name. The caller counts it. */
+/**
+ * Redrives a task whose wait had failed, as a side effect of another command. The caller must
+ * update the tallies of the tasks that wait for this one.
+ */
 export function revive(state: State, task: TaskRecord): void {
   const reservation = exclusiveKeyOf(task)
   const wasFreed = reservation?.windowMs === 0
-  // Its own attempt is over, so it may go on beside a task that has taken its dedupe key.
+  // Another task may have taken the dedupe key since this one failed. This task's own attempt is
+  // already over, so it can safely continue without the key.
   const isTaken = wasFreed && holderOf(state, reservation.key) !== undefined
   changeTask(state, task, 'PENDING', (t) => {
     markRedriven(state, t)
@@ -185,7 +199,10 @@ export function revive(state: State, task: TaskRecord): void {
   if (wasFreed && !isTaken) reserve(state, reservation, task.key)
 }
 
-/** Called inside `changeTask`. A task that had not passed its barrier gets a new deadline. */
+/**
+ * Clears the end of a task that is being redriven. If it had not passed its barrier, it gets a new
+ * wait deadline. Call this inside `changeTask`.
+ */
 export function markRedriven(state: State, task: TaskRecord): void {
   task.endedAtMs = 0
   task.endReason = 'NONE'
@@ -196,7 +213,7 @@ export function markRedriven(state: State, task: TaskRecord): void {
   rejoinSchedule(state, task)
 }
 
-/** Called inside `changeTask`. */
+/** Updates the task's barrier at one stage. Call it inside `changeTask`. */
 export function editBarrier(task: TaskRecord, stage: Stage, change: Partial<Barrier>): void {
   addFamily(task, { [stage]: { ...barrierAt(task, stage), ...change } })
 }

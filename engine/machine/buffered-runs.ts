@@ -1,5 +1,5 @@
-// An occurrence in a schedule's buffer has a task id but no task record yet. This file lets clients
-// read and cancel it by that id.
+// An occurrence of a schedule that has to wait for earlier runs is kept in the schedule's buffer.
+// It has a task id but no task record yet. This file lets clients read and cancel it by that id.
 //   SCHEDULE-14. A buffered occurrence that is cancelled becomes a CANCELLED task and never starts.
 
 import { follows } from './level.ts'
@@ -15,7 +15,7 @@ interface Records {
 }
 
 /**
- * Whether an occurrence ended before any of its work began, although nobody had asked for that. A
+ * Returns whether an occurrence was skipped, expired or replaced before any of its work began. A
  * backfill may replace such a record.
  */
 export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRecord): boolean {
@@ -42,7 +42,10 @@ export function isBufferedRun(task: TaskRecord): boolean {
   return task.number === 0 && task.state === 'PENDING'
 }
 
-/** A buffered backfill takes precedence over the record that it is going to replace. */
+/**
+ * Reads a task, or builds a preview of the buffered occurrence with that key. A buffered backfill
+ * takes precedence over the record that it is going to replace.
+ */
 export function readTaskOrBufferedRun(records: Records, key: string): TaskRecord | undefined {
   const task = records.readTask(key)
   if (task !== undefined && !wasPassedOver(task)) return task
@@ -66,8 +69,8 @@ export function readCancellable(state: State, key: string): TaskRecord | undefin
 }
 
 /**
- * Gives a buffered occurrence its record. The caller must cancel that in the same command, and its
- * end then takes it out of the buffer.
+ * Stores a task record for a buffered occurrence. The caller must cancel the task in the same
+ * command, which then removes the occurrence from the buffer.
  */
 export function storeIfBuffered(state: State, task: TaskRecord): TaskRecord {
   if (!isBufferedRun(task) || task.origin === undefined) return task

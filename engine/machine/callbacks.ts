@@ -1,9 +1,10 @@
-// Callbacks: inserts the task that reports another task's event, with a snapshot of that task.
-// The executor builds the message from the snapshot.
+// A callback is a task that reports an event of another task, such as its success or failure. This
+// file inserts the callback with a snapshot of the other task, from which the message is built at
+// delivery.
 //   CALLBACK-1. A callback is inserted by the entry in which its event happens, or not at all: none
 //       is lost or duplicated.
-//   CALLBACK-2. Its id follows from its task and event, so a restored cluster that comes to the
-//       same event gives it the same idempotency key.
+//   CALLBACK-2. A callback's id is derived from its task and event. If the same event happens again
+//       after a restore from a backup, the callback has the same idempotency key.
 
 import { mix } from './digest.ts'
 import { follows } from './level.ts'
@@ -53,8 +54,8 @@ export function insertCallback(
   const cause = { event, includesPayload, atMs, task: snapshotOf(task, includesPayload) }
   insertTask(state, {
     key: freeCallbackKey(state, task, event),
-    // The retry window starts now. The shard clock may lag by days when nothing was due, while the
-    // proposer's clock stays close to the majority's (CLOCK-3).
+    // The retry window starts now. The shard clock can lag by days when nothing was due, so `atMs`
+    // also uses the proposing leader's clock, which stays close to the majority's (CLOCK-3).
     definition: { ...callback.definition, fireAtMs: atMs },
     requests: [],
     origin: undefined,
@@ -62,11 +63,15 @@ export function insertCallback(
   })
 }
 
-/** CALLBACK-2. Several callbacks of one event get consecutive numbers. */
+/**
+ * Derives an unused key from the task and the event (CALLBACK-2). Several callbacks for one event
+ * get consecutive numbers.
+ */
 function freeCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
   if (!follows(state, 'callbacksAreNamedByEvent')) return callbackKey(task.key, state.nextNumber)
   const digest = { high: 0, low: 0 }
-  // A run that is made again has another number, but the same key and schedule.
+  // A schedule's run that is recreated after a restore gets a new task number, so use the
+  // schedule's number, which does not change.
   mix(digest, task.origin?.run?.scheduleNumber ?? task.number)
   mix(digest, callbackEvents.indexOf(event))
   mix(digest, task.extra?.redriveCount ?? 0)
@@ -77,21 +82,21 @@ function freeCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): 
   }
 }
 
-/** Hashes to the shard of its task. */
+/** Builds a callback's key in a form that hashes to the same shard as its task's key. */
 function callbackKey(key: string, number: number): string {
   return `${key}${key.includes('@') ? '~' : '@'}callback-${number}`
 }
 
-/** A snapshot of the task for the event; the record itself keeps changing. */
+/** Copies the task as it is at the event, because its record keeps changing. */
 function snapshotOf(task: TaskRecord, includesPayload: boolean): TaskRecord {
-  // The task's own cause is dropped: an event holds one task, not a chain of them.
+  // The task may itself be a callback. Its `cause` is dropped, so that snapshots never nest.
   const { extra, ...rest } = task
   const { extra: options, ...definition } = task.definition
   const spec = includesPayload ? definition.spec : (options?.basicSpec ?? definition.spec)
   const last = task.attempts.length - 1
   const attempts = task.attempts.map((attempt, at): AttemptRecord => {
     const kept = includesPayload && at === last ? attempt : { ...attempt, response: noBytes }
-    // No event has a log.
+    // Callback messages never include the attempt's log.
     return kept.output === undefined ? kept : { ...kept, output: { ...kept.output, log: [] } }
   })
   const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }

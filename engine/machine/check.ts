@@ -1,5 +1,6 @@
-// Invariant checks for tests and the checker mode: compares derived indexes with their records.
-// It covers the records in memory only; a shard has too many to read them all.
+// Checks a shard's invariants, for tests and the checker mode, by comparing the derived indexes
+// with the records. Only the records in memory are covered, since a shard has too many to read them
+// all.
 
 import { assert } from '#base/assert'
 import { awaitsSlot } from './family-records.ts'
@@ -70,7 +71,10 @@ function checkLeases(state: State): void {
   assert(bySession === state.leases.size, 'LEASE-5: both sides of the lease index agree')
 }
 
-/** WHEEL-6 for every record in memory whose timer is within the loaded window. */
+/**
+ * Checks that every record in memory whose timer lies within the loaded time window has that timer
+ * in a timing wheel or is already queued as due (WHEEL-6).
+ */
 function checkTimers(state: State): void {
   const expiry = new Set(state.timers.expiry.rows().concat(state.timers.removal.rows()).map(nameOf))
   const fire = new Set(state.timers.fire.rows().map(nameOf))

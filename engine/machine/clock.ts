@@ -1,11 +1,13 @@
-// The replicated shard clock. AdvanceClock expires sessions, then runs maintenance: leases and
-// waits past their deadline, records past their retention, reservations past their window, sweeps.
-// It does not fire tasks: they become due by the clock alone, at no cost.
+// Applies AdvanceClock, the command that moves the shard's replicated clock. It expires sessions
+// and then acts on the maintenance timers that the clock has passed: deadlines of leases and waits,
+// ends of retention and of reservations, and sweeps, which cancel a task's children in slices. It
+// does not fire tasks. A task is due as soon as the clock has reached its time, with no write.
 //   WHEEL-1. The clock never goes back.
-//   WHEEL-4. One entry acts on at most `expiriesPerEntryMax` timers, oldest first; the rest stay
+//   WHEEL-4. One entry acts on at most `expiriesPerEntryMax` timers, oldest first. The rest stay
 //       due.
-// A restored replica has only the current timer of each record; one that replayed the log may also
-// have stale ones. So each timer is checked against its record, and only valid ones use the budget.
+// A replica that was restored from a snapshot has only the current timer of each record, while one
+// that replayed the log may also have stale timers. To keep them identical, each timer is checked
+// against its record, and only valid timers count against the budget.
 
 import { keeperOf } from './ancestors.ts'
 import { expireLease } from './attempts.ts'
@@ -37,7 +39,8 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
 
 function runMaintenance(state: State, removalsMax: number, spared?: SparedLeases): void {
   let removalCount = 0
-  // One by one: acting on a timer may set another that is already due and must be taken in order.
+  // Pop the timers one at a time. Acting on a timer may set another that is already due, and that
+  // one must be handled in its proper order.
   while (state.expiriesLeft > 0) {
     const row = state.timers.popExpired(state.clockMs, removalCount < removalsMax)
     if (row === undefined) return
@@ -48,7 +51,7 @@ function runMaintenance(state: State, removalsMax: number, spared?: SparedLeases
   }
 }
 
-/** Returns whether the timer was still valid. */
+/** Handles an expired timer. Returns false, and does nothing, if the timer is stale. */
 function actOn(state: State, row: DueRow, spared?: SparedLeases): boolean {
   if (row.kind === 'LEASE') {
     if (isStaleLease(state, row)) return false

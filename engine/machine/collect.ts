@@ -1,9 +1,11 @@
-// Digests: the events with one dedupe key are collected in one task, whose payload lists them.
+// Implements digests. A digest is a task that collects all events with the same dedupe key, and
+// delivers them as one JSON array.
 //   COLLECT-1. An acknowledged event is in exactly one task, however often its request is repeated.
 //   COLLECT-2. A task that may have been delivered takes no more events: all its attempts have the
 //       same idempotency key, so they must have the same payload.
-//   COLLECT-3. A digest with an ordering key is due once the next one begins. Otherwise the next
-//       could reach its count, become due first, and deliver later events before earlier ones.
+//   COLLECT-3. A digest with an ordering key becomes due as soon as the next digest begins.
+//       Otherwise the next digest could fill up, become due first, and deliver later events before
+//       earlier ones.
 
 import type { CollectEvent, Outcome } from './command.ts'
 import { holderOf, remembered, rememberRequest, reserve, withRequest } from './idempotency.ts'
@@ -17,7 +19,8 @@ import { collectedBytes, dueAtMs, plainTask } from './tasks.ts'
 
 export function collectEvent(state: State, command: CollectEvent): Outcome {
   const { key, requestHash: hash, memoryMs } = command
-  // By the event's own key: equal events of one batch share their request hash.
+  // Look the request up under the event's own key, because identical events in one batch share a
+  // request hash.
   const before = remembered(state, key, hash)
   if (before !== undefined) return { ...ok(0, true), existingTask: before.task }
   const own = state.tasks.read(key)
@@ -40,13 +43,16 @@ function begin(state: State, command: CollectEvent): TaskRecord {
   return task
 }
 
-/** How much more a digest can take. */
+/** The number of events and bytes that still fit into a digest. */
 export interface DigestRoom {
   readonly events: number
   readonly bytes: number
 }
 
-/** A task that is no digest, or that has been tried, has no room (COLLECT-2). */
+/**
+ * Computes the room left in a digest. A task that is not a digest, or has already been attempted,
+ * has no room (COLLECT-2).
+ */
 export function measureRoom(task: TaskRecord | undefined): DigestRoom {
   const collected = task?.extra?.collected
   if (task === undefined || collected === undefined) return { events: 0, bytes: 0 }
@@ -76,7 +82,8 @@ function appendToHolder(state: State, command: CollectEvent): TaskRecord | undef
   const task = holder && state.tasks.read(holder.task)
   const collected = task?.extra?.collected
   if (task === undefined || collected === undefined) return undefined
-  // The cluster that a task was restored from may have delivered it (COLLECT-2).
+  // A digest that was restored from a backup takes no more events, because the old cluster may
+  // already have delivered it (COLLECT-2).
   if (!placeEvent(measureRoom(task), command).fits || isRestored(state, task.number)) {
     if (mayBeOvertaken(state, task) && follows(state, 'fullDigestsAreDue')) makeDue(state, task)
     return undefined
@@ -87,7 +94,11 @@ function appendToHolder(state: State, command: CollectEvent): TaskRecord | undef
   return task
 }
 
-/** A digest that has reached its count was due already, so a later time is a client's choice. */
+/**
+ * Returns whether the next digest could become due before this ordered one (COLLECT-3). A digest
+ * that reached its count has already been made due. If its time is in the future again, a client
+ * has moved it on purpose.
+ */
 function mayBeOvertaken(state: State, task: TaskRecord): boolean {
   if (task.definition.extra?.orderingKey === undefined || hasReachedCount(task)) return false
   return task.state === 'PENDING' && task.nextAttemptAtMs > nowMs(state)
@@ -97,7 +108,7 @@ function hasReachedCount({ extra }: TaskRecord): boolean {
   return extra?.collected?.events.length === extra?.collected?.countMax
 }
 
-/** As a view, the event would pin its whole log entry. */
+/** Appends a copy of the event. The original is a view that would keep its log entry in memory. */
 function withEvent({ events, countMax }: Collected, { event }: CollectEvent): Collected {
   return { events: [...events, new Uint8Array(event)], countMax }
 }

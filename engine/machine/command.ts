@@ -1,6 +1,9 @@
 // The commands of a shard's log and their outcomes. Whatever could differ between nodes (wall time,
 // jitter, the next cron date) is decided once, by the proposing leader, and carried in the command.
-// What a command does is a stored format: never change one, add a new one.
+// Stored logs are replayed, so never change what a command does. Add a new command instead.
+//
+// An executor is a node or a worker that runs attempts. It keeps its leases alive through a
+// session. Names such as LEASE-4 refer to invariants that are stated at the heads of other files.
 
 import type { WaitPolicy } from './family-records.ts'
 import type {
@@ -16,7 +19,7 @@ import type { OutcomeIn, TaskState } from './states.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
-  /** The proposer's wall clock: only for the times that users see. */
+  /** The proposer's wall clock. It stamps the times that users see, and never makes a task due. */
   readonly atMs: number
   readonly commands: readonly Command[]
 }
@@ -24,13 +27,16 @@ export interface CommandBatch {
 /** A client's idempotent, conditional change of one task or schedule. */
 export interface ConditionalWrite {
   readonly key: string
-  /** 0: any version. */
+  /** The version that the record must have, or 0 for any version. */
   readonly expectedVersion: number
-  /** 0: the client gave no request id. */
+  /** The hash by which a repeated request is recognised, or 0 if the client gave no request id. */
   readonly requestHash: number
 }
 
-/** A write that removes a record, so that reservations must recognise repeated requests. */
+/**
+ * A write that removes a record. Repeated requests are normally recognised from the record, so here
+ * they have to be remembered separately for a while.
+ */
 interface Removal extends ConditionalWrite {
   /** How long a repetition of this request is recognised. */
   readonly memoryMs: number
@@ -38,18 +44,27 @@ interface Removal extends ConditionalWrite {
   readonly creationMemoryMs?: number | undefined
 }
 
-/** From the leader: moves the clock forward; expires sessions, leases and old records. */
+/**
+ * The leader proposes this to move the clock forward and expire sessions, leases and old records.
+ */
 export interface AdvanceClock {
   readonly type: 'AdvanceClock'
   readonly clockMs: number
   /**
-   * Set after an election, a stall or a jump of the clock. Sessions keep their remaining time,
-   * since nobody could renew them. Their executors still stop trusting them earlier (LEADER-3).
+   * If true, sessions keep their remaining time. The leader sets this after an election, a stall or
+   * a clock jump, during which nobody could renew them. An executor still stops trusting its
+   * session before the shard expires it (LEADER-3).
    */
   readonly sparesSessions: boolean
-  /** Tasks past their retention that it removes at most. Other timers do not wait for the rest. */
+  /**
+   * The maximum number of tasks to remove because their retention has passed. Removals beyond this
+   * limit do not delay other timers.
+   */
   readonly removalsMax?: number
-  /** Set for a while after an election or a stall, while results catch up (LEADER-11). */
+  /**
+   * The leases that must not expire yet. The leader sets this for a while after an election or a
+   * stall, so that delayed results can still arrive (LEADER-11).
+   */
   readonly sparedLeases?: SparedLeases | undefined
 }
 
@@ -63,21 +78,27 @@ export interface CreateTask {
   readonly type: 'CreateTask'
   readonly key: string
   readonly definition: TaskDefinition
-  /** 0: the client gave no request id. */
+  /** The hash by which a repeated request is recognised, or 0 if the client gave no request id. */
   readonly requestHash: number
-  /** The dedupe key to reserve. Absent: only its own key makes the task unique. */
+  /** The dedupe key to reserve. If absent, the task is unique only by its own key. */
   readonly reservation?: Reservation | undefined
-  /** If it meets a dedupe key's holder, or `replaces`: how long repetitions are recognised. */
+  /**
+   * How long a repetition of this request is recognised. It is used only if another task holds the
+   * dedupe key, or with `replaces`.
+   */
   readonly memoryMs?: number | undefined
-  /** A task with this key gives way to the new one. Absent: the command is refused. */
+  /** If true, an existing task with this key is replaced. Otherwise the command is refused. */
   readonly replaces?: boolean | undefined
 }
 
-/** Adds an event to the digest that holds its dedupe key, or begins one under `key`. */
+/**
+ * Adds an event to a digest, a task that collects the events with one dedupe key. If no digest can
+ * take the event, a new one is created under `key`.
+ */
 export interface CollectEvent {
   readonly type: 'CollectEvent'
   readonly key: string
-  /** Without a payload. */
+  /** The definition for a new digest. It has no payload, since the events become the payload. */
   readonly definition: TaskDefinition
   readonly requestHash: number
   readonly reservation: Reservation
@@ -88,21 +109,21 @@ export interface CollectEvent {
 }
 
 export interface NewChild {
-  /** It follows from the parent's key and the name, so it is the same after a restore. */
+  /** The key is derived from the parent's key and the name, so it is the same after a restore. */
   readonly key: string
   readonly name: string
   readonly definition: TaskDefinition
   readonly contentHash: number
-  /** A child of this name counts as this one, whatever its content. */
+  /** If true, an existing child with this name is kept even if its content differs. */
   readonly keepsExisting: boolean
-  /** The keys of its predecessors, each once. */
+  /** The keys of the siblings that must finish before this child runs, without duplicates. */
   readonly after: readonly string[]
   readonly runsIfFailed: boolean
-  /** Makes a child without predecessors an open group. */
+  /** If set, a child without predecessors is itself a group, to which children can be added. */
   readonly group: WaitPolicy | undefined
 }
 
-/** Creates a task that waits for its children, with the first of them. */
+/** Creates a task that waits for its children, together with the first batch of children. */
 export interface CreateGroup {
   readonly type: 'CreateGroup'
   readonly key: string
@@ -116,9 +137,12 @@ export interface CreateGroup {
 export interface AddChildren {
   readonly type: 'AddChildren'
   readonly key: string
-  /** Of the attempt that starts them; 0: they join the task's open group. */
+  /**
+   * The lease token of the attempt that starts the children, or 0 to add them to the task's group
+   * before the task runs.
+   */
   readonly token: number
-  /** With a token. Undefined: unchanged. */
+  /** The new wait policy, or undefined to keep the current one. It is used only with a token. */
   readonly policy: WaitPolicy | undefined
   readonly children: readonly NewChild[]
   readonly seals: boolean
@@ -132,14 +156,14 @@ export interface UpdateTask extends ConditionalWrite {
 
 export interface CancelTask extends ConditionalWrite {
   readonly type: 'CancelTask'
-  /** Free text for people. */
+  /** A free-text explanation, which is stored with the task. */
   readonly reason?: string | undefined
 }
 
 /** Makes a waiting task due at `atMs` unless it is due earlier. */
 export interface RunTask extends ConditionalWrite {
   readonly type: 'RunTask'
-  /** Now, by the proposer's clock. */
+  /** The current time by the proposer's clock. */
   readonly atMs: number
 }
 
@@ -149,13 +173,13 @@ export interface RescheduleTask extends ConditionalWrite {
   readonly fireAtMs: number
 }
 
-/** Redrives a FAILED task, optionally with a new definition. */
+/** Redrives (restarts) a FAILED task, optionally with a new definition. */
 export interface RetryTask extends ConditionalWrite {
   readonly type: 'RetryTask'
   readonly fireAtMs: number
-  /** Absent: unchanged. Its `fireAtMs` is ignored. */
+  /** The new definition, whose own `fireAtMs` is ignored. If absent, the old one is kept. */
   readonly definition?: TaskDefinition | undefined
-  /** The client has named `fireAtMs`. Otherwise that is the time of the request. */
+  /** True if the client chose `fireAtMs`. Otherwise `fireAtMs` is the time of the request. */
   readonly isTimeChosen?: boolean | undefined
 }
 
@@ -179,22 +203,28 @@ export interface RenewSession {
   readonly sessionId: number
 }
 
-/** The executor is done: its remaining leases are released at once. */
+/** Ends an executor's session, and releases its remaining leases at once. */
 export interface CloseSession {
   readonly type: 'CloseSession'
   readonly sessionId: number
 }
 
-/** From the leader: leases due tasks to a session. Each is checked again when applied. */
+/**
+ * The leader proposes this to lease due tasks to a session. Each task is checked again when the
+ * command is applied.
+ */
 export interface GrantLeases {
   readonly type: 'GrantLeases'
   readonly sessionId: number
   /** True for push executors (webhooks, publishers), which start at once: the task is RUNNING. */
   readonly start: boolean
   readonly keys: readonly string[]
-  /** The name of the session's worker. Absent: the session belongs to a node. */
+  /** The name of the session's worker. It is absent if the session belongs to a node. */
   readonly worker?: string | undefined
-  /** The worker reports when a handler has ended, even after its timeout (LEASE-10). */
+  /**
+   * True if the worker reports the end of a handler even after its timeout. The lease may then
+   * outlast the timeout, which is called an overrun (LEASE-10).
+   */
   readonly mayOverrun?: boolean | undefined
 }
 
@@ -204,36 +234,39 @@ export interface TouchedLease {
   readonly token: number
   /** Moves a CLAIMED task to RUNNING. */
   readonly started: boolean
-  /** Stored with the lease. Absent: unchanged. */
+  /** The progress text to store with the lease. If absent, the old text is kept. */
   readonly progress?: string | undefined
-  /** Its log is appended. Its counts go with `progress`: without that they stay unchanged. */
+  /** Log lines to append, and progress counters. The counters apply only if `progress` is set. */
   readonly output?: AttemptOutput | undefined
   /** The leader sets this at the attempt's timeout, to begin the lease's overrun (LEASE-10). */
   readonly hasTimedOut?: boolean | undefined
 }
 
-/** Progress reports of running attempts. Those under a stale lease are ignored (LEASE-4). */
+/** Reports the progress of running attempts. Reports under a stale lease are ignored (LEASE-4). */
 export interface TouchLeases {
   readonly type: 'TouchLeases'
   readonly sessionId: number
   readonly items: readonly TouchedLease[]
 }
 
-/** From the leader: ends tasks whose start deadline passed while they waited. */
+/** The leader proposes this to end tasks whose start deadline passed while they waited. */
 export interface ExpireTasks {
   readonly type: 'ExpireTasks'
   readonly keys: readonly string[]
 }
 
-/** From the leader: ends those held-back tasks that are past their start deadline or max age. */
+/**
+ * The leader proposes this to end tasks that it has held back, for example because of a pause,
+ * beyond their start deadline or maximum age.
+ */
 export interface EndWaits {
   readonly type: 'EndWaits'
   readonly keys: readonly string[]
-  /** What each task waited for; stored as its `endNote`. */
+  /** For each key, a description of what the task waited for. It is stored as the `endNote`. */
   readonly notes: readonly string[]
 }
 
-/** From the leader: the machine follows the rules of this feature level from here on. */
+/** The leader proposes this to switch the state machine to the rules of a higher feature level. */
 export interface RaiseLevel {
   readonly type: 'RaiseLevel'
   readonly level: number
@@ -249,18 +282,29 @@ export interface AttemptResult {
   readonly response: Uint8Array
   readonly startedAtMs: number
   readonly endedAtMs: number
-  /** The receiver asked for this wait (`Retry-After`); 0: it did not. */
+  /** The delay that the receiver asked for with `Retry-After`, or 0 if it asked for none. */
   readonly retryAfterMs: number
-  /** Drawn by the proposer in [0, 65536): spreads the backoff. */
+  /** A random number in [0, 65536) that the proposer draws to spread the backoff. */
   readonly jitter: number
   readonly details?: ResultDetails | undefined
-  /** The wait set by a retry rule; absent: computed. SNOOZED, ACCEPTED: for how long. */
+  /**
+   * The backoff that a retry rule has set. If absent, it is computed from the retry policy. For
+   * SNOOZED this is the length of the snooze, and for ACCEPTED the time that the receiver has to
+   * report the result.
+   */
   readonly backoffMs?: number | undefined
-  /** SNOOZED: the retry policy counts attempts from 1 again. */
+  /** If true, a SNOOZED result makes the retry policy count attempts from 1 again. */
   readonly resetsAttempts?: boolean | undefined
-  /** SNOOZED: the maximum age counts from the end of the snooze instead of the due time. */
+  /**
+   * If true, a SNOOZED result makes the maximum age count from the end of the snooze instead of the
+   * due time.
+   */
   readonly agesAnew?: boolean | undefined
-  /** TIMED_OUT, BROKEN_OFF, with `backoffMs`: its executor stopped. It does not count. */
+  /**
+   * True if the attempt was cut short because its executor shut down. It then does not count
+   * against the retry policy. This is set only for TIMED_OUT and BROKEN_OFF, along with
+   * `backoffMs`.
+   */
   readonly isInterrupted?: boolean | undefined
   /**
    * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a
@@ -269,7 +313,7 @@ export interface AttemptResult {
   readonly key?: string | undefined
 }
 
-/** Results of attempts. Those under a stale lease are refused (LEASE-4). */
+/** Reports the results of attempts. Results under a stale lease are refused (LEASE-4). */
 export interface CompleteAttempts {
   readonly type: 'CompleteAttempts'
   readonly sessionId: number
@@ -281,10 +325,13 @@ export type StepItem =
   | {
       readonly type: 'run'
       readonly nominalMs: number
-      /** Nominal time plus jitter. */
+      /** The nominal (scheduled) time plus jitter. */
       readonly fireAtMs: number
       readonly source: RunSource
-      /** It waits for its turn, whatever the overlap policy says (SCHEDULE-12). */
+      /**
+       * True if catch-up mode ALL requires this run. It then waits for earlier runs, whatever the
+       * overlap policy says (SCHEDULE-12).
+       */
       readonly isOwed?: boolean | undefined
     }
   | {
@@ -293,37 +340,43 @@ export type StepItem =
       readonly lastMs: number
       readonly count: number
       readonly reason: SkipReason
-      /** They were missed, and are counted as such. */
+      /** True if the occurrences add to the schedule's count of missed occurrences. */
       readonly isMissed: boolean
     }
 
-/** What the leader has decided about the times of a schedule up to `settledMs`. */
+/** The leader's decisions to run or skip each of a schedule's occurrences up to `settledMs`. */
 export interface ScheduleStep {
   readonly expectedVersion: number
-  /** Preconditions: the schedule's next occurrence, and the end of its last run. */
+  /**
+   * The step applies only if the schedule's next occurrence and the end of its last run still have
+   * these two values.
+   */
   readonly expectedNextMs: number
   readonly expectedEndMs: number
-  /** Ascending. */
+  /** The occurrences in ascending order of time. */
   readonly items: readonly StepItem[]
   readonly settledMs: number
-  /** 0: no further occurrence is known. */
+  /** The time of the next occurrence, or 0 if none is known. */
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
-  /** When to look again if there is no next occurrence yet; 0: never. */
+  /** When the leader searches again if there is no next occurrence yet, or 0 for never. */
   readonly lookAtMs: number
   readonly backlog: Backlog | undefined
-  /** The catch-up mode is ALL, and a paused cluster or queue holds the runs back (SCHEDULE-16). */
+  /**
+   * True if the catch-up mode is ALL and a paused cluster or queue holds the runs back
+   * (SCHEDULE-16).
+   */
   readonly isHeld?: boolean | undefined
 }
 
-/** From the leader: runs or skips the due occurrences and sets the next one. */
+/** The leader proposes this to run or skip a schedule's due occurrences and set the next one. */
 export interface StepSchedule {
   readonly type: 'StepSchedule'
   readonly key: string
   readonly step: ScheduleStep
 }
 
-/** Replaces a schedule's definition; or, with `expectedVersion` 0, creates one that is new. */
+/** Replaces a schedule's definition, or creates a new schedule if `expectedVersion` is 0. */
 export interface DefineSchedule extends ConditionalWrite {
   readonly type: 'DefineSchedule'
   readonly spec: Uint8Array
@@ -336,13 +389,17 @@ export interface DefineSchedule extends ConditionalWrite {
   readonly awaitsEnd: boolean
   /** Creates the schedule paused. */
   readonly pause?: { readonly reason: string; readonly by: string } | undefined
-  /** Occurrences due under the old definition; applied first, atomically (SCHEDULE-5). */
+  /**
+   * The occurrences that are due under the old definition. They are applied first, in the same
+   * command (SCHEDULE-5).
+   */
   readonly step?: ScheduleStep | undefined
-  /** Waiting runs take the new template. */
+  /** If true, the schedule's unfinished runs also get the new template. */
   readonly updatesRuns: boolean
   /**
-   * It is present if the times change. The command then applies only if this is still the newest
-   * occurrence, and `settledMs` may lie before what was settled under the old times (SCHEDULE-17).
+   * The schedule's newest occurrence, present only if the update changes the times. The command
+   * then applies only if no newer occurrence has been handled since, and may move the schedule's
+   * `settledMs` backwards (SCHEDULE-17).
    */
   readonly lastOccurrence?: LastOccurrence | undefined
 }
@@ -351,7 +408,7 @@ export interface PauseSchedule extends ConditionalWrite {
   readonly type: 'PauseSchedule'
   readonly reason: string
   readonly by: string
-  /** 0: until it is resumed. */
+  /** When the pause ends, or 0 if it lasts until the schedule is resumed. */
   readonly untilMs: number
 }
 
@@ -361,20 +418,23 @@ export interface ResumeSchedule extends ConditionalWrite {
   readonly atMs: number
   /** Treats the occurrences during the pause as missed. */
   readonly catchUp: boolean
-  /** Resumed by a client, not by a timer: earlier failures do not pause the schedule again. */
+  /**
+   * True if a client resumed the schedule, and not a timer. Earlier failures then no longer count
+   * towards an automatic pause.
+   */
   readonly isManual: boolean
 }
 
-/** Manual or backfill runs, independent of the schedule's own times. */
+/** Requests manual or backfill runs, independently of the schedule's own times. */
 export interface TriggerSchedule extends ConditionalWrite {
   readonly type: 'TriggerSchedule'
   readonly source: 'MANUAL' | 'BACKFILL'
   readonly runs: readonly { readonly nominalMs: number; readonly fireAtMs: number }[]
-  /** False: if the nominal time is taken, the next free millisecond is used. */
+  /** If false, a run whose nominal time is already taken uses the next free millisecond. */
   readonly isExact: boolean
-  /** Absent: the schedule's. */
+  /** Overrides the schedule's overlap policy for these runs. */
   readonly overlap?: OverlapPolicy | undefined
-  /** Absent: the template's. */
+  /** Overrides the schedule's task template for these runs. */
   readonly definition?: TaskDefinition | undefined
 }
 
@@ -418,13 +478,13 @@ export type RefusalCode =
   | 'TASK_EXISTS'
   | 'TASK_NOT_FOUND'
   | 'TASK_ENDED'
-  /** It has not ended; deleting it takes `force`. */
+  /** The task has not ended, so deleting it requires `force`. */
   | 'TASK_NOT_ENDED'
   /** Only a FAILED task can be redriven. */
   | 'TASK_NOT_FAILED'
-  /** An attempt is under way: there is nothing to make due, or to replace. */
+  /** An attempt is in flight, so the task cannot be made due or replaced. */
   | 'TASK_IN_FLIGHT'
-  /** Its receiver knows the id, and would take a replacement for a repeat. */
+  /** The receiver may have seen the task's id, and would discard a replacement as a duplicate. */
   | 'TASK_DELIVERED'
   /** Another task holds the dedupe key. */
   | 'DEDUPE_KEY_HELD'
@@ -437,7 +497,7 @@ export type RefusalCode =
   | 'STALE_OCCURRENCE'
   | 'STALE_LEASE'
   | 'GROUP_REFUSED'
-  /** Too many redriven runs wait for the task's schedule. */
+  /** Too many redriven runs of the task's schedule are already waiting for other runs to end. */
   | 'RESOURCE_BUSY'
 
 /** Which rule of groups a command would break. */
@@ -469,26 +529,32 @@ export type Outcome =
       readonly granted?: readonly number[]
       /** CompleteAttempts, TouchLeases: indexes of those that were refused as stale (LEASE-4). */
       readonly stale?: readonly number[]
-      /** Update, cancel: an attempt was under way already; it may still reach its target. */
+      /**
+       * After an update or a cancel, the number of the attempt that was already in flight. That
+       * attempt may still reach its target.
+       */
       readonly inFlightAttempt?: number
-      /** TriggerSchedule: the runs, in request order. */
+      /** The results of the runs of a TriggerSchedule, in request order. */
       readonly runs?: readonly { readonly nominalMs: number; readonly answer: RunAnswer }[]
-      /** RemoveSchedule, DefineSchedule: tasks cancelled or changed. For groups: those added. */
+      /**
+       * The number of tasks that RemoveSchedule cancelled, that DefineSchedule changed, or that
+       * were added to a group.
+       */
       readonly changedCount?: number
-      /** The task of `inFlightAttempt`, if the command names none. */
+      /** The key of the task that `inFlightAttempt` belongs to, if the command names no task. */
       readonly inFlightTask?: string
-      /** CreateTask: the holder of the dedupe key, returned instead of a new task. */
+      /** The key of the task that holds the dedupe key, if it is returned instead of a new task. */
       readonly existingTask?: string
     }
   | {
       readonly ok: false
       readonly code: RefusalCode
       readonly version: number
-      /** DEDUPE_KEY_HELD, STILL_NEEDED, LEFTOVER: by this task. */
+      /** The key of the task that caused DEDUPE_KEY_HELD, STILL_NEEDED or LEFTOVER. */
       readonly heldBy?: string
-      /** GROUP_REFUSED: why, and for which of the command's children. */
+      /** The reason for GROUP_REFUSED. `position` is the index of the child at fault. */
       readonly fault?: GroupFault
       readonly position?: number
-      /** TASK_EXISTS: the state of that task. */
+      /** The state of the existing task, given with TASK_EXISTS. */
       readonly state?: TaskState
     }

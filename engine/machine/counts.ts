@@ -1,5 +1,6 @@
-// Task counters by namespace, queue and stored state, persisted in the shard's meta row.
-// READY is not counted: it changes with the clock alone and costs no write.
+// Counts a shard's tasks by namespace, queue and stored state. The counts are persisted in the
+// shard's meta row. READY is not counted, because a task becomes ready by the clock alone, without
+// a change to its record.
 //   COUNT-1. Every task is counted once, under its queue and state as they are now.
 
 import { AssertionFailure } from '#base/assert'
@@ -9,7 +10,7 @@ import type { QueueCounts, TaskRecord } from './records.ts'
 import { countedStates, type TaskState, taskStates } from './states.ts'
 
 interface Counter {
-  /** `namespace/`. */
+  /** The prefix of the namespace's task keys, `namespace/`. */
   readonly prefix: string
   readonly queue: string
   readonly counts: number[]
@@ -17,7 +18,10 @@ interface Counter {
 
 export class TaskCounts {
   readonly #byNamespace = new Map<string, Map<string, Counter>>()
-  /** Consecutive changes mostly hit one queue; this finds it without slicing the key. */
+  /**
+   * The counter that was used last. Consecutive changes mostly concern the same queue, so this
+   * saves extracting the namespace from the key.
+   */
   #last: Counter | undefined
 
   constructor(stored: readonly QueueCounts[]) {
@@ -30,7 +34,7 @@ export class TaskCounts {
     adjust(this.#of(task.key, queue), state, 1)
   }
 
-  /** A change of state within one queue, the common case, costs a single lookup. */
+  /** Counts a change of state within one queue. This common case needs only one lookup. */
   move(task: TaskRecord, from: TaskState): void {
     const counter = this.#of(task.key, task.definition.queue)
     adjust(counter, from, -1)
@@ -45,7 +49,7 @@ export class TaskCounts {
     return this.#byNamespace.get(namespace)?.get(queue)?.counts
   }
 
-  /** Ascending by namespace, then queue. Empty queues are dropped. */
+  /** Returns the counts sorted by namespace and queue, and forgets the queues that are empty. */
   snapshot(): QueueCounts[] {
     const rows: QueueCounts[] = []
     for (const namespace of sortedTextKeys(this.#byNamespace)) {

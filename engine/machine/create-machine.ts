@@ -38,7 +38,7 @@ import * as behind from './write-behind.ts'
 export interface MachineOptions {
   readonly records: RecordReader
   readonly meta: ShardMeta
-  /** For tests only: narrower bounds. All replicas of a shard must have the same. */
+  /** Lower limits, for tests only. All replicas of a shard must use the same limits. */
   readonly bounds?: Partial<Bounds>
 }
 
@@ -46,7 +46,10 @@ export function createMachine({ records, meta, bounds }: MachineOptions): Machin
   return new ShardMachine(createState(records, meta, { ...limits, ...bounds }))
 }
 
-/** A class, so that all shards share one shape: V8 keeps literals with getters as hash tables. */
+/**
+ * This is a class so that all shards share one V8 hidden class. V8 would store an object literal
+ * with getters as a slower hash table.
+ */
 class ShardMachine implements Machine {
   readonly #state: State
   readonly ahead: ReadAhead

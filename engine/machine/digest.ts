@@ -1,6 +1,7 @@
-// The rolling digest of all record changes, in two 32-bit lanes; state.ts chooses its inputs.
-// Replicas at the same applied index have the same digest, whether they replayed the log or were
-// restored. It detects divergence, not tampering: it is no MAC.
+// The state hash: a rolling hash of all changes to a shard's records, in two 32-bit halves.
+// state.ts chooses its inputs. Replicas at the same applied index have the same hash, whether they
+// replayed the log or were restored from a snapshot. It detects divergence, but is not
+// cryptographic and does not detect tampering.
 
 export interface Digest {
   high: number

@@ -1,7 +1,8 @@
-// Follow-ups of a task's end: its reservation, its callbacks, its family and its schedule.
-// `changeTask` queues each end. They are handled after the command, when all records are whole.
-//   TASK-3. Every end is handled here once, in order, before the next command. A redriven task ends
-//       again and is handled again.
+// Handles the consequences of a task's end: frees its dedupe key, inserts its callbacks, and
+// updates its parent, siblings, children and schedule. `changeTask` only queues each ended task.
+// The queue is processed after the command, when all records are consistent.
+//   TASK-3. Every end is handled here once, in order, before the next command. A failed task that
+//       is redriven ends again, and is handled again.
 
 import { countEnd } from './barriers.ts'
 import { notifyEnd } from './callbacks.ts'
@@ -10,7 +11,10 @@ import { handlerStopped, runEnded } from './schedule-runs.ts'
 import type { State } from './state.ts'
 import { sweepChildren } from './sweep.ts'
 
-/** Runs between two commands. A follow-up may end more tasks; the same loop handles them. */
+/**
+ * Processes the queue of ended tasks. Any further tasks that this ends are handled by the same
+ * loop.
+ */
 export function settleEnded(state: State): void {
   const { ended, stopped } = state
   if (stopped.length > 0) for (const task of stopped.splice(0)) handlerStopped(state, task)
@@ -28,7 +32,10 @@ export function settleEnded(state: State): void {
   ended.length = 0
 }
 
-/** Between two timers of one command: the next may be a deadline or a removal in that family. */
+/**
+ * Processes the queue early if a parent or child task has ended. This runs between two timers of
+ * one command, because the next timer may time out or remove a task that depends on that end.
+ */
 export function settleEndedMembers(state: State): void {
   if (state.ended.some(({ extra }) => extra?.family !== undefined)) settleEnded(state)
 }

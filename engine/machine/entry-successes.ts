@@ -1,4 +1,4 @@
-// The successes that the entry being applied reports.
+// Finds the successful attempt results that are contained in the log entry being applied.
 //   LEASE-8. A lease does not expire in an entry that carries its success. The leader has to put
 //       AdvanceClock first, because backoffs and renewals count from the clock. Without this rule
 //       the advance would turn a success that is already in the log into an unknown outcome.
@@ -8,7 +8,10 @@ import type { Lease } from './records.ts'
 
 export class EntrySuccesses {
   #commands: readonly Command[] = []
-  /** Built on demand, since few entries end a lease. */
+  /**
+   * The successes by session, task and token. It is built on demand, since few entries lose a
+   * lease.
+   */
   #byLease: Map<string, AttemptResult> | undefined
 
   reset(commands: readonly Command[]): void {

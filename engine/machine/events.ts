@@ -1,6 +1,7 @@
-// Events: one per transition of a task or schedule. The shell stores and publishes them.
-// No state depends on them. They follow from the entries alone, so all replicas emit the same ones,
-// identified by the entry's index and their position in it.
+// Emits an event for each transition of a task or schedule. The code around the state machine
+// stores and publishes the events, and no replicated state depends on them. They are derived from
+// the log alone, so all replicas emit the same events, identified by the entry's index and their
+// position in it.
 
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
@@ -31,13 +32,13 @@ export interface MachineEvent {
   readonly type: MachineEventType
   /** The proposer's wall clock. */
   readonly atMs: number
-  /** Of the task or schedule, with its namespace. */
+  /** The key of the task or schedule, `namespace/id`. */
   readonly key: string
-  /** '' for schedules. */
+  /** The task's queue. It is empty for a schedule. */
   readonly queue: string
   /** The state after the event; undefined for schedules. */
   readonly state: TaskState | undefined
-  /** Attempts begun. */
+  /** The number of attempts that have begun. */
   readonly attempt: number
 }
 
@@ -62,7 +63,9 @@ export function emitCreated(sink: EventSink, task: TaskRecord): void {
   emit(sink, task, task.state === 'SKIPPED' ? 'TASK_SKIPPED' : 'TASK_CREATED')
 }
 
-/** `was`: the state before the change, and the attempts on record. */
+/**
+ * Emits the events for a change of a task. `was` holds its state and attempts before the change.
+ */
 export function emitChanged(
   sink: EventSink,
   task: TaskRecord,

@@ -1,8 +1,11 @@
-// Fair queue of task keys (deficit round robin), so that one large backlog cannot starve others.
-// Queues take turns, and within a queue its fairness keys, each `weight` times in a row. One flow
-// is first in, first out. Tasks without a fairness key share one flow, at no extra cost. Removal is
-// lazy: the owner's `where` map says which keys still wait. A dead entry is dropped when it reaches
-// the front, or when dead entries outnumber live ones.
+// A fair queue of task keys (deficit round robin), so that one large backlog cannot starve others.
+// It has two levels. A group holds the tasks of one user queue, and groups take turns. Within a
+// group, a flow holds the tasks with one fairness key in FIFO order, and each flow is served
+// `weight` times in a row. Tasks without a fairness key share one flow, at no extra cost.
+//
+// Removal is lazy. The owner's `where` map says which keys are still waiting, and all other entries
+// are dead. A dead entry is dropped when it reaches the front, or when dead entries outnumber live
+// ones.
 //   READY-5. While two fairness keys of a queue have waiting tasks, they are served in proportion
 //       to their weights.
 
@@ -11,10 +14,10 @@ import { Deque } from './deque.ts'
 
 /** Identifies a flow and its share of a queue's capacity. */
 export interface Share {
-  /** The group, `namespace/queue`. Groups take equal turns. */
+  /** The name of the flow's group, `namespace/queue`. Groups take equal turns. */
   readonly among: string
   readonly key: string
-  /** Turns in a row, at least 1. */
+  /** The number of consecutive turns that the flow gets, at least 1. */
   readonly weight: number
 }
 
@@ -24,9 +27,9 @@ export const noShare: Share = { among: '', key: '', weight: 1 }
 export const deadEntriesMin = 16
 
 interface Member {
-  /** Keys that wait. */
+  /** The number of waiting keys. */
   live: number
-  /** Turns that it has left. */
+  /** The number of turns left before the next member is served. */
   credit: number
   weight: number
 }
@@ -35,7 +38,7 @@ class RoundRobin<M extends Member> {
   readonly #ring = new Deque<M>()
   #live = 0
 
-  /** The member to serve next; undefined: none waits. */
+  /** Returns the member to serve next, or undefined if none has waiting keys. */
   first(): M | undefined {
     for (;;) {
       const member = this.#ring.first()
@@ -44,7 +47,10 @@ class RoundRobin<M extends Member> {
     }
   }
 
-  /** A member that has left never returns: its flow or group is created again. */
+  /**
+   * Adds a new member. A member that has left is never added again, because its flow or group is
+   * recreated when it is needed.
+   */
   enter(member: M, isFirst: boolean): void {
     this.#live += 1
     if (this.#ring.length > 2 * this.#live + deadEntriesMin)
@@ -87,11 +93,16 @@ interface Group extends Member {
 /** The flow in which each key waits now. */
 export type FlowsByKey = ReadonlyMap<string, Flow>
 
-/** The operator's override of a fairness key's weight; 0: none, the task's own weight applies. */
+/**
+ * Returns the operator's override of a fairness key's weight, or 0 to use the task's own weight.
+ */
 export type WeightOf = (among: string, key: string) => number
 
 export class FairQueue {
-  /** The wait list that this queue belongs to; '' for the ready lanes. */
+  /**
+   * The name of the wait list whose held-back tasks this queue contains, or '' if it contains ready
+   * tasks.
+   */
   readonly waitList: string
   readonly #where: FlowsByKey
   readonly #weightOf: WeightOf
@@ -105,17 +116,17 @@ export class FairQueue {
     this.#weightOf = weightOf
   }
 
-  /** Keys that wait. */
+  /** The number of waiting keys. */
   get size(): number {
     return this.#live
   }
 
-  /** Waiting keys of one group. */
+  /** Returns the number of waiting keys in one group. */
   sizeOf(among: string): number {
     return this.#groups.get(among)?.live ?? 0
   }
 
-  /** The caller must record the returned flow in `where`. */
+  /** Adds a key to its flow. The caller must record the returned flow in `where`. */
   add(key: string, share: Share, isFirst = false): Flow {
     const flow = this.#flowOf(share)
     const { group } = flow
@@ -129,7 +140,7 @@ export class FairQueue {
     return flow
   }
 
-  /** The key that is taken next. */
+  /** Returns the key that `take` would remove next. */
   first(): string | undefined {
     return this.#firstFlow()?.keys.first()
   }
@@ -155,7 +166,8 @@ export class FairQueue {
       group.turns.leave()
       group.flows.delete(flow.name)
     } else if (hasManyDead(flow)) {
-      // A follower's keys leave in the order in which they came, so this is usually enough.
+      // On a Raft follower keys leave in the order in which they arrived, so dropping the dead
+      // entries at the front is usually enough.
       this.#dropDeadFront(flow)
       if (hasManyDead(flow)) this.#compact(flow)
     }
@@ -206,7 +218,7 @@ export class FairQueue {
     return flow
   }
 
-  /** Keeps the first entry of each key that waits here. */
+  /** Removes a flow's dead and duplicate entries. */
   #compact(flow: Flow): void {
     const seen = new Set<string>()
     flow.keys.keepOnly((key) => {

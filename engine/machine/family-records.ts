@@ -1,27 +1,46 @@
-// What a task's record holds of its family: a root and its descendants, who all share a shard.
-// A parent has counters, never a list of its children. Each child points to the one added before
-// it, which lets the machine visit them all without an index.
+// The part of a task's record that describes its family: a root task and its descendants, which all
+// live on one shard. A parent stores counters, never a list of its children. Each child points to
+// the one that was added before it, so the state machine can visit them all without an index.
+//
+// A barrier counts the tasks that a task waits for. A task can have one at each of two stages:
+// `before` it runs, and for the children that it has `started`. A group is a task that waits for
+// its children before it runs.
 
 import type { TaskState } from './states.ts'
 
 export interface Family {
-  /** Undefined: it is the root. */
+  /** The task's link to its parent and siblings. A root has none. */
   readonly link: Link | undefined
-  /** What must be over before it runs: its predecessors if it has any, otherwise its children. */
+  /**
+   * The barrier for the tasks that must finish before this one runs: its predecessors if it has
+   * any, and otherwise its children.
+   */
   readonly before: Barrier | undefined
-  /** The children that its own attempts started. They must be over before it ends. */
+  /**
+   * The barrier for the children that the task's own attempts have started. They must finish before
+   * the task completes.
+   */
   readonly started: Barrier | undefined
-  /** The key of its newest child; '': none. */
+  /** The key of the newest child, or '' if there is none. */
   readonly lastChild: string
-  /** The `after` edges among its children. */
+  /** The total number of `after` dependencies among the task's children. */
   readonly edgeCount: number
-  /** Its children are being cancelled. */
+  /** The progress of cancelling the task's children, present while that is under way. */
   readonly sweep: Sweep | undefined
-  /** Its retention has passed while it was needed, and is looked at again then; 0: not yet. */
+  /**
+   * When to try again to remove a record that its family still needed at the end of its retention.
+   * It is 0 if the removal has never been postponed.
+   */
   readonly keptUntilMs: number
-  /** RESTORED-2. */
+  /**
+   * True if the cluster was restored from a backup, and the task may already have run in the old
+   * cluster (RESTORED-2).
+   */
   readonly isInDoubt: boolean
-  /** The groups that its attempts have begun to fill. Some may be sealed by now (GROUP-9). */
+  /**
+   * The groups to which the task's attempts have begun to add children. Some of them may have been
+   * sealed since (GROUP-9).
+   */
   readonly openGroups?: readonly OpenGroup[] | undefined
 }
 
@@ -36,48 +55,57 @@ export type Stage = (typeof stages)[number]
 
 export interface Link {
   readonly parentKey: string
-  /** A later task with the parent's id inherits nothing. */
+  /**
+   * The parent's unique number. It keeps a later task with the same id from adopting this child.
+   */
   readonly parentNumber: number
-  /** The parent's barrier that counts it. */
+  /** Selects which of the parent's two barriers counts this child. */
   readonly stage: Stage
   readonly name: string
-  /** Tells a repeated addition from another child of the same name. */
+  /**
+   * A hash of the child's content. It distinguishes a repeated request from a different child with
+   * the same name.
+   */
   readonly contentHash: number
-  /** The key of the child that was added before it; '': none. */
+  /** The key of the sibling that was added before this child, or '' if there is none. */
   readonly previous: string
-  /** The names of its predecessors. */
+  /** The names of the child's predecessors: the siblings that it runs after. */
   readonly after: readonly string[]
-  /** The keys of the siblings that run after it. */
+  /** The keys of the siblings that run after this child. */
   readonly followers: readonly string[]
   /**
-   * A task has a lower rank than all that it waits for, and a root counts as 0. The rank never
-   * changes. It is absent in children that were added below feature level 11.
+   * The task's position in dependency order. A task has a lower rank than all tasks that it waits
+   * for, and a root counts as 0. The rank never changes. It is absent in children that were added
+   * below feature level 11.
    */
   readonly rank?: number | undefined
-  /** The key of the child that was added after it, if that happened at level 11 or above. */
+  /** The key of the sibling that was added after this child. It is set from feature level 11 on. */
   readonly next?: string | undefined
 }
 
 export interface WaitPolicy {
-  /** How many of the awaited tasks may end without success; -1: all. */
+  /** How many of the awaited tasks may end without success, or -1 for any number. */
   readonly toleratedFailures: number
   readonly timeoutMs: number
 }
 
-/** In stored order. OPEN takes more children; FORCED was passed by RunTask. */
+/**
+ * An OPEN barrier accepts more children, and a SEALED one does not. FORCED means that RunTask ended
+ * the wait. The positions in this list are stored, so do not reorder it.
+ */
 export const barrierStates = ['OPEN', 'SEALED', 'PASSED', 'FORCED'] as const
 
 export interface Tally {
   readonly unfinished: number
   readonly completed: number
   readonly failed: number
-  /** Expired tasks too: neither can be redriven. */
+  /** The number of cancelled or expired tasks. Unlike failed tasks, they cannot be redriven. */
   readonly cancelled: number
 }
 
 export interface Barrier extends WaitPolicy, Tally {
   readonly state: (typeof barrierStates)[number]
-  /** The timeout counts from this or from the task's own time, whichever is later. */
+  /** The timeout counts from this time or from the task's due time, whichever is later. */
   readonly sinceMs: number
 }
 
@@ -105,12 +133,14 @@ interface Member {
     | undefined
 }
 
-/** The stage that the task has reached and not passed. It may have ended there. */
+/**
+ * Returns the stage whose barrier the task has reached but not passed, even if the task has ended.
+ */
 export function stageOf({ extra }: Member): Stage | undefined {
   const family = extra?.family
   if (family === undefined) return undefined
   if (family.before?.state === 'OPEN' || family.before?.state === 'SEALED') return 'before'
-  // A successful attempt seals what it has started.
+  // The `started` barrier is sealed when an attempt succeeds, and only then does the wait begin.
   return family.started?.state === 'SEALED' ? 'started' : undefined
 }
 
@@ -120,8 +150,9 @@ export function barrierOf(task: Member): Barrier | undefined {
 }
 
 /**
- * Whether it waits for other tasks. If it is PENDING, it has no time for its next attempt. If it is
- * RETRYING, it keeps that time, since its backoff or snooze still holds when the wait ends.
+ * Returns whether the task is waiting for other tasks. A blocked PENDING task has no time for its
+ * next attempt. A blocked RETRYING task keeps that time, since its backoff or snooze still applies
+ * when the wait ends.
  */
 export function isBlocked(task: Member): boolean {
   if (task.extra === undefined) return false
@@ -136,7 +167,8 @@ export function isBlocked(task: Member): boolean {
 export function reviseBarrier(task: Member, nowMs: number): Barrier | undefined {
   const { before, started } = task.extra?.family ?? noFamily
   if (task.state === 'COMPLETED' || (started !== undefined && started.state !== 'OPEN')) {
-    // An attempt has succeeded, so no other follows. Its result may have come after the closing.
+    // An attempt has succeeded, so there is no further attempt to block. The success may have been
+    // reported after the barrier was closed again, in which case the barrier is marked as passed.
     return before?.state === 'SEALED' ? { ...before, state: 'PASSED' } : undefined
   }
   if (task.state !== 'PENDING' && task.state !== 'RETRYING') return undefined
@@ -144,7 +176,10 @@ export function reviseBarrier(task: Member, nowMs: number): Barrier | undefined 
   return { ...before, state: 'SEALED', sinceMs: nowMs }
 }
 
-/** Whether it is a redriven run that waits for other runs of its schedule (SCHEDULE-13). */
+/**
+ * Returns whether the task is a redriven run that waits for other runs of its schedule to end
+ * (SCHEDULE-13).
+ */
 export function awaitsSlot({ state, extra }: Member): boolean {
   return extra?.slot === 'AWAITED' && state === 'PENDING'
 }
@@ -163,7 +198,7 @@ export function isTolerable({ failed, cancelled, toleratedFailures }: Barrier): 
   return toleratedFailures < 0 || failed + cancelled <= toleratedFailures
 }
 
-/** The barrier over the children that come before the task's run, if it is a group. */
+/** Returns the barrier that counts a group's children, or undefined if the task is not a group. */
 export function groupOf({ link, before }: Family): Barrier | undefined {
   return (link?.after.length ?? 0) === 0 ? before : undefined
 }

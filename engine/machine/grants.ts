@@ -1,5 +1,6 @@
-// Lease grants, which begin attempts, and the expiry of tasks that waited too long for one.
-// The leader chooses tasks and executors; each choice is checked against the record when applied.
+// Grants leases, which begin attempts, and ends tasks that have waited too long for a lease. The
+// leader chooses the tasks and who runs them. Each choice is checked against the task's record when
+// the command is applied.
 //   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
 
 import { assert } from '#base/assert'
@@ -20,7 +21,8 @@ export function grantLeases(state: State, command: GrantLeases): Outcome {
   const session = liveSession(state, command.sessionId)
   const granted: number[] = []
   command.keys.forEach((key, position) => {
-    // A grant has settled its key: the task has left the lanes.
+    // A successful grant has already removed the key from the ready queue, so only a refused key
+    // needs cleaning up.
     if (session !== undefined && tryGrant(state, key, session, command)) granted.push(position)
     else settleTaken(state, key)
   })
@@ -45,7 +47,8 @@ function tryGrant(
   if (isOutOfTurn(state, task, state.clockMs)) return false
   const token = state.appliedIndex
   const lastToken = task.attempts.at(-1)?.token ?? 0
-  // Lost or failed within this very entry: a second grant would have the same token (LEASE-2).
+  // The task's previous attempt was granted and ended within this same entry. A second grant would
+  // reuse its fencing token (LEASE-2).
   if (lastToken === token) return false
   assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
   const { definition } = task
@@ -66,8 +69,9 @@ function tryGrant(
 }
 
 /**
- * A pause, an outage or a backlog must not use up the time that was meant for retries. Below a
- * tenth of it, the task is spared the field that records this.
+ * Returns whether the first attempt is so late that the task's maximum age should count from now. A
+ * pause, an outage or a backlog must not use up the time that was meant for retries. A delay of up
+ * to a tenth of the maximum age is ignored, which saves most tasks an extra stored field.
  */
 function startsLate(state: State, task: TaskRecord): boolean {
   const { maxAgeMs } = task.definition.retry
@@ -116,7 +120,10 @@ function expireTask(state: State, task: TaskRecord): void {
   changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
 }
 
-/** The entry proposed for a taken key has been applied. A task that is still ready is requeued. */
+/**
+ * Clears the "taken" mark that the leader put on a key when it proposed this command. If the task
+ * is still ready, it returns to the ready queue.
+ */
 function settleTaken(state: State, key: string): void {
   if (!state.ready.settle(key)) return
   const task = state.tasks.read(key)

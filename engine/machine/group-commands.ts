@@ -1,6 +1,9 @@
-// Client commands that make families: a group with its first children, and more children for a
-// group or for a running attempt.
-//   GROUP-5. A command adds all of its children or none. A name that exists is a repetition.
+// Applies the commands that create child tasks. CreateGroup creates a group, a parent that waits
+// for its children before it runs. AddChildren adds children to a group, or to a task whose running
+// attempt starts them. The parent counts its children in a barrier, which is sealed once all have
+// been added. A child may run after some siblings, its predecessors, and is then their follower.
+//   GROUP-5. A command adds all of its children or none. A child that already exists under its name
+//       is treated as a repeated request.
 //   GROUP-6. A child follows only siblings that were added before it, so there are no cycles.
 
 import { defined } from '#base/assert'
@@ -28,7 +31,7 @@ import { amendTask, insertTask, nowMs, ok, removeTask, type State } from './stat
 import { previousOutcome } from './task-commands.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from './tasks.ts'
 
-/** Where children are added. */
+/** The parent and the barrier to which children are added. */
 interface Place {
   readonly parentNumber: number
   readonly definition: TaskDefinition
@@ -72,7 +75,7 @@ export function addChildren(state: State, command: AddChildren): Outcome {
   }
   if (hasEnded(parent)) return { ok: false, code: 'TASK_ENDED', version: parent.version }
   if (isBelowCancelled(state.tasks, parent)) return refusal('CANCELLED_ABOVE')
-  // A child that is a group needs a level for its own children.
+  // A child that is itself a group needs one more level of depth for its own children.
   const levels = fresh.some(({ group }) => group !== undefined) ? 2 : 1
   const depth = ancestorsOf(state.tasks, parent).length + levels
   if (depth > limits.familyDepthMax) return refusal('TOO_DEEP')
@@ -92,7 +95,8 @@ function placeIn(state: State, parent: TaskRecord, command: AddChildren): Place 
     return { parentNumber, definition, family, stage: 'before', barrier }
   }
   if (lease?.token !== token) return { ok: false, code: 'STALE_LEASE', version }
-  // It would hold up its key for as long as its children take, or be overtaken.
+  // A task with an ordering key cannot start children. It would either block its key until they
+  // have all finished, or be overtaken by the next task.
   if (definition.extra?.orderingKey !== undefined) return refusal('ORDERED')
   const earlier = family.started ?? newBarrier(state, strictPolicy)
   const barrier = { ...earlier, ...policy, sinceMs: nowMs(state) }
@@ -101,7 +105,10 @@ function placeIn(state: State, parent: TaskRecord, command: AddChildren): Place 
 
 const strictPolicy: WaitPolicy = { toleratedFailures: 0, timeoutMs: limits.waitTimeoutMsDefault }
 
-/** The children that are no repetitions, or why they are refused. Changes nothing (GROUP-5). */
+/**
+ * Validates the children, and returns those that do not exist yet, or a refusal. It changes no
+ * state, so a refused command adds nothing (GROUP-5).
+ */
 function freshChildren(
   state: State,
   { parentNumber, definition, family, barrier }: Place,
@@ -132,7 +139,10 @@ function freshChildren(
   return [...fresh.values()]
 }
 
-/** Returns the task for whose sake the child of an earlier parent with the same id must stay. */
+/**
+ * Checks whether a child that is left over from an earlier parent with the same id can be removed.
+ * Returns the task that prevents this, which may be the child itself.
+ */
 function findLeftoverKeeper(state: State, task: TaskRecord): TaskRecord | undefined {
   return hasEnded(task) && task.lease === undefined ? keeperOf(state.tasks, task) : task
 }
@@ -167,21 +177,29 @@ function adopt(
   const unfinished = barrier.unfinished + fresh.length
   const grown: Barrier = { ...barrier, unfinished, state: seals ? 'SEALED' : 'OPEN' }
   amendTask(state, parent, { [stage]: grown, lastChild: previous, edgeCount })
-  // Only now: a follower that joined after its predecessor's end was queued would count it twice.
+  // End waits only after all children are linked. Ending a wait can fail a child, and its end is
+  // processed later. A follower that was linked in between would count that failure twice.
   for (const waiter of [...waiters, parent]) settleWait(state, waiter)
   return { ...ok(parent.version), changedCount: fresh.length }
 }
 
 const followers: readonly string[] = []
 
-/** Each generation has enough ranks for its longest possible chain, which counts downwards. */
+/**
+ * Computes a child's rank, which must be lower than the ranks of all tasks that it waits for. Each
+ * depth has a range of ranks that fits its longest possible chain of predecessors, and a chain
+ * counts down from the top of that range.
+ */
 function rankChild(state: State, { after }: NewChild, depth: number): number {
   const highest = depth * (limits.edgesPerParentMax + 1)
   const ranks = after.map((key) => state.tasks.read(key)?.extra?.family?.link?.rank ?? highest)
   return Math.min(highest + 1, ...ranks) - 1
 }
 
-/** Makes the child a follower of each. Returns its barrier, and their names. */
+/**
+ * Registers the child as a follower of each of its predecessors. Returns the child's barrier and
+ * the predecessors' names.
+ */
 function linkPredecessors(
   state: State,
   { definition, barrier }: Place,
@@ -190,7 +208,7 @@ function linkPredecessors(
   if (child.after.length === 0) {
     return { before: child.group && newBarrier(state, child.group), after: [] }
   }
-  // The children of a parent that has timed out go on, so this wait must outlast the parent's.
+  // Children continue after their parent has timed out, so this wait must outlast the parent's.
   const parentMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
   const outlasts = follows(state, 'followersOutlastParents')
   const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)

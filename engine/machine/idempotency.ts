@@ -1,6 +1,6 @@
-// Idempotency: recognises repeated requests, and reserves dedupe keys.
-// A record carries the idempotency records of its own requests. A reservation holds a dedupe key,
-// or remembers a request beyond the removal of its record.
+// Recognises repeated requests, and reserves dedupe keys. A task or schedule stores the hashes of
+// its own recent requests. A reservation is a separate record that either holds a dedupe key for a
+// task, or remembers a request after its task or schedule has been removed.
 //   DEDUPE-1. A reserved key has one holder at a time. It is free once its window has passed by the
 //       shard clock or, without a window, once its task has ended. A task that is cancelled or
 //       deleted before any attempt frees it at once.
@@ -23,7 +23,9 @@ export type Versioned = Pick<TaskRecord, 'requests' | 'version'>
 /** A request hash modulo this identifies the request id; the higher bits identify the content. */
 export const requestSpan: number = 2 ** 32
 
-/** Hash 0 stands for no request id. */
+/**
+ * Finds an earlier request with this hash. A hash of 0 means that the client gave no request id.
+ */
 export function findRequest(record: Versioned, hash: number): IdempotencyRecord | undefined {
   return hash === 0 ? undefined : record.requests.find((request) => request.hash === hash)
 }
@@ -46,14 +48,17 @@ export function withRequest(
   return [...requests, request].slice(-limits.idempotencyRecordsMax)
 }
 
-/** The unexpired reservation of a key. */
+/** Returns the reservation of a key, unless it has expired. */
 export function holderOf(state: State, key: string): ReservationRecord | undefined {
   const reservation = state.reservations.read(key)
   if (reservation === undefined) return undefined
   return reservation.untilMs === 0 || reservation.untilMs > state.clockMs ? reservation : undefined
 }
 
-/** Several digests of one key may be under way. */
+/**
+ * Returns the dedupe key that the task must hold exclusively. A digest (a task that collects
+ * events) has none, because several digests with one key may be unfinished at once.
+ */
 export function exclusiveKeyOf({ extra }: TaskRecord): Reservation | undefined {
   return extra?.collected === undefined ? extra?.reservation : undefined
 }
@@ -77,15 +82,18 @@ export function setReminder(
 export function rememberRequest(
   state: State,
   request: {
-    /** The record's key or the dedupe key: one request id may be used for several. */
+    /**
+     * The record's key or the dedupe key. It is part of the lookup, because one request id may be
+     * used for several records.
+     */
     readonly key: string
-    /** The task that it changed; absent: `key`. */
+    /** The key of the task that the request changed. It defaults to `key`. */
     readonly task?: string
     readonly hash: number
     readonly memoryMs: number
-    /** The attempt in flight when the record was removed; 0: none. */
+    /** The attempt that was in flight when the record was removed, or 0 if there was none. */
     readonly attempt?: number
-    /** Tasks cancelled by the request. */
+    /** The number of tasks that the request cancelled. */
     readonly cancelled?: number
   },
 ): void {
@@ -94,7 +102,7 @@ export function rememberRequest(
   hold(state, { key: requestName(key, hash), task, attempt, cancelled }, nowMs(state) + memoryMs)
 }
 
-/** The result that `rememberRequest` stored for this request. */
+/** Returns the result that `rememberRequest` stored for this request. */
 export function remembered(state: State, key: string, hash: number): ReservationRecord | undefined {
   return hash === 0 ? undefined : holderOf(state, requestName(key, hash))
 }
@@ -113,7 +121,10 @@ export function rememberCreation(
   state.creationsUntilMs = Math.max(state.creationsUntilMs, nowMs(state) + leftMs)
 }
 
-/** Whether this request created a record that is now removed. Reads only after recent removals. */
+/**
+ * Returns whether this request created a record that has since been removed. The lookup is skipped
+ * unless some record was removed recently.
+ */
 export function wasCreated(state: State, key: string, hash: number): boolean {
   return state.creationsUntilMs > state.clockMs && remembered(state, key, hash) !== undefined
 }
@@ -127,7 +138,10 @@ export function releaseReservation(state: State, task: TaskRecord): void {
   else if (task.state === 'CANCELLED') releaseUnused(state, task)
 }
 
-/** Ends the window of a task that never reached its target: nothing could be a duplicate of it. */
+/**
+ * Frees the dedupe key of a task that never reached its target, even within its window. No later
+ * task could be a duplicate of it.
+ */
 export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord): void {
   if (extra?.reservation === undefined || attempts.length > 0 || extra.snoozeCount > 0) return
   if (!follows(state, 'unusedKeysAreFreed')) return
@@ -159,7 +173,7 @@ function hold(
   if (timer !== undefined) state.timers.set(timer)
 }
 
-/** The key of the reservation that remembers a request. */
+/** Builds the key of the reservation that remembers a request. */
 export function requestName(key: string, hash: number): string {
   return `${key}\n${hash}`
 }

@@ -1,5 +1,6 @@
-// Late successes: an executor reports that an attempt has succeeded after the shard gave it up.
-// This file says what such a report means, and attempts.ts applies it.
+// A success is late if its node or worker reports it after the shard has given the attempt up, for
+// example because the lease expired. This file decides what such a report means, and attempts.ts
+// applies it.
 //   LEASE-9. A late success completes its task if the task still waits for the next attempt. If
 //       that attempt has been granted, or the task has ended, the success is only recorded on its
 //       own attempt. It never changes a final state.
@@ -19,12 +20,13 @@ export function maySucceedLate({ outcome, details, lateSuccessAtMs }: AttemptRec
 
 /** Whether a late success of this attempt completes the task. */
 export function isCompletedBy(task: TaskRecord, attempt: AttemptRecord): boolean {
-  // That includes a retry that waits for a redriven member: a success in time would have counted.
+  // A retry that is blocked by a redriven child or predecessor also counts as waiting, because the
+  // same success would have completed the task if it had arrived in time.
   if (!isWaiting(task)) return false
   return attempt.token === task.attempts.at(-1)?.token && !mayHaveHadOtherContent(task, attempt)
 }
 
-/** The attempt that has done the task's work, although it was too late to complete the task. */
+/** Finds an attempt that did the task's work, but was reported too late to complete the task. */
 export function findUncountedSuccess(task: TaskRecord): AttemptRecord | undefined {
   return task.attempts.findLast(
     (attempt) =>
@@ -36,13 +38,15 @@ export function findUncountedSuccess(task: TaskRecord): AttemptRecord | undefine
 
 /** Whether a redrive would repeat work that is known to have succeeded. */
 export function isKnownDone(task: TaskRecord): boolean {
-  // After a success that counted, a redrive only lets the task wait for its children again.
+  // If the last attempt is recorded as a success, the task failed because of its children. A
+  // redrive then only waits for them again, and repeats no work.
   return task.attempts.at(-1)?.outcome !== 'SUCCEEDED' && findUncountedSuccess(task) !== undefined
 }
 
 /**
- * A debounced edit gives a retrying task new content, and restarts its attempts and its age. If the
- * success of the old content completed the task, that edit would never be delivered.
+ * Returns whether the task's content may have been replaced since the attempt. A debounced edit
+ * gives a retrying task new content, and restarts its attempt count and its age. If a success of
+ * the old content completed the task, that edit would never be delivered.
  */
 function mayHaveHadOtherContent({ extra }: TaskRecord, { attempt }: AttemptRecord): boolean {
   if (extra?.reservation === undefined) return false

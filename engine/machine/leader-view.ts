@@ -1,6 +1,10 @@
-// The leader's view: moves due timers from the wheel into the ready lanes and hands out tasks.
-// These are hints, checked against the records when taken and again when applied. Reading them
-// changes no replicated state, so each replica may read them differently.
+// The operations by which a shard's leader finds due work. They move due timers from the timing
+// wheel into the ready lanes (one queue per priority), and hand out tasks from there. The leader
+// can move a task that it has taken to a wait list, which holds it back until it is released.
+//
+// Timers and queued keys are only hints. They are checked against the records when they are taken,
+// and again when the grant is applied. Nothing here changes replicated state, so the queues may
+// differ between replicas.
 
 import { isKnownStale } from './clock.ts'
 import type { DueRow } from './machine.ts'
@@ -62,7 +66,7 @@ export function collectDue(state: State, limit: number, asOfMs = state.clockMs):
   return limit
 }
 
-/** Rows written by older builds lack `extra`; a record in memory can supply it. */
+/** Fills in `extra` from the record, if that is in memory. Rows written by older builds lack it. */
 function withExtra(state: State, row: DueRow): DueRow {
   if (row.extra !== undefined) return row
   const task = state.tasks.readMemory(row.key)
@@ -90,13 +94,13 @@ export function takeReady(
 interface Aging {
   readonly asOfMs: number
   readonly agingMsOf: ((task: TaskRecord) => number) | undefined
-  /** Absent: the ready lanes. */
+  /** The wait list whose lanes are ordered. If absent, the ready lanes are ordered. */
   readonly waitList?: string
 }
 
 /**
- * Most urgent first, with priority aging: a lane's urgency grows with the wait of its first and
- * oldest task, so that no lane starves.
+ * Returns the non-empty lanes, most urgent first. With priority aging, a lane's urgency grows with
+ * the wait of its oldest task, so that no lane starves.
  */
 function lanesInOrder(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
   const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
@@ -124,11 +128,11 @@ function takeFromLane(
     if (key === undefined) return
     const task = state.tasks.read(key)
     if (task === undefined || !isReady(task, asOfMs)) {
-      // Its record has another timer now, or none that fires.
+      // The hint was stale: the task is gone, no longer waiting, or due at a later time.
       state.ready.forget(key)
       if (task !== undefined) returnTimer(state, task)
     } else if (isMisplaced(task, lane)) {
-      // An old timer of its key brought it to this lane.
+      // A stale timer with the task's old priority or target put it into the wrong lane.
       state.ready.forget(key)
       enqueueTask(state.ready, task)
     } else if (isOutOfTurn(state, task, asOfMs)) {
@@ -200,7 +204,7 @@ export function takeHeld(
   return taken
 }
 
-/** An old timer of its key brought it there. */
+/** Drops a key that a stale timer brought onto a wait list, although its task is not ready. */
 function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
   state.ready.forget(key)
   if (task !== undefined) returnTimer(state, task)
@@ -220,8 +224,9 @@ export function releaseHeld(
 }
 
 /**
- * Returns a timer that was collected ahead of the clock, because the entry that should have moved
- * the clock was dropped. A duplicate is harmless: timers are checked against their records.
+ * Puts a waiting task's timer back into the wheel. The leader may collect a timer ahead of the
+ * clock, and the entry that should have advanced the clock may then be dropped. A duplicate timer
+ * is harmless, because timers are checked against their records.
  */
 function returnTimer(state: State, task: TaskRecord): void {
   if (isWaiting(task)) state.timers.set(timerOfTask(task))

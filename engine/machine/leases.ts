@@ -1,20 +1,23 @@
-// The lease index: attempts in flight by task, session and limit scope, derived from the `lease`
-// field of task records. Leases begin in grants.ts and end in attempts.ts.
+// An in-memory index of the attempts in flight, derived from the `lease` field of task records. It
+// finds leases by task and by the session of the node or worker that holds them. It also counts
+// them by scope: a namespace, queue or key to which a concurrency limit can apply. Leases begin in
+// grants.ts and end in attempts.ts.
 //   LEASE-1. A task has at most one lease.
 //   LEASE-2. A task's token only grows: it is the log index of the grant, which no leader
 //       can reuse and which needs no counter.
-//   LEASE-3. A lease ends by a command only: complete, cancel, close, or an AdvanceClock that
-//       passed it.
+//   LEASE-3. Only a command ends a lease: a result, a cancel, the close of its session, or an
+//       AdvanceClock that passes its expiry.
 //   LEASE-4. A result counts only under the lease in force: same task, session and token. The
 //       one exception is a success that no later attempt has overtaken (LEASE-9).
 //   LEASE-5. The index can be rebuilt from the records at any moment.
-//   LEASE-6. A lease that its receiver took over has no session: it outlives the executor that sent
-//       the attempt, and ends by a report under its token, or at its deadline.
+//   LEASE-6. A webhook's receiver can take a lease over, to report the result later. Such a lease
+//       has no session. It outlives the node that sent the attempt, and ends with a report under
+//       its token or at its deadline.
 //   LEASE-7. A worker's lease outlasts the cancellation of its task, until the worker reports or
 //       the lease is lost: a handler that is still stopping counts for limits and ordering keys.
-//   LEASE-10. A handler does not run beside itself. If its worker reports timeouts, the lease
-//       outlasts the attempt's timeout until the worker reports or falls silent, but by no more
-//       than `limits.overrunMsMax`. This time is called the overrun.
+//   LEASE-10. Two handlers of one task do not run at the same time. If the worker reports the end
+//       of a handler that has timed out, the lease outlasts the timeout until the worker reports or
+//       falls silent, but by no more than `limits.overrunMsMax`. This time is called the overrun.
 
 import { assert } from '#base/assert'
 import { compareNumbers } from '#base/order'
@@ -25,7 +28,7 @@ import { childKey, QueueNamer, type QueueNames } from './qualified-name.ts'
 import type { Lease, TaskRecord } from './records.ts'
 import { orderOf } from './tasks.ts'
 
-/** Stands for the session of a lease that its receiver took over (LEASE-6). */
+/** The session id of a lease that its receiver has taken over (LEASE-6). */
 export const noSession = 0
 
 /**
@@ -43,7 +46,9 @@ interface Held extends LeasedTask {
 export class LeaseIndex {
   readonly #byTask = new SlotMap<number, Held>()
   readonly #bySession = new Map<number, Set<number>>()
-  /** Leases by `namespace/`, `namespace/queue` and `namespace/queue/key`. */
+  /**
+   * The number of leases in each scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
+   */
   readonly #byScope = new Map<string, number>()
   /** The leader may count each lease in one more scope; `#alsoAt` records that scope by task. */
   #scopeOf: (task: TaskRecord) => string | undefined = () => undefined
@@ -54,7 +59,7 @@ export class LeaseIndex {
     return this.#byTask.size
   }
 
-  /** The lease of a task, by its number. */
+  /** Returns the lease of the task with this number. */
   get(task: number): Held | undefined {
     return this.#byTask.get(task)
   }
@@ -117,19 +122,19 @@ export class LeaseIndex {
     return this.#bySession.get(sessionId)?.size ?? 0
   }
 
-  /** Leases of tasks of a namespace, a queue, or a concurrency key of it. */
+  /** Returns the number of leases in a namespace, a queue, or a concurrency key of a queue. */
   countAt(scope: string): number {
     return this.#byScope.get(scope) ?? 0
   }
 
-  /** The key of any leased task in the scope. Scans all leases. */
+  /** Returns the key of some leased task in the scope. This scans all leases. */
   firstAt(scope: string): string | undefined {
     if (this.countAt(scope) === 0) return undefined
     for (const { key, scopes } of this.#byTask.values()) if (scopes.includes(scope)) return key
     return undefined
   }
 
-  /** Ascending by task number. */
+  /** Returns a session's leases, sorted by task number. */
   of(sessionId: number): LeasedTask[] {
     const numbers = [...(this.#bySession.get(sessionId) ?? [])].sort(compareNumbers)
     return numbers.map((number) => {
@@ -139,12 +144,12 @@ export class LeaseIndex {
     })
   }
 
-  /** In an order that differs between replicas. */
+  /** Returns all leases, in an order that may differ between replicas. */
   unordered(): Iterable<LeasedTask> {
     return this.#byTask.values()
   }
 
-  /** All leases, ascending by task number: for checks. */
+  /** Returns all leases sorted by task number, for invariant checks. */
   all(): Held[] {
     return [...this.#byTask.values()].sort((a, b) => a.number - b.number)
   }

@@ -1,11 +1,15 @@
-// The shard's feature level: which rules its machine follows where they differ between versions.
-//   APPLY-2. A rule changes at one index of the log, on all replicas: the leader raises the level
-//       by a command once every node knows it, and older entries replay as they were applied.
+// The shard's feature level is a replicated number that selects which rules the state machine
+// follows where versions of schedd differ.
+//   APPLY-2. A rule changes at the same log index on all replicas. The leader raises the level with
+//       a command once every node supports it, and older entries replay under the old rules.
 
 import type { Outcome, RaiseLevel } from './command.ts'
 import { type Digest, mix } from './digest.ts'
 
-/** The part of a shard's state that this file needs. `state.ts` follows rules too. */
+/**
+ * The part of a shard's state that this file needs. Importing the full type would be a cycle,
+ * because `state.ts` imports this file.
+ */
 interface State {
   level: number
   readonly digest: Digest
@@ -13,13 +17,13 @@ interface State {
 
 /** From which level on each rule holds. The levels are those of `feature-levels.ts`. */
 const rulesSince = {
-  /** LEASE-7. */
+  /** A worker keeps the lease of a cancelled task until its handler has stopped (LEASE-7). */
   leasesOutlastCancels: 10,
-  /** The second lease in a row that a worker loses costs a backoff. */
+  /** A task backs off when a worker loses its lease for the second time in a row. */
   lossesBackOff: 10,
-  /** The record of a lost lease has a message. */
+  /** The attempt record of a lost lease has an error message. */
   lossesAreExplained: 10,
-  /** An attempt that its executor's stop cuts short is not counted. */
+  /** An attempt is not counted if the shutdown of its node or worker interrupts it. */
   stopsAreFree: 10,
   /** A task that is given back before it ever began is still bound by its start deadline. */
   deadlinesOutlastReleases: 10,
@@ -27,31 +31,39 @@ const rulesSince = {
   unusedKeysAreFreed: 10,
   /** The maximum age counts from the first attempt, if that was held back for long. */
   ageBeginsAtStart: 10,
-  /** CALLBACK-2. */
+  /** A callback's id is derived from its task and event, so a restore repeats it (CALLBACK-2). */
   callbacksAreNamedByEvent: 10,
-  /** An update of a schedule's runs also reaches the retries of one that is in flight. */
+  /**
+   * When a schedule's update applies to its runs, it also applies to the retries of a run in
+   * flight.
+   */
   retriesTakeTemplate: 10,
   /** Failures do not pause a schedule that has nothing left to start. */
   lastRunsDoNotPause: 10,
   /** The record of an attempt has its last progress text. */
   attemptsKeepProgress: 10,
-  /** RESTORED-2 holds for a handler whose time was changed after the restore. */
+  /**
+   * A task that may have run before a restore stays marked as such when its time is changed
+   * (RESTORED-2).
+   */
   doubtsOutlastMoves: 10,
-  /** LEASE-8. */
+  /** A lease does not expire in the entry that carries its success (LEASE-8). */
   successesPrecedeExpiry: 11,
-  /** Every attempt waits for redriven members, and not only the first (GROUP-7). */
+  /**
+   * Retries, and not only first attempts, wait for redriven children and predecessors (GROUP-7).
+   */
   retriesWaitAgain: 11,
   /** A redrive does not bring forward the time of a task whose wait has failed. */
   redrivenWaitersKeepTime: 11,
-  /** The redrive of a member does not revive a task that has timed out. */
+  /** Redriving an awaited task does not revive a task whose wait has timed out. */
   timeoutsNeedOwnRedrive: 11,
-  /** A child with predecessors goes on waiting after its parent has timed out. */
+  /** A child with predecessors keeps waiting after its parent has timed out. */
   followersOutlastParents: 11,
   /** Children are linked in both directions, so that a removal leaves no gap (GROUP-8). */
   siblingsStayLinked: 11,
   /** Children have a rank, by which bulk calls order them. */
   childrenAreRanked: 11,
-  /** A sweep does not wait until the cancelled parent's handler has stopped. */
+  /** Cancelling a task's children continues while the task's own handler is still stopping. */
   sweepsIgnoreLeases: 11,
   /** A success fails the groups that earlier attempts left open (GROUP-9). */
   abandonedGroupsFail: 11,
@@ -67,7 +79,9 @@ const rulesSince = {
   backfillsRunUnattempted: 11,
   /** Backfilled runs and the schedule's other runs do not push each other out of the buffer. */
   backfillsKeepTheirPlaces: 11,
-  /** An update that lowers `runsMax` to what has run skips the schedule's buffered occurrences. */
+  /**
+   * An update that lowers `runsMax` to the number of runs so far skips the buffered occurrences.
+   */
   loweredMaximumEndsBuffer: 11,
 } as const
 

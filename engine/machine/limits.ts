@@ -4,75 +4,103 @@
 import { assert } from '#base/assert'
 
 export const limits = {
-  /** Attempts kept in a task's record; older ones are dropped, the count stays. */
+  /** The number of attempts kept in a task's record. Older ones are dropped, but still counted. */
   attemptsKeptMax: 10,
-  /** Answered requests remembered per record, so that a repetition is recognised. */
+  /** The number of requests that a record remembers in order to recognise repetitions. */
   idempotencyRecordsMax: 8,
-  /** Characters of an attempt's error text that are kept. */
+  /** The length at which an attempt's error text is truncated. */
   errorCharsMax: 512,
-  /** Characters of an executor's progress text. */
+  /** The length at which an attempt's progress text is truncated. */
   progressCharsMax: 1_024,
-  /** Lines of an attempt's log; older ones are dropped. */
+  /** The number of lines kept in an attempt's log. Older lines are dropped. */
   logLinesMax: 200,
-  /** Characters of one line. */
+  /** The length at which a log line is truncated. */
   logLineCharsMax: 2_048,
-  /** Characters of the log of the attempt in flight, and of the last one that has ended. */
+  /** The length of the log that is kept for the attempt in flight and for the last finished one. */
   logCharsMax: 16_384,
-  /** Characters of the logs of the attempts before it. */
+  /** The length of the log that is kept for each earlier attempt. */
   olderLogCharsMax: 2_048,
-  /** Bytes of the last attempt's response that are kept, if the executor kept so many. */
+  /** The size at which the last attempt's response is truncated. The sender may keep less. */
   responseBytesMax: 64 * 1024,
-  /** Bytes of the responses of the attempts before it. */
+  /** The size at which the responses of earlier attempts are truncated. */
   olderResponseBytesMax: 1024,
-  /** Timers that an entry acts on, and children that it sweeps; the rest stay due (WHEEL-4). */
+  /**
+   * How many timers one log entry handles, plus the children that it visits to cancel them. The
+   * rest stay due for the next entry (WHEEL-4).
+   */
   expiriesPerEntryMax: 1_000,
-  /** Leases of expired sessions given back per AdvanceClock; the rest follow with the next. */
+  /**
+   * How many leases of expired sessions one log entry releases. The next AdvanceClock continues.
+   */
   leasesLostPerEntryMax: 1_000,
-  /** Time beyond `attemptTimeoutMs` before a lease ends while its session lives. */
+  /** How long a lease outlasts `attemptTimeoutMs` while its session is alive. */
   leaseGraceMs: 10_000,
   /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */
   overrunMsMax: 5 * 60 * 1_000,
-  /** Longest backoff, whatever the policy says: keeps its arithmetic exact. */
+  /**
+   * The longest backoff, whatever the retry policy says. It keeps the arithmetic in safe integers.
+   */
   backoffMaxMs: 30 * 24 * 60 * 60 * 1_000,
-  /** Longest of a policy's listed waits, for the same reason. */
+  /**
+   * The longest wait in a retry policy's explicit list. It keeps the arithmetic in safe integers.
+   */
   waitMaxMs: 366 * 24 * 60 * 60 * 1_000,
-  /** Fastest growth of a backoff, in hundredths. */
+  /** The largest backoff multiplier, in percent. */
   multiplierPercentMax: 100_000,
-  /** A receiver may ask for a wait of up to this (`Retry-After`); more is cut to it. */
+  /** The longest wait that a receiver can ask for with `Retry-After`. Longer waits are capped. */
   retryAfterMaxMs: 7 * 24 * 60 * 60 * 1_000,
-  /** Active runs listed in a schedule's record; more are only counted, and no policy ends them. */
+  /**
+   * The number of active runs that a schedule's record lists. Further runs are only counted, so the
+   * overlap policy cannot cancel them.
+   */
   runsListedMax: 1_000,
-  /** Redriven runs that wait for a slot of one schedule; a further redrive is refused. */
+  /**
+   * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
+   */
   redrivesWaitingMax: 10_000,
-  /** Bytes of the payload overrides of one schedule's buffered runs. */
+  /** The total size of the payload overrides of one schedule's buffered runs. */
   bufferedBytesMax: 1 << 20,
-  /** Unsettled pauses stored per schedule; beyond this the oldest two are merged. */
+  /**
+   * How many past pauses a schedule stores until their occurrences have been processed. Beyond this
+   * number, the oldest two are merged.
+   */
   pausesKeptMax: 16,
-  /** Milliseconds that a manual run moves on when its time is taken. */
+  /** How many consecutive milliseconds a manual run tries if another run already has its time. */
   nominalTriesMax: 1_000,
-  /** Children of one group. */
+  /** The number of children that one group may have. */
   childrenMax: 1_000_000,
-  /** `after` edges among a task's children: bounds what one end or redrive can set off. */
+  /**
+   * The number of `after` dependencies among one task's children. It bounds the work that the end
+   * or redrive of one child can cause.
+   */
   edgesPerParentMax: 1_000,
-  /** Generations below a root; each is a read when a lease is granted. */
+  /** How deeply children may be nested. Each level costs a read when a lease is granted. */
   familyDepthMax: 8,
-  /** Open groups of a handler that its record lists (GROUP-9). Others wait until they time out. */
+  /**
+   * How many unsealed groups a task's record tracks, so that they can be failed if its handler
+   * abandons them (GROUP-9). Untracked groups wait until they time out.
+   */
   openGroupsTrackedMax: 100,
   /** How long a task waits for others, unless its policy says otherwise. */
   waitTimeoutMsDefault: 30 * 24 * 60 * 60 * 1_000,
-  /** A record that its family needs is looked at again after this long. */
+  /** How long the removal of an expired record is postponed if a related task still needs it. */
   retentionRenewalMs: 24 * 60 * 60 * 1_000,
-  /** Events of one digest; the next one begins another. */
+  /** The number of events that one digest task collects. The next event begins a new digest. */
   collectedEventsMax: 1_000,
-  /** Bytes of a digest's payload, unless it has only one event. */
+  /** The size of a digest's payload. A digest with a single event may be larger. */
   collectedBytesMax: 256 * 1024,
-  /** Unchanged tasks cached per shard (memory only). */
+  /** The number of unchanged tasks that each shard caches (memory only). */
   cleanTasksMax: 4_096,
-  /** Unchanged schedules, and unchanged reservations, cached per shard (memory only). */
+  /**
+   * The number of unchanged schedules, and of reservations, that each shard caches (memory only).
+   */
   cleanRecordsMax: 512,
-  /** Approximate bytes of each of these caches; large records are read again (memory only). */
+  /** The approximate size of each of those three caches (memory only). */
   cleanBytesMax: 4 << 20,
-  /** Size from which a wheel that has doubled is swept for stale timers (memory only). */
+  /**
+   * A timing wheel with at least this many timers is cleared of stale ones whenever its size has
+   * doubled (memory only).
+   */
   sweepFromTimers: 65_536,
 } as const
 

@@ -1,9 +1,11 @@
 // The interface of a shard's replicated state machine, which is pure and synchronous.
 //
-// `apply` runs on memory, and reads other records synchronously through `RecordReader`. Changes
-// since the last flush form the overlay: the shell takes them (`takeChanges`), writes them in one
-// atomic batch with `meta`, and confirms (`changesWritten`). Distant timers live in the due index
-// on disk; `beginLoad`, `addLoaded` and `endLoad` move a window of it into the timing wheel.
+// `apply` works in memory, and reads other records synchronously through `RecordReader`. The
+// changes since the last flush form the overlay. The replica that hosts the machine takes them
+// (`takeChanges`), writes them in one atomic batch with `meta`, and confirms (`changesWritten`).
+// Distant timers are stored in the due index on disk. `beginLoad`, `addLoaded` and `endLoad` move a
+// time window of that index into the timing wheel. Due tasks are queued in the ready lanes, one per
+// priority, or on a wait list while a pause, a limit or a missing worker holds them back.
 
 import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './events.ts'
@@ -20,14 +22,17 @@ import type { ScheduleRecord } from './schedule-records.ts'
 import type { VisibleTaskState } from './states.ts'
 import type { TaskTransition } from './transitions.ts'
 
-/** Reads stored records, without the overlay. Undefined: never existed or was removed. */
+/** Reads records from disk, ignoring the overlay. A missing record is returned as undefined. */
 export interface RecordReader {
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
 }
 
-/** In stored order. FIRE and SCHEDULE are hints to the leader; the others act in `apply`. */
+/**
+ * FIRE and SCHEDULE timers show the leader what is due, and `apply` acts on the others. The
+ * positions in this list are stored, so do not reorder it.
+ */
 export const timerKinds = [
   'FIRE',
   'LEASE',
@@ -39,39 +44,44 @@ export const timerKinds = [
 ] as const
 export type TimerKind = (typeof timerKinds)[number]
 
-/** One row of the due index. A record has exactly one while it has a timer at all. */
+/** A timer, which is one row of the due index. A record has at most one. */
 export interface DueRow {
   readonly dueMs: number
   readonly number: number
   readonly kind: TimerKind
-  /** Only meaningful for FIRE. */
+  /** The task's ready lane. It is meaningful only in a FIRE timer. */
   readonly priority: number
   readonly key: string
-  /** Only for FIRE with a fairness or ordering key, and not in rows written by older builds. */
+  /**
+   * This is present only in the FIRE timer of a task with a fairness or ordering key. Rows written
+   * by older builds lack it.
+   */
   readonly extra?: DueExtra | undefined
 }
 
-/** Enough of a task to queue it without reading its record. */
+/** The fields that are needed to queue a task without reading its record. */
 export interface DueExtra {
   readonly queue: string
-  /** '': none. */
+  /** The task's fairness key, or '' if it has none. */
   readonly fairnessKey: string
   readonly weight: number
-  /** Of a task with an ordering key. */
+  /** This is present only if the task has an ordering key. */
   readonly turn?: Turn | undefined
 }
 
 /** A task's position among the tasks with the same ordering key. */
 export interface Turn {
-  /** Namespace, queue and ordering key. */
+  /** The ordering key, qualified by its namespace and queue. */
   readonly among: string
   /** The sort key: the task's `fireAtMs`, which retries do not change. */
   readonly atMs: number
-  /** The task is between two attempts: it blocks later tasks even while it is not due. */
+  /**
+   * True if the task is between two attempts. It then blocks later tasks even while it is not due.
+   */
   readonly isBetween: boolean
 }
 
-/** The fields of a stored task that the shell's secondary indexes depend on. */
+/** The fields of a stored task that the secondary indexes on disk depend on. */
 export type StoredTaskPart = Readonly<
   Pick<TaskRecord, 'number' | 'state' | 'endedAtMs' | 'definition' | 'extra'>
 >
@@ -84,15 +94,18 @@ export interface DeadRow {
   readonly number: number
 }
 
-/** The writes that a flush owes for one key. */
+/** The writes that a flush has to make for one key. */
 export interface Change<R, P, T extends string> {
   readonly type: T
   readonly key: string
-  /** Undefined: remove. Replaced by a copy if the live record changes meanwhile (OVERLAY-5). */
+  /**
+   * The record to write, or undefined to delete it. If the live record changes during the flush,
+   * this becomes a copy of its earlier state (OVERLAY-5).
+   */
   record: R | undefined
-  /** The indexed part of the record now on disk; undefined: there is none. */
+  /** The indexed fields of the record that is now on disk, if there is one. */
   readonly stored: P | undefined
-  /** The due row to delete; undefined: there is none, or it is unchanged. */
+  /** The due index row to delete. It is undefined if there is none, or if the row is unchanged. */
   removeDue: DueRow | undefined
   putDue: DueRow | undefined
 }
@@ -110,7 +123,7 @@ export interface EntryPosition {
 /** A consistent cut: everything up to `meta.appliedIndex`, nothing after it. */
 export interface ChangeSet {
   readonly meta: ShardMeta
-  /** One for each record. They stay as they are now until the set is written (OVERLAY-5). */
+  /** One change per record. Later entries do not alter them while they are written (OVERLAY-5). */
   readonly changes: readonly RecordChange[]
 }
 
@@ -128,15 +141,20 @@ export interface RevokedLease {
   readonly task: number
   readonly sessionId: number
   readonly token: number
-  /** The lease stays valid: its executor is asked to stop the attempt and report the result. */
+  /** If set, the lease stays valid, and its holder is only asked to stop and report the result. */
   readonly isAsked?: true
 }
 
-/** Holds records in memory before they are due. It changes no outcome (AHEAD-1). */
+/**
+ * Loads and pins records in memory before they are due. This never affects an outcome (AHEAD-1).
+ */
 export interface ReadAhead {
   /** The loaded FIRE and SCHEDULE timers in [fromMs, untilMs), in no order. Some may be stale. */
   timers(fromMs: number, untilMs: number): Generator<DueRow, void>
-  /** Returns the schedule, if the timer is its next occurrence. Rounds count from 1. */
+  /**
+   * Pins the timer's record until `unpinBefore` is called with a later round. Rounds count from 1.
+   * If the timer is a schedule's next occurrence, the schedule is returned.
+   */
   pin(timer: DueRow, round: number): ScheduleRecord | undefined
   unpinBefore(round: number): void
   /** An estimate of the heap that pinned records take. */
@@ -146,17 +164,21 @@ export interface ReadAhead {
 export interface Machine {
   readonly appliedIndex: number
   readonly clockMs: number
-  /** The feature level whose rules it follows (APPLY-2). */
+  /**
+   * The feature level, which selects the version of the rules that the machine follows (APPLY-2).
+   */
   readonly level: number
   readonly taskCount: number
-  /** The shard was restored, and the next move of its clock ends the lost period. */
+  /**
+   * True if the shard was restored from a backup and its clock has not advanced since. The next
+   * advance ends the period in which the old cluster may have run tasks.
+   */
   readonly isLostPeriodOpen: boolean
-  /** A live view of the rolling digest: equal on all replicas at equal `appliedIndex`. */
+  /** A live view of the state hash, which is equal on all replicas at the same `appliedIndex`. */
   readonly digest: { readonly high: number; readonly low: number }
   readonly sessions: ReadonlyMap<number, SessionRecord>
-  /** Leases in force. */
   readonly leaseCount: number
-  /** Leases that depend on a live session (LEASE-6). */
+  /** The number of leases that depend on a session, and not on a receiver's report (LEASE-6). */
   readonly sessionLeaseCount: number
   /** Records and bytes that wait to be flushed. */
   readonly dirtyCount: number
@@ -172,11 +194,11 @@ export interface Machine {
 
   /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]
-  /** What metrics count of the last entry. */
+  /** Returns the measurements that the last entry produced for metrics. */
   measurements(): readonly Measurement[]
 
   readTask(key: string): TaskRecord | undefined
-  /** The same without caching, for a scan that rejects most of what it reads. */
+  /** Reads a task without caching it, for scans that reject most of what they read. */
   peekTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
@@ -184,23 +206,29 @@ export interface Machine {
   leasesOf(sessionId: number): LeasedTask[]
   /** All leases in force, in no fixed order. */
   leases(): Iterable<LeasedTask>
-  /** The token of the lease that a task has, by its number; undefined: it has none. */
+  /** Returns the lease token of the task with this number, or undefined if it has no lease. */
   leaseTokenOf(task: number): number | undefined
-  /** Whether the receiver has taken over the task's lease (LEASE-6). */
+  /** Returns whether a webhook's receiver has taken the lease over, to report later (LEASE-6). */
   isTakenOver(task: number): boolean
-  /** Leases in a limit scope: `namespace/`, `namespace/queue` or `namespace/queue/key`. */
+  /**
+   * Counts the leases in a limit's scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
+   */
   leasesAt(scope: string): number
   /** Counts each lease in one more scope, until the next call. Reads every leased task. */
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
   /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
-  /** Tasks by namespace, queue and stored state, exact. */
+  /** Returns the exact number of tasks by namespace, queue and stored state. */
   counts(): readonly QueueCounts[]
-  /** One queue's counts, in the order of `countedStates`; undefined: the queue is empty. */
+  /**
+   * Returns one queue's counts in the order of `countedStates`, or undefined for an empty queue.
+   */
   countsOf(namespace: string, queue: string): readonly number[] | undefined
   /** Up to `limit` keys of due tasks. They are hints: some may no longer be due. */
   dueSample(limit: number): DueSample
-  /** Like `dueSample`, but the oldest few of each wanted `namespace/queue`. */
+  /**
+   * Returns the keys of the oldest few due tasks of each wanted `namespace/queue`, also as hints.
+   */
   longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting
 
   /** Reports the task's changes through `takeTouched`, on this node only. */
@@ -209,26 +237,26 @@ export interface Machine {
   /** Watched tasks that changed since the last call. */
   takeTouched(): readonly string[]
 
-  // ---- the leader's view: hints that are checked again when applied
+  // ---- The leader's view. These are hints, which are checked again when a command is applied.
   /**
-   * The next time that the clock must reach, or that an entry must act on; undefined: nothing is
-   * loaded. Tasks that are already due do not count: they wait for `collectDue`.
+   * Returns the next time at which the leader has to advance the clock, or undefined if no timer is
+   * loaded. Tasks that are already due are ignored, since they only need `collectDue`.
    */
   nextDueMs(withRemovals?: boolean): number | undefined
-  /** When the next retention ends; Infinity: none that is loaded. */
+  /** Returns when the next task's retention ends, or Infinity if no such timer is loaded. */
   nextRemovalMs(): number
   /** Moves up to `limit` due timers from the wheel into the ready lanes; returns how many. */
   collectDue(limit: number, asOfMs?: number): number
   readonly readyCount: number
-  /** Timers that are known to be due and were not collected yet; stale ones are among them. */
+  /** Counts the timers that are due but have not been collected yet, including stale ones. */
   uncollectedCount(): number
   /**
-   * Takes up to `limit` ready tasks, most urgent first, then oldest due, that are still ready. They
-   * leave the lanes; `putBackReady` returns those that could not be granted. `agingMsOf`: how long
-   * a task waits until its priority counts one higher; absent: it never does.
+   * Takes up to `limit` ready tasks out of the lanes, by priority and then by due time. Return
+   * those that could not be granted with `putBackReady`. `agingMsOf` gives the waiting time after
+   * which a task's priority rises by one. Without it, priorities never rise.
    */
   takeReady(limit: number, asOfMs?: number, agingMsOf?: (task: TaskRecord) => number): TaskRecord[]
-  /** The same for tasks that workers pull: `takeReady` gives none of them. */
+  /** Takes ready tasks that workers pull. `takeReady` never returns those. */
   takeWork(limit: number, asOfMs?: number): TaskRecord[]
   putBackReady(key: string): void
   /** Moves a taken task to a wait list, until it is released from there. */
@@ -238,17 +266,20 @@ export interface Machine {
   /** The key of the task with the same ordering key that blocks this one. */
   aheadOf(task: TaskRecord): string | undefined
   waitLists(): string[]
-  /** With `queue` (`namespace/queue`), counts only that queue's tasks. */
+  /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
   heldCount(waitList: string, queue?: string): number
-  /** Tasks released from the wait list that are still in the ready lanes. */
+  /** Counts the tasks that were released from the wait list and are still in the ready lanes. */
   releasedCount(waitList: string): number
   /** Whether a taken task had been released from a wait list. */
   wasReleased(key: string): boolean
-  /** Sets the operator's weight overrides for fairness keys in `namespace/queue`; 0: none. */
+  /**
+   * Sets the function that returns the operator's override of the weight of a fairness key in a
+   * `namespace/queue`, or 0 if there is no override.
+   */
   weighBy(weightOf: (queue: string, key: string) => number): void
   /** The task that `takeHeld` would look at first. */
   firstHeld(waitList: string): TaskRecord | undefined
-  /** Like `takeReady`, from a wait list. */
+  /** Takes up to `limit` ready tasks from a wait list. */
   takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[]
   /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */
   releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number
@@ -256,25 +287,31 @@ export interface Machine {
   takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[]
   putBackSchedule(key: string): void
 
-  // ---- write-behind
+  // ---- Flushing changes to disk.
   takeChanges(): ChangeSet
-  /** The last taken set is durable (flushes do not overlap). */
+  /** Confirms that the set from the last `takeChanges` is durable. Flushes must not overlap. */
   changesWritten(): void
   /** Tasks that are newer than the store, for listing; undefined marks a removed one. */
   dirtyTasks(): ReadonlyMap<string, TaskRecord | undefined>
 
-  // ---- window of the due index
+  // ---- Loading timers from the due index.
   /** Rows due before this are in the wheel. */
   readonly loadedUntilMs: number
-  /** Starts to load [loadedUntilMs, untilMs); take the read view of the store in the same turn. */
+  /**
+   * Starts to load [loadedUntilMs, untilMs). The caller must open its read view of the store in the
+   * same turn of the event loop.
+   */
   beginLoad(untilMs: number): void
   addLoaded(rows: readonly DueRow[]): void
   endLoad(): void
   readonly ahead: ReadAhead
-  /** After a restart: registers a task that holds a lease, or its ordering key between attempts. */
+  /**
+   * Registers, after a restart, a task that holds a lease or that blocks its ordering key between
+   * two attempts.
+   */
   restoreHolder(task: TaskRecord): void
 
   meta(): ShardMeta
-  /** For tests: compares the derived indexes with the records; throws on a difference. */
+  /** Compares the derived indexes with the records, and throws if they differ. Tests call this. */
   checkInvariants(): void
 }

@@ -1,6 +1,7 @@
-// Measurements: what an entry did to tasks, in the terms that metrics count. No state depends on
-// them, and unlike events they are neither stored nor sent. They are taken at the change itself,
-// because the record loses the due time at a grant and keeps nothing of a released attempt.
+// Records what a log entry did to tasks, as input for metrics. No state depends on these
+// measurements, and unlike events they are neither stored nor sent. They are taken at the moment of
+// the change, because a record loses its due time when a lease is granted, and keeps no trace of an
+// attempt that was snoozed or never sent.
 
 import type { Lease, SkipReason, TaskDefinition, TaskRecord } from './records.ts'
 import { type AttemptOutcome, type TaskState, taskStates } from './states.ts'
@@ -22,7 +23,7 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
       readonly endedAtMs: number
       readonly error: string
       readonly isRetried: boolean
-      /** Names the receiver. */
+      /** The task's definition, from which metrics read the target. */
       readonly definition: Pick<TaskDefinition, 'spec'>
     }
   | { readonly type: 'finished'; readonly state: TaskState }
@@ -40,7 +41,7 @@ export function measureCreated({ measurements }: Sink, task: TaskRecord): void {
   const run = task.origin?.run
   if (task.state !== 'SKIPPED') measurements.push({ key, queue, type: 'created' })
   else if (run !== undefined) {
-    // One record stands for a whole range of occurrences (SCHEDULE-2).
+    // One SKIPPED record can cover a whole range of occurrences (SCHEDULE-2).
     const count = run.missedCount + 1
     measurements.push({ key, queue, type: 'skipped', reason: run.skipReason, count })
   }
@@ -51,7 +52,7 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
   if (state === was.state) return
   const { queue } = task.definition
   if (was.lease === undefined && lease !== undefined) {
-    // A task that was created overdue has waited here only since its creation.
+    // If a task was already overdue when it was created, its delay counts from its creation.
     const delayMs = lease.grantedAtMs - Math.max(was.nextAttemptAtMs, task.createdAtMs)
     measurements.push({ key, queue, type: 'started', delayMs: Math.max(0, delayMs) })
     const cause = lease.attempt > 1 ? findRepeatCause(was) : undefined
@@ -64,7 +65,8 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
 }
 
 function findRepeatCause({ attempts, extra, nextAttemptAtMs }: Before): RepeatCause | undefined {
-  // The attempt before this one has snoozed, which leaves no record.
+  // The previous attempt snoozed the task, so this one is not a repeat. A snooze leaves no attempt
+  // record, which means that the last record belongs to an even earlier attempt.
   if (extra?.agesFromMs === nextAttemptAtMs) return undefined
   const { outcome, worker } = attempts.at(-1) ?? {}
   if (outcome === 'TIMED_OUT') return outcome

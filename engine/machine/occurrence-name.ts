@@ -1,11 +1,11 @@
-// The name of an occurrence's task: `<schedule key>@20261123T220000.000Z`.
-// It uses integer UTC arithmetic, because `Date` is banned in the state machine.
+// Builds the task key for an occurrence of a schedule: `<schedule key>@20261123T220000.000Z`. It
+// uses integer UTC arithmetic, because `Date` is banned in the state machine.
 
 const dayMs = 86_400_000
 
 /**
- * The runs of a peak all have the same time, and a step asks for its run's key more than once.
- * Returning the same string saves a Map from copying and hashing it again.
+ * A cache of the last result. Many schedules fire at the same time, and each asks for its run's key
+ * more than once. Returning the same string saves a Map from flattening and hashing it again.
  */
 let last = { nominalMs: -1, suffix: '', scheduleKey: '', key: '' }
 
@@ -17,13 +17,16 @@ export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
   return last.key
 }
 
-/** If a task is a run or a descendant of one, its key begins with that of the schedule. */
+/**
+ * Returns the part of a task key before the `@`. For a schedule's run, or a descendant of a run,
+ * that is the schedule's key.
+ */
 export function scheduleKeyIn(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
   return at === -1 ? undefined : taskKey.slice(0, at)
 }
 
-/** ISO 8601 basic format with milliseconds, for times from 1970 on. */
+/** Formats a time from 1970 on in the ISO 8601 basic format, with milliseconds. */
 export function basicUtc(timeMs: number): string {
   const ofDay = timeMs % dayMs
   const { year, month, day } = civilFromDays((timeMs - ofDay) / dayMs)
@@ -34,7 +37,10 @@ export function basicUtc(timeMs: number): string {
   return `${date}T${hour}${minute}${second}.${padded(ofDay % 1_000, 3)}Z`
 }
 
-/** Days since 1970-01-01 to the proleptic Gregorian calendar, with years that begin in March. */
+/**
+ * Converts days since 1970-01-01 to a proleptic Gregorian date. The arithmetic uses years that
+ * begin in March, so that the leap day comes last.
+ */
 function civilFromDays(days: number): { year: number; month: number; day: number } {
   const shifted = days + 719_468
   const era = quotient(shifted, 146_097)

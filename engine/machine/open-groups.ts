@@ -1,7 +1,9 @@
-// The inner groups that a handler has begun to fill. If the handler crashes, and its retry no
-// longer has such a group in its list, nobody will seal it.
+// Tracks the groups that a handler has begun to fill with children. A group is open until it is
+// sealed, which declares that all its children have been added. If the handler crashes, and its
+// retry does not create the same group again, nobody will ever seal that group.
 //   GROUP-9. When an attempt succeeds, the open groups that only earlier attempts have written to
-//       fail. Sealing them instead would run their last task on an unknown part of their children.
+//       fail. Sealing them instead would run each group's own task with an unknown subset of its
+//       children.
 
 import { ancestorsOf } from './ancestors.ts'
 import { cancelIfBelowCancelled, endWaiter } from './barriers.ts'
@@ -29,7 +31,10 @@ export function trackOpenGroups(state: State, parent: TaskRecord, command: AddCh
   amendTask(state, starter, { openGroups: open.slice(0, limits.openGroupsTrackedMax) })
 }
 
-/** Called when the attempt with this token has succeeded. What it left open itself stays open. */
+/**
+ * Fails the groups that earlier attempts left open, after the attempt with this token has
+ * succeeded. Groups that the successful attempt wrote to stay open.
+ */
 export function failAbandonedGroups(state: State, starter: TaskRecord, token: number): void {
   for (const open of starter.extra?.family?.openGroups ?? []) {
     const group = open.token === token ? undefined : readIfOpen(state, open.key)
@@ -38,7 +43,7 @@ export function failAbandonedGroups(state: State, starter: TaskRecord, token: nu
   }
 }
 
-/** Returns the nearest task whose handler has started this group, or a group around it. */
+/** Returns the nearest ancestor whose handler started this group, or a group that contains it. */
 function findStarter(state: State, group: TaskRecord): TaskRecord | undefined {
   const line = [group, ...ancestorsOf(state.tasks, group)]
   return line.find((_, at) => line[at - 1]?.extra?.family?.link?.stage === 'started')

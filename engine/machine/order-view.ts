@@ -1,5 +1,6 @@
-// Enforces ordering keys: parks due tasks that are blocked by an earlier one, and wakes the next.
-// The sorted lists themselves are in order.ts.
+// Enforces ordering keys: tasks with the same key run one at a time, in order. A due task that is
+// blocked by an earlier one is parked on a wait list, and is moved to the ready queue when its turn
+// comes. The sorted lists themselves are in order.ts.
 
 import type { LeaseIndex } from './leases.ts'
 import type { DueRow } from './machine.ts'
@@ -22,7 +23,10 @@ export interface QueueState {
 
 const orderWaitList = waitListKey({ type: 'order' })
 
-/** Registers a task's new timer. One beyond the window is registered when its row is loaded. */
+/**
+ * Adds a task's new timer to the list of its ordering key. A first attempt that is too far in the
+ * future to be held in memory is registered later, when its timer is loaded from disk.
+ */
 export function registerOrder(state: QueueState, row: DueRow): void {
   const turn = row.extra?.turn
   if (turn === undefined) return
@@ -34,7 +38,9 @@ export function restoreHolder(state: QueueState, task: TaskRecord): void {
   else state.leases.add(task)
 }
 
-/** ORDER-7: another task of its key is under way, or comes before it. */
+/**
+ * Returns whether another task with the same ordering key is in flight or comes first (ORDER-7).
+ */
 export function isOutOfTurn(state: QueueState, task: TaskRecord, clockMs: number): boolean {
   if (task.definition.extra?.orderingKey === undefined) return false
   const turn = dueExtraOf(task)?.turn
@@ -42,7 +48,7 @@ export function isOutOfTurn(state: QueueState, task: TaskRecord, clockMs: number
   return state.leases.countAt(turn.among) > 0 || state.order.isBehind(turn, task.number, clockMs)
 }
 
-/** The key of the task that blocks this one, for explanations. */
+/** Returns the key of the task that blocks this one, so that users can be shown why it waits. */
 export function taskAhead(state: QueueState, task: TaskRecord): string | undefined {
   const turn = dueExtraOf(task)?.turn
   if (turn === undefined) return undefined
@@ -57,7 +63,7 @@ export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): 
     enqueue(state.ready, row)
     return
   }
-  // Its record has another timer now, or none.
+  // The timer is stale: the task has a different timer now, or none.
   if (!state.order.has(row)) return
   const isFree = state.leases.countAt(turn.among) === 0
   if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row)
@@ -67,13 +73,16 @@ export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): 
   }
 }
 
-/** Parks a task that was taken although it is blocked. */
+/** Parks a task that the leader took from the ready queue and then found to be blocked. */
 export function holdForTurn(state: QueueState, task: TaskRecord): void {
   state.ready.hold(task.key, orderWaitList, heldPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
-/** After a task of this ordering key has changed: wakes the next one if it may start now. */
+/**
+ * Wakes the next task of the ordering key `among` if it may start now. Call this after any task
+ * with that key has changed.
+ */
 export function wakeNext(state: QueueState, among: string | undefined): void {
   if (among === undefined || state.leases.countAt(among) > 0) return
   for (const row of state.order.of(among)) {

@@ -1,9 +1,10 @@
-// Ordering keys: for each key, its waiting tasks, sorted by schedule time and then by creation.
+// Keeps the timers of the waiting tasks of each ordering key, sorted by scheduled time and then by
+// creation. Tasks with the same ordering key run one at a time, in this order.
 //   ORDER-7. An attempt begins only if no task with the same key is in flight or waits ahead of it.
 //       Every replica checks this in grants.ts, whatever the leader assumed.
-//   ORDER-8. A task between two attempts is always known here, because its row is loaded at
-//       startup. A task before its first attempt is known by the time it is due, because its row is
-//       in the wheel by then. So all replicas agree about every due task.
+//   ORDER-8. A task between two attempts is always listed here, because it is loaded at startup. A
+//       task before its first attempt is listed by the time it is due, because its timer has been
+//       loaded from disk by then. So all replicas agree about every due task.
 
 import { assert } from '#base/assert'
 import type { DueRow, Turn } from './machine.ts'
@@ -15,7 +16,7 @@ export class Order {
   /** The latest due time of any task that was parked behind another. */
   lastDueMs = 0
 
-  /** A row that is known already changes nothing. */
+  /** Inserts a task's timer. Adding the same timer again changes nothing. */
   add(row: DueRow): void {
     if (!hasTurn(row)) return
     const { among } = row.extra.turn

@@ -1,14 +1,16 @@
-// Write-back cache over the stored records of one kind: changes since the last flush (dirty),
-// changes being flushed (frozen), and a bounded cache of unchanged records (clean). All three lie
-// in one table, so that a read is one lookup. A pinned key stays outside the cache's bounds,
-// through changes and flushes, until its record is no longer worth keeping.
+// A write-back cache over the stored records of one kind. It holds the changes since the last flush
+// (dirty), the changes that are being flushed (frozen), and a bounded number of unchanged records
+// (clean). All three are in one table, so a read is one lookup. A key can also be pinned. It is
+// then exempt from eviction, across changes and flushes, until it is unpinned or its record is no
+// longer worth caching. Each change also tracks the record's timer, which is a row of the due index
+// on disk.
 //   OVERLAY-1. A read sees dirty, then frozen, then clean, then stored records; the newest wins.
 //   OVERLAY-2. A record that was created and removed between two flushes is never written.
 //   OVERLAY-3. A dirty change's `removeDue` is the row that the due index holds once the current
 //       flush has been written.
 //   OVERLAY-4. What the cache holds or forgets changes no outcome.
-//   OVERLAY-5. A flush writes records as they were when it began, however late it reaches them: a
-//       record that changes meanwhile leaves a copy behind.
+//   OVERLAY-5. A flush writes records as they were when it began, however late it reaches them. If
+//       a record changes meanwhile, the flush gets a copy of its earlier state.
 
 import { assert } from '#base/assert'
 import { type Linked, LinkedList } from '#base/linked-list'
@@ -19,12 +21,15 @@ import { isSameRow } from './tasks.ts'
 export interface RecordKind<R, P, D extends DueRow | undefined, T extends string> {
   readonly type: T
   timerOf(record: R): D
-  /** The fields that the shell's indexes need; captured before a stored record changes. */
+  /** Returns the fields that the on-disk indexes use. They are captured before a record changes. */
   partOf(record: R): P
-  /** Rough bytes of the record when it is written. */
+  /** Estimates the stored size of the record. */
   bytesOf(record: R): number
   readStored(key: string): R | undefined
-  /** Detaches a written record from its log entry so that it can be cached; false: do not cache. */
+  /**
+   * Returns whether a flushed record should stay cached. If so, it also copies any bytes that the
+   * record shares with its log entry.
+   */
   keep(record: R): boolean
 }
 
@@ -34,27 +39,35 @@ export interface CleanBounds {
   readonly bytesMax: number
 }
 
-/** Until the flush, `removeDue` (OVERLAY-3) and `putDue` are both set, even if they are equal. */
+/**
+ * A change that has not been flushed. Until the flush begins, `removeDue` (OVERLAY-3) and `putDue`
+ * are both set, even if they are equal.
+ */
 interface Unwritten<R, P, T extends string> extends Change<R, P, T> {
   /** Whether the store holds a record under this key, counting the current flush. */
   readonly isStored: boolean
   bytes: number
 }
 
-/** What memory holds of one key. It is linked into the pins, or else, if clean, into the cache. */
+/**
+ * The in-memory state of one key. A slot is linked into the pinned list if it is pinned, and
+ * otherwise into the clean list if it is unchanged.
+ */
 interface Slot<R, P, T extends string> extends Linked<Slot<R, P, T>> {
   readonly key: string
-  /** The live record; undefined: it was removed, or a pinned key has none. */
+  /** The live record. It is undefined if it was removed, or if a pinned key has no record. */
   record: R | undefined
   dirty: Unwritten<R, P, T> | undefined
   frozen: Unwritten<R, P, T> | undefined
-  /** What it counts for in the cache, or among the pins. */
+  /** The bytes that this slot adds to the total of the clean or pinned list. */
   heldBytes: number
-  /** When it was pinned; 0: it is not. */
+  /** The read-ahead round in which the key was pinned, or 0 if it is not pinned. */
   round: number
 }
 
-/** `R`: the record; `P`: its indexed part; `D`: its timer; `T`: the tag of its changes. */
+/**
+ * `R` is the record type, `P` its indexed fields, `D` its timer, and `T` the tag of its changes.
+ */
 export class Overlay<
   R extends { readonly key: string },
   P,
@@ -62,15 +75,15 @@ export class Overlay<
   T extends string,
 > {
   readonly #slots = new Map<string, Slot<R, P, T>>()
-  /** In the order of their first change. */
+  /** The dirty slots, in the order of their first change. */
   #dirty: Slot<R, P, T>[] = []
   #dirtyBytes = 0
-  /** Undefined while no flush is under way. */
+  /** The slots that are being flushed, or undefined while no flush is under way. */
   #frozen: Slot<R, P, T>[] | undefined
-  /** Oldest first. */
+  /** The unchanged, unpinned slots, oldest first. */
   readonly #clean = new LinkedList<Slot<R, P, T>>()
   #cleanBytes = 0
-  /** Oldest first. */
+  /** The pinned slots, oldest first. */
   readonly #pinned = new LinkedList<Slot<R, P, T>>()
   #pinnedBytes = 0
   readonly #bounds: CleanBounds
@@ -101,13 +114,13 @@ export class Overlay<
     return stored
   }
 
-  /** As `read`, but caches nothing: for a scan, which would displace the records that are due. */
+  /** Reads a record without caching it. A scan would otherwise evict the records that are due. */
   peek(key: string): R | undefined {
     const slot = this.#slots.get(key)
     return slot === undefined ? this.#kind.readStored(key) : slot.record
   }
 
-  /** Reads memory only. After `undefined` the store may still hold the record. */
+  /** Reads from memory only. If it returns undefined, the store may still have the record. */
   readMemory(key: string): R | undefined {
     return this.#slots.get(key)?.record
   }
@@ -119,8 +132,8 @@ export class Overlay<
   }
 
   /**
-   * Reads the record, or that there is none, and keeps that in memory. It counts for its bytes and
-   * `extraBytes`. Rounds count from 1, and never back.
+   * Reads a record and keeps it, or the fact that it is missing, in memory. Its size plus
+   * `extraBytes` is added to `pinnedBytes`. Rounds start at 1 and must never decrease.
    */
   pin(key: string, round: number, extraBytes: number): R | undefined {
     const slot = this.#slots.get(key) ?? this.#newSlot(key, this.#kind.readStored(key))
@@ -146,7 +159,7 @@ export class Overlay<
     while (pinned.first !== undefined && pinned.first.round < round) this.unpin(pinned.first.key)
   }
 
-  /** A new record under a key that `read` does not find. Returns its timer. */
+  /** Inserts a record under a key that has none, and returns its timer. */
   insert(record: R): D {
     const { key } = record
     const found = this.#slots.get(key)
@@ -158,7 +171,7 @@ export class Overlay<
     return this.afterChange(record)
   }
 
-  /** To be called before each change. Returns the timer that the record has. */
+  /** Marks a record as dirty, and returns its current timer. Call this before each change. */
   beforeChange(record: R): D {
     // The cache may have forgotten the record since the caller read it, or have read it again.
     const slot = this.#slots.get(record.key) ?? this.#newSlot(record.key, record)
@@ -173,7 +186,10 @@ export class Overlay<
     return this.#mark(slot, record, true)
   }
 
-  /** `isStored`: the record is on disk as it is now, or is being flushed so (OVERLAY-3). */
+  /**
+   * Marks a slot as dirty. `isStored` says that the record, in its current state, is on disk or is
+   * being flushed (OVERLAY-3).
+   */
   #mark(slot: Slot<R, P, T>, record: R, isStored: boolean): D {
     const due = this.#kind.timerOf(record)
     const bytes = this.#kind.bytesOf(record)
@@ -192,7 +208,10 @@ export class Overlay<
     return due
   }
 
-  /** After a change. Returns the timer: the same object as before if nothing of it has changed. */
+  /**
+   * Updates the record's size and timer after a change. Returns the timer, which is the same object
+   * as before if it is unchanged.
+   */
   afterChange(record: R): D {
     const change = this.#slots.get(record.key)?.dirty
     assert(change !== undefined, 'a changed record is dirty', () => record.key)
@@ -235,7 +254,9 @@ export class Overlay<
     return changes
   }
 
-  /** The frozen changes are durable: records that have not changed again are now clean. */
+  /**
+   * Confirms that the frozen changes are durable. Records that have not changed again become clean.
+   */
   written(): void {
     assert(this.#frozen !== undefined, 'a flush is under way')
     for (const slot of this.#frozen) {
@@ -243,7 +264,7 @@ export class Overlay<
       slot.frozen = undefined
       if (dirty !== undefined) continue
       if (slot.round > 0) {
-        // An update may have made it larger than what it counts for.
+        // An update may have made the record larger than the size that was reserved for its pin.
         const fits = record !== undefined && this.#kind.bytesOf(record) <= slot.heldBytes
         if (!fits || !this.#kind.keep(record)) this.unpin(slot.key)
         continue
@@ -265,7 +286,7 @@ export class Overlay<
     return new Map(this.#changedSlots().map(({ key, record }) => [key, record]))
   }
 
-  /** Every record in memory: for checks. */
+  /** Returns every record in memory, for invariant checks. */
   inMemory(): R[] {
     return [...this.#slots.values()].flatMap(({ record }) => record ?? [])
   }
@@ -314,13 +335,19 @@ export class Overlay<
     return slot
   }
 
-  /** V8 promotes what an abandoned table of the Map points to, so the slot gives up its record. */
+  /**
+   * Deletes a slot and clears its record. A Map's discarded backing table may still point to the
+   * slot, and V8's garbage collector would then promote the record to the old generation.
+   */
   #drop(slot: Slot<R, P, T>): void {
     this.#slots.delete(slot.key)
     slot.record = undefined
   }
 
-  /** A written record displaces none: in a burst larger than the cache, each would in turn. */
+  /**
+   * Returns whether the record fits without an eviction. A flushed record is cached only then,
+   * because in a burst larger than the cache each record would just evict the one before it.
+   */
   #hasRoomFor(record: R): boolean {
     const { recordsMax, bytesMax } = this.#bounds
     const bytes = this.#cleanBytes + this.#kind.bytesOf(record)

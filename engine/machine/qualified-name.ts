@@ -1,5 +1,5 @@
-// Qualified names: a task, schedule or queue is stored under the key `namespace/id`.
-// Owns: joining and splitting that key. A namespace contains no slash; an id may.
+// Joins and splits the key `namespace/id` under which a task, schedule or queue is stored. A
+// namespace contains no slash, but an id may.
 
 export interface QualifiedName {
   readonly namespace: string
@@ -15,7 +15,7 @@ export function childKey(parentKey: string, id: string): string {
   return `${parentKey}/${id}`
 }
 
-/** What all keys within a namespace, or within a resource, begin with. */
+/** Returns the prefix that all keys within a namespace or a resource share. */
 export function keyPrefix(parent: string): string {
   return `${parent}/`
 }
@@ -24,7 +24,7 @@ export function splitKey(key: string): QualifiedName {
   return { namespace: namespaceOf(key), id: idOf(key) }
 }
 
-/** Empty for a key without a slash. */
+/** Returns the key's namespace, or '' for a key without a slash. */
 export function namespaceOf(key: string): string {
   return key.slice(0, Math.max(0, key.indexOf('/')))
 }
@@ -42,8 +42,9 @@ export function siblingKey(key: string, id: string): string {
 export type QueueNames = readonly [namespace: string, queue: string]
 
 /**
- * Names the queue of a task. Neighbours mostly share theirs and get the same strings, which a Map
- * finds at once: a newly joined string is copied and hashed first.
+ * Builds the keys of a task's namespace and queue, and caches the last result. Consecutive tasks
+ * mostly share a queue. A Map finds a reused string at once, while a newly joined string has to be
+ * flattened and hashed first.
  */
 export class QueueNamer {
   #queue: string | undefined

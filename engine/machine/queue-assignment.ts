@@ -1,4 +1,5 @@
-// Assigns a due task its queue position: a priority lane and a flow of the fair queue.
+// Decides where a due task is queued: in which priority lane, and in which flow of that lane's fair
+// queue. A flow holds the tasks that share a queue and a fairness key.
 
 import { noShare, type Share } from './fair-queue.ts'
 import type { DueExtra, DueRow } from './machine.ts'
@@ -15,12 +16,15 @@ export function enqueueTask(ready: ReadyLanes, task: TaskRecord): void {
   ready.add(task.key, laneOf(task.definition), shareOf(task.key, dueExtraOf(task)))
 }
 
-/** Returns a taken task to the front of its flow. */
+/** Puts a task that the leader had taken back at the front of its flow. */
 export function requeue(ready: ReadyLanes, task: TaskRecord): void {
   ready.putBack(task.key, laneOf(task.definition), shareOf(task.key, dueExtraOf(task)))
 }
 
-/** On a wait list, tasks are grouped by queue even if they have no fairness key. */
+/**
+ * Computes the position of a task that is held back on a wait list. There, tasks are grouped by
+ * queue even if they have no fairness key.
+ */
 export function heldPosition(task: TaskRecord): QueuePosition {
   const { key, definition } = task
   const { queue, priority } = definition
@@ -29,7 +33,7 @@ export function heldPosition(task: TaskRecord): QueuePosition {
   return { lane: priority, share, home: laneOf(definition) }
 }
 
-/** The same, for a task whose record was not read. */
+/** Computes a task's position on a wait list from its timer, without reading its record. */
 export function heldPositionOf({ key, priority, extra }: DueRow): QueuePosition {
   const { queue = '', fairnessKey = '', weight = 1 } = extra ?? {}
   return { lane: priority, share: { among: siblingKey(key, queue), key: fairnessKey, weight } }

@@ -1,6 +1,7 @@
-// Read-ahead: pins the records that fall due soon in memory, so that a burst reads no disk.
-//   AHEAD-1. It only fills the overlay. No timer is moved and nothing becomes due by it, and a
-//       pinned record is the live one, which an update or a cancel changes in place.
+// Pins the records that will soon be due in memory, so that a burst of due tasks needs no disk
+// reads.
+//   AHEAD-1. Reading ahead only fills the record cache. It moves no timer and makes nothing due. A
+//       pinned record is the live record, which an update or a cancel changes in place.
 
 import { Slab } from '#base/slab'
 import type { DueRow, ReadAhead } from './machine.ts'
@@ -9,9 +10,9 @@ import { releaseRow } from './residency.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
 import type { State } from './state.ts'
 
-/** What a decoded record takes of the heap beyond its stored bytes, with its slot. */
+/** The heap that a decoded task and its cache slot use in addition to the task's stored bytes. */
 const taskHeapBytes = 900
-/** The same, with the leader's prepared step. */
+/** The same overhead for a schedule, including the next step that the leader prepares for it. */
 const scheduleHeapBytes = 1_900
 
 export function readAheadOf(state: State): ReadAhead {
@@ -47,7 +48,8 @@ function pin(
     schedules.unpin(row.key)
     return undefined
   }
-  // The step will ask whether its run exists (SCHEDULE-1), and then put the run in that slot.
+  // Pin the key of the coming run as well. Firing the schedule first checks that this task does not
+  // exist (SCHEDULE-1), and then creates it under the pinned key.
   const runBytes = taskHeapBytes + schedule.template.spec.length
   tasks.pin(occurrenceKey(row.key, row.dueMs), round, runBytes)
   return schedule

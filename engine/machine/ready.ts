@@ -1,6 +1,11 @@
-// Ready lanes and wait lists: keys of due tasks for the leader, in one fair queue per priority.
-// They are hints: the caller checks each taken key against its record. A follower never takes keys;
-// they leave when their grant is applied.
+// Queues the keys of due tasks for the shard's leader. A lane is the fair queue of one priority. It
+// is divided into groups (user queues) and flows (fairness keys). A key is "ready" while it waits
+// in a ready lane, "taken" while the leader is deciding on it or proposing its lease, and "held"
+// while it is on a wait list. A wait list has lanes of its own, and contains the tasks that one
+// pause, limit or missing worker holds back.
+//
+// Keys are only hints, so the caller checks each taken key against its record. A Raft follower
+// never takes keys. They leave its lanes when their grant is applied.
 //   READY-1. A key is in at most one of the sets ready, taken and held.
 //   READY-2. Every ready or held key has an entry in a lane.
 //   READY-3. A flow has at most twice as many entries as waiting keys, plus a constant.
@@ -19,29 +24,34 @@ import { isWaitList, releasedFrom, releasedGroupOf } from './wait-list.ts'
 
 /** A sample of the due keys, with their totals. */
 export interface DueSample {
-  /** Ready or handed out. */
+  /** Keys that are ready, taken, or only waiting for a worker. */
   readonly free: readonly string[]
   readonly freeCount: number
-  /** Held back by a pause. */
+  /** Keys that are held back for another reason, such as a pause. */
   readonly held: readonly string[]
   readonly heldCount: number
 }
 
 export interface LongestWaiting {
   readonly keys: readonly string[]
-  /** The last key taken of each group that mixes queues: keys of any queue may follow it. */
+  /**
+   * The last key that was returned from each truncated group that mixes several queues. Keys of any
+   * queue may be waiting behind it.
+   */
   readonly cutAt: readonly string[]
 }
 
-/** The oldest keys that stand for a queue; more than one, because a key is only a hint. */
+/**
+ * How many of a queue's oldest keys are returned. One is not enough, because a key may be stale.
+ */
 const queueKeysMax = 2
-/** The oldest keys that stand for a lane in which the tasks of all queues wait together. */
+/** How many of the oldest keys are returned from a lane in which all queues wait together. */
 const mixedKeysMax = 100
 
 export interface QueuePosition {
   readonly lane: number
   readonly share: Share
-  /** The ready lane to which a held key returns; absent: `lane`. */
+  /** The ready lane to which a held key returns. It defaults to `lane`. */
   readonly home?: number
 }
 
@@ -49,16 +59,16 @@ export class ReadyLanes {
   readonly #laneCount: number
   readonly #ready = new Map<string, Flow>()
   readonly #lanes: Lanes
-  /** Handed out and not yet settled, each with the wait list that it was released from, or ''. */
+  /** The taken keys, each with the wait list that it had been released from, or ''. */
   readonly #taken = new Map<string, string>()
   /** Keys on wait lists. */
   readonly #held = new Map<string, Flow>()
   readonly #waitLists = new Map<string, Lanes>()
-  /** `home` of the held keys for which it differs from their lane. */
+  /** The `home` lane of each held key for which that differs from its lane on the wait list. */
   readonly #homes = new Map<string, number>()
   /** How many held keys wait for a worker. */
   #atWork = 0
-  /** The operator's override of a fairness key's weight; 0: none. */
+  /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (among: string, key: string) => number = () => 0
 
   constructor(laneCount: number) {
@@ -66,7 +76,7 @@ export class ReadyLanes {
     this.#lanes = this.#newLanes('', this.#ready)
   }
 
-  /** Keys that wait. */
+  /** The number of ready keys. */
   get size(): number {
     return this.#ready.size
   }
@@ -95,7 +105,8 @@ export class ReadyLanes {
       for (const [key, { group }] of flows) {
         if (group === exhausted) continue
         const isQueue = group.name !== '' && releasedFrom(group.name) === ''
-        // On a wait list, an unnamed group is that of a worker's queue.
+        // An unnamed group mixes queues only in the ready lanes. On a wait list it holds the tasks
+        // of one queue that are waiting for a worker.
         const isMixed = !isQueue && flows === this.#ready
         const name = isQueue ? group.name : group
         const first = isMixed ? mixedKeysMax : queueKeysMax
@@ -114,7 +125,7 @@ export class ReadyLanes {
     return this.#ready.has(key) || this.#taken.has(key) || this.#held.has(key)
   }
 
-  /** Does nothing for a key that waits already or was taken and will be settled. */
+  /** Adds a key to a ready lane, unless it is already ready, taken or held. */
   add(key: string, lane: number, share: Share = noShare): void {
     if (!this.has(key)) this.#ready.set(key, this.#lanes.queue(lane).add(key, share))
   }
@@ -124,12 +135,12 @@ export class ReadyLanes {
     return this.#lanesOf(waitList)?.lanes() ?? []
   }
 
-  /** The key that is taken next from a lane; undefined: the lane is empty. */
+  /** Returns the key that would be taken next from a lane, or undefined if the lane is empty. */
   peek(lane: number, waitList = ''): string | undefined {
     return this.#lanesOf(waitList)?.queue(lane).first()
   }
 
-  /** Takes the first key of a lane; undefined: the lane is empty. */
+  /** Takes the first key of a lane, or returns undefined if the lane is empty. */
   take(lane: number): string | undefined {
     const key = this.#lanes.queue(lane).take()
     if (key === undefined) return undefined
@@ -137,12 +148,12 @@ export class ReadyLanes {
     return key
   }
 
-  /** Ends the hand-out of a key; returns whether it was taken. */
+  /** Clears a key's taken mark, and returns whether it had one. */
   settle(key: string): boolean {
     return this.#taken.delete(key)
   }
 
-  /** Back to the front of its lane. */
+  /** Puts a taken key back at the front of its lane. */
   putBack(key: string, lane: number, share: Share = noShare): void {
     this.#taken.delete(key)
     if (!this.#ready.has(key)) this.#ready.set(key, this.#lanes.queue(lane).add(key, share, true))
@@ -189,13 +200,15 @@ export class ReadyLanes {
     return [...this.#waitLists.keys()]
   }
 
-  /** With `among` (`namespace/queue`), counts only that group. */
+  /**
+   * Counts the keys on a wait list, optionally only those of the group `among` (`namespace/queue`).
+   */
   heldCount(waitList: string, among?: string): number {
     const held = this.#waitLists.get(waitList)
     return (among === undefined ? held?.size : held?.sizeOf(among)) ?? 0
   }
 
-  /** Keys released from a wait list that are still in the ready lanes. */
+  /** Counts the keys that were released from a wait list and are still in the ready lanes. */
   releasedCount(waitList: string): number {
     return this.#lanes.sizeOf(releasedGroupOf(waitList))
   }
@@ -320,7 +333,7 @@ class Lanes {
   }
 }
 
-/** The wait list that this flow's keys were released from; '': none. */
+/** Returns the wait list from which this flow's keys were released, or '' if there is none. */
 function originOf(flow: Flow | undefined): string {
   return releasedFrom(flow?.group.name ?? '')
 }
@@ -341,7 +354,7 @@ function checkFlows(where: FlowsByKey): void {
   }
 }
 
-/** Returns the flow that the key waited in, if any. */
+/** Removes a key from its flow and returns that flow, if the key was waiting in one. */
 function leave(where: Map<string, Flow>, key: string): Flow | undefined {
   const flow = where.get(key)
   if (flow === undefined) return undefined

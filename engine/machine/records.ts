@@ -1,6 +1,9 @@
-// The stored records of a shard: tasks, reservations, sessions and the meta row (for schedules see
-// schedule-records.ts). They make up a snapshot; everything else in this folder is derived. In the
-// lists of names, a name's position is its stored number: only append.
+// The stored records of a shard: tasks, reservations, sessions and the meta row. Schedules are in
+// schedule-records.ts. These records make up a snapshot, and all other state is derived from them.
+// In the lists of names, a name's position is its stored number, so only append to them.
+//
+// An executor is a node or a worker that runs attempts. To redrive a FAILED task is to start it
+// again.
 
 import type { Family } from './family-records.ts'
 import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
@@ -8,45 +11,47 @@ import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
 export const deliveryGuarantees = ['AT_LEAST_ONCE', 'AT_MOST_ONCE'] as const
 export type DeliveryGuarantee = (typeof deliveryGuarantees)[number]
 
-/** Whether and when a failed attempt is retried. Integers only. */
+/** Decides whether and when a failed attempt is retried. All values are integers. */
 export interface RetryPolicy {
-  /** Attempts in all, the first included; 0: no bound but `maxAgeMs`. */
+  /** The total number of attempts, including the first. With 0, only `maxAgeMs` limits them. */
   readonly maxAttempts: number
   readonly minBackoffMs: number
   readonly maxBackoffMs: number
-  /** Growth per attempt in hundredths: 200 doubles. */
+  /** The factor by which the backoff grows with each attempt, in percent. 200 doubles it. */
   readonly multiplierPercent: number
-  /** Backoff varies by up to this share, in hundredths. */
+  /** The backoff varies randomly by up to this percentage. */
   readonly jitterPercent: number
-  /** No attempt starts later than this after the due time; 0: no bound. */
+  /** No retry starts more than this long after the due time. 0 means no limit. */
   readonly maxAgeMs: number
   /** The wait before each retry, instead of the growing backoff; the last one repeats. */
   readonly waitsMs?: readonly number[] | undefined
 }
 
-/** What the client asked for. Immutable: an update replaces the whole. */
+/**
+ * The task as the client specified it. It is immutable, and an update replaces the whole object.
+ */
 export interface TaskDefinition {
   readonly fireAtMs: number
   readonly queue: string
-  /** 0–9, 9 is the most urgent. */
+  /** The priority from 0 to 9, where 9 is the most urgent. */
   readonly priority: number
   readonly retry: RetryPolicy
   readonly attemptTimeoutMs: number
-  /** The first attempt has to start this long after `fireAtMs` at the latest; 0: no bound. */
+  /** The first attempt must start within this time after `fireAtMs`. 0 means no limit. */
   readonly startDeadlineMs: number
   readonly guarantee: DeliveryGuarantee
   /** How long the finished task stays readable. */
   readonly retentionMs: number
-  /** Target, payload, labels, metadata: opaque here, read by executors and queries only. */
+  /** The encoded target, payload, labels and metadata. Only executors and queries decode them. */
   readonly spec: Uint8Array
-  /** Rarely used options. Absent: `plainDefinition`. */
+  /** Rarely used options. If absent, the defaults in `plainDefinition` apply. */
   readonly extra?: DefinitionExtra | undefined
 }
 
 export interface DefinitionExtra {
-  /** Drawn by the proposer from the jitter window: the task is due this long after `fireAtMs`. */
+  /** The task is due this long after `fireAtMs`. The proposer draws it from the jitter window. */
   readonly jitterMs: number
-  /** At most `callbacksMax`; checked at the edge. */
+  /** The API limits the number of callbacks to `callbacksMax`. */
   readonly callbacks: readonly Callback[]
   /** `spec` without payload and metadata, for callbacks that omit them. */
   readonly basicSpec: Uint8Array
@@ -54,17 +59,22 @@ export interface DefinitionExtra {
   readonly concurrencyKey?: string | undefined
   /** Overrides of `retentionMs` by terminal state. */
   readonly retentions?: readonly StateRetention[] | undefined
-  /** Workers with this handler pull the task; '': any worker. Absent: a node pushes it. */
+  /**
+   * Workers with this handler pull the task, and '' matches any worker. If absent, a node delivers
+   * the task itself.
+   */
   readonly handler?: string | undefined
-  /** The task's flow in the fair queue. Absent: its concurrency key, with weight 1. */
+  /**
+   * The key and weight for fair queueing. They default to the concurrency key and a weight of 1.
+   */
   readonly fairness?: Fairness | undefined
-  /** Tasks of the queue with the same key run one after the other. Absent: no order. */
+  /** Tasks of the queue with the same key run one after the other. */
   readonly orderingKey?: string | undefined
 }
 
 export interface Fairness {
   readonly key: string
-  /** 1 to 100. */
+  /** The key's relative share of the queue's capacity, from 1 to 100. */
   readonly weight: number
 }
 
@@ -93,7 +103,10 @@ export interface Callback {
   readonly includesPayload: boolean
 }
 
-/** How an attempt failed; NONE: it did not, or its outcome says it all. */
+/**
+ * The ways in which an attempt can fail. NONE means that it did not fail, or that its outcome needs
+ * no further detail.
+ */
 export const failureKinds = [
   'NONE',
   'HTTP_STATUS',
@@ -112,7 +125,7 @@ export const failureKinds = [
 export type FailureKind = (typeof failureKinds)[number]
 
 export interface AttemptRecord {
-  /** 1 for the first try. */
+  /** The attempt's number, starting at 1. */
   readonly attempt: number
   readonly token: number
   readonly sessionId: number
@@ -122,15 +135,15 @@ export interface AttemptRecord {
   readonly outcome: AttemptOutcome
   /** HTTP status, or 0 when there was none. */
   readonly status: number
-  /** Why it failed, in words; empty on success. Bounded by limits.ts. */
+  /** The error message, which is empty on success. limits.ts bounds its length. */
   readonly error: string
-  /** First bytes of the response. Bounded by limits.ts. */
+  /** The first bytes of the response. limits.ts bounds their number. */
   readonly response: Uint8Array
-  /** Absent for most successes, and in old records. */
+  /** Most successes and all old records have no details. */
   readonly details?: AttemptDetails | undefined
-  /** The name of the worker that ran it. Absent: a node did. */
+  /** The name of the worker that ran the attempt. It is absent if a node ran it. */
   readonly worker?: string | undefined
-  /** The last progress text of its lease. */
+  /** The last progress text that the attempt reported. */
   readonly progress?: string | undefined
   readonly output?: AttemptOutput | undefined
   /**
@@ -140,41 +153,44 @@ export interface AttemptRecord {
   readonly lateSuccessAtMs?: number | undefined
 }
 
-/** What a handler has told of its work beside the progress text (attempt-output.ts). */
+/** The progress counters and log lines that a handler has reported (attempt-output.ts). */
 export interface AttemptOutput {
-  /** In the worker's own unit; only stored, so they may have fractions. */
+  /**
+   * The amount of work done, in the worker's own unit. The state machine does not compute with
+   * `done` and `total`, so they may be fractional.
+   */
   readonly done: number
   readonly total: number
-  /** Oldest first. */
+  /** The log lines, oldest first. */
   readonly log: readonly LogLine[]
 }
 
 export const logLevels = ['DEBUG', 'INFO', 'WARNING', 'ERROR'] as const
 
 export interface LogLine {
-  /** Ascending within an attempt, from 1. In a command 0 stands for the next. */
+  /** The line's number within its attempt, from 1. In a command, 0 means the next number. */
   readonly number: number
   readonly atMs: number
   readonly level: (typeof logLevels)[number]
   readonly message: string
 }
 
-/** Reported by the executor along with the outcome. */
+/** Details that the executor reports along with the outcome. */
 export interface ResultDetails {
   readonly kind: FailureKind
-  /** As a worker names it; '' otherwise. */
+  /** The type of the error as a worker names it, or '' if there is none. */
   readonly errorType: string
   /** Media type of the response. */
   readonly contentType: string
-  /** The response was longer than what is kept. */
+  /** True if the response was longer than the part that is kept. */
   readonly truncated: boolean
 }
 
 export interface AttemptDetails extends ResultDetails {
   readonly grantedAtMs: number
-  /** The wait that the target asked for; 0: none. */
+  /** The retry delay that the target asked for, or 0 if it asked for none. */
   readonly retryAfterMs: number
-  /** When the next attempt was due; 0: there was none. */
+  /** When the next attempt was due, or 0 if there was none. */
   readonly nextAttemptAtMs: number
 }
 
@@ -186,16 +202,18 @@ export interface Lease {
   readonly token: number
   readonly attempt: number
   readonly grantedAtMs: number
-  /** Shard time at which the lease ends even though its session lives. */
+  /** The shard time at which the lease ends even if its session is still alive. */
   readonly deadlineMs: number
-  /** The name of the worker that holds it. Absent: a node does. */
+  /** The name of the worker that holds the lease. It is absent if a node holds it. */
   readonly worker?: string | undefined
   /** When the executor reported the start, if that was after the grant. */
   readonly startedAtMs?: number | undefined
   /** The executor's last progress text. */
   readonly progress?: string | undefined
   readonly output?: AttemptOutput | undefined
-  /** When the session ends unless it is renewed. Only in responses; never stored. */
+  /**
+   * When the session ends unless it is renewed. This is set only in responses, and never stored.
+   */
   readonly expiresAtMs?: number | undefined
   /** Whether the lease may outlast the attempt's timeout, or does so already (LEASE-10). */
   readonly overrun?: (typeof overrunStages)[number] | undefined
@@ -213,7 +231,7 @@ export const endReasons = [
   'CANCELLED_BY_CLIENT',
   'START_DEADLINE',
   'TARGET_DISABLED',
-  // By a later occurrence, or a later edit of a debounced task.
+  // The task was replaced, for example by a later occurrence or a later edit of a debounced task.
   'REPLACED',
   'SCHEDULE_DELETED',
   'SKIPPED',
@@ -225,11 +243,11 @@ export type EndReason = (typeof endReasons)[number]
 
 /** Remembers an applied write, so that a repetition gets the same response. */
 export interface IdempotencyRecord {
-  /** 53-bit hash of kind and `request_id`. */
+  /** A 53-bit hash that identifies the request id and the request's content. */
   readonly hash: number
-  /** The task's version after it. */
+  /** The record's version after the write. */
   readonly version: number
-  /** The attempt that was in flight then, under the previous definition; 0: none. */
+  /** The attempt that was in flight at the write, under the previous definition, or 0 for none. */
   readonly attempt: number
 }
 
@@ -237,7 +255,7 @@ export interface TaskOrigin {
   readonly scheduleKey: string
   /** The occurrence: the time the schedule named, not the time it ran. */
   readonly nominalMs: number
-  /** Absent: an older build fired it, and its schedule does not count it. */
+  /** This is absent if an older build fired the task. The schedule does not count such a run. */
   readonly run?: RunOrigin | undefined
 }
 
@@ -248,12 +266,15 @@ export interface RunOrigin {
   /** Identifies the schedule that counts this run: its key may have been reused since. */
   readonly scheduleNumber: number
   readonly source: RunSource
-  /** Earlier, missed occurrences that this run covers. */
+  /** The number of earlier, missed occurrences that this run covers. */
   readonly missedCount: number
-  /** The first of them; 0: there are none. */
+  /** The time of the first missed occurrence, or 0 if there are none. */
   readonly firstMissedMs: number
   readonly skipReason: SkipReason
-  /** For a SKIPPED range: the schedule's spec at that time, to list the occurrences from. */
+  /**
+   * The schedule's spec at the time when a range of occurrences was skipped. The individual
+   * occurrences can be listed from it.
+   */
   readonly times?: Uint8Array | undefined
 }
 
@@ -269,33 +290,39 @@ export const skipReasons = [
   'QUOTA',
   'SCHEDULE_ENDED',
 ] as const
-/** Why an occurrence did not run. NONE, stored as 0 ahead of the list: it did run. */
+/**
+ * The reason why an occurrence did not run, or NONE if it ran. NONE is stored as 0, and the other
+ * reasons are numbered from 1.
+ */
 export type SkipReason = 'NONE' | (typeof skipReasons)[number]
 
 export interface TaskRecord {
-  /** `namespace/task_id`. */
+  /** The task's key, `namespace/task_id`. */
   readonly key: string
-  /** Unique in the shard, ascending in order of creation. */
+  /** A number that is unique in the shard and ascends in order of creation. */
   readonly number: number
   state: TaskState
-  /** The etag: grows by one with every change of the record. */
+  /** The etag, which grows by one with every change of the task. */
   version: number
   definition: TaskDefinition
   readonly createdAtMs: number
   updatedAtMs: number
-  /** PENDING: the due time. RETRYING: the next attempt. 0 otherwise, and at a barrier. */
+  /**
+   * When the next attempt of a PENDING or RETRYING task is due. It is 0 in the other states, and
+   * while a PENDING task waits for other tasks.
+   */
   nextAttemptAtMs: number
-  /** Attempts begun. */
+  /** The number of attempts that have begun. */
   attemptCount: number
   lease: Lease | undefined
-  /** Newest last, the last `attemptsKeptMax` only. */
+  /** The last `attemptsKeptMax` finished attempts, oldest first. */
   attempts: readonly AttemptRecord[]
-  /** 0 until the task ended. */
+  /** When the task ended, or 0 if it has not. */
   endedAtMs: number
   endReason: EndReason
   requests: readonly IdempotencyRecord[]
   readonly origin: TaskOrigin | undefined
-  /** Rarely used fields. Absent: `plainTask`. */
+  /** Rarely used fields. If absent, the defaults in `plainTask` apply. */
   extra?: TaskExtra | undefined
 }
 
@@ -306,29 +333,40 @@ export interface TaskExtra {
   readonly endNote: string
   readonly snoozeCount: number
   readonly redriveCount: number
-  /** Attempts that the retry policy does not count: interrupted, or before a redrive. */
+  /**
+   * The number of attempts that the retry policy ignores, for example because they were interrupted
+   * or came before a redrive.
+   */
   readonly attemptsBefore: number
   /** The dedupe key reservation that the task was created with. */
   readonly reservation: Reservation | undefined
-  /** The event that this callback reports; undefined: the task is no callback. */
+  /** The event that the task reports, if it is a callback. */
   readonly cause: CallbackCause | undefined
-  /** A later task replaces this one: the attempt in flight is its last. */
+  /** True if a later task is replacing this one, so the attempt in flight is its last. */
   readonly isReplaced?: boolean | undefined
   /** The last attempt that a worker snoozed or released, to recognise a repeated report. */
   readonly released?: ReleasedAttempt | undefined
-  /** Restarts the maximum age: set by a snooze, a debounced edit and a late first attempt. */
+  /**
+   * The time from which the maximum age counts instead of the due time. A snooze, a debounced edit
+   * or a late first attempt can set it.
+   */
   readonly agesFromMs?: number | undefined
   readonly family?: Family | undefined
-  /** The task is a digest. */
+  /** The collected events, if the task is a digest. */
   readonly collected?: Collected | undefined
-  /** Whether a redriven run has got a slot of its schedule, or waits for one (SCHEDULE-13). */
+  /**
+   * Shows whether a redriven run occupies one of its schedule's concurrency slots, or is waiting
+   * for one (SCHEDULE-13).
+   */
   readonly slot?: (typeof slotStates)[number] | undefined
 }
 
 export interface Collected {
-  /** JSON texts, oldest first. */
+  /** The JSON text of each event, oldest first. */
   readonly events: readonly Uint8Array[]
-  /** With this many the task is due at once; 0: it waits for its time. */
+  /**
+   * The number of events at which the task becomes due at once. With 0 it waits for its due time.
+   */
   readonly countMax: number
 }
 
@@ -348,14 +386,15 @@ export type DedupeConflict = (typeof dedupeConflicts)[number]
 
 /** A task's request to reserve a dedupe key. */
 export interface Reservation {
-  /** Namespace, queue and dedupe key. */
+  /** The dedupe key, qualified by its namespace and queue. */
   readonly key: string
-  /** Held this long after the creation; 0: until the task has ended. */
+  /** How long after the task's creation the key is held. With 0 it is held until the task ends. */
   readonly windowMs: number
   readonly onConflict: DedupeConflict
   /**
-   * DEBOUNCE: edits postpone the task to at most this long after its creation; 0: no bound. Absent
-   * in downgraded commands and those of 0.1.0: then an edit is refused once an attempt has begun.
+   * With DEBOUNCE, edits postpone the task to at most this long after its creation, and 0 means no
+   * limit. The field is absent in commands of version 0.1.0 and in commands that were downgraded
+   * for older nodes. An edit is then refused once an attempt has begun.
    */
   readonly maxWaitMs?: number | undefined
 }
@@ -372,22 +411,22 @@ export interface CallbackCause {
 export interface ReservationRecord {
   readonly key: string
   readonly number: number
-  /** Key of the task. */
+  /** The key of the task that holds the dedupe key, or that the request changed. */
   readonly task: string
-  /** Shard time at which it is free again; 0: when its task has ended. */
+  /** The shard time at which the reservation expires, or 0 if it lasts until its task ends. */
   readonly untilMs: number
-  /** For a delete request: the attempt that was in flight then. */
+  /** The attempt that was in flight when a remembered delete request was applied. */
   readonly attempt?: number | undefined
-  /** For a request that deleted a schedule: how many tasks it cancelled. */
+  /** The number of tasks that were cancelled by a remembered request to delete a schedule. */
   readonly cancelled?: number | undefined
 }
 
-/** An executor's liveness with this shard (one per executor and shard). */
+/** A session shows that an executor is alive. Each executor has one per shard. */
 export interface SessionRecord {
   readonly id: number
   readonly nodeId: number
   readonly ttlMs: number
-  /** Shard time; renewed by `RenewSession`. */
+  /** The shard time at which the session expires. `RenewSession` moves it forward. */
   expiresAtMs: number
 }
 
@@ -397,30 +436,36 @@ export interface ShardMeta {
   readonly appliedTerm: number
   readonly clockMs: number
   readonly nextNumber: number
-  /** Rolling digest of every transition so far: equal on all replicas at equal `appliedIndex`. */
+  /**
+   * The two halves of the state hash, a rolling hash of every change so far. It is equal on all
+   * replicas at the same `appliedIndex`.
+   */
   readonly digestHigh: number
   readonly digestLow: number
   readonly taskCount: number
   readonly sessions: readonly SessionRecord[]
-  /** Absent in rows written before tasks were counted. */
+  /** Rows that were written by builds which did not count tasks have no counts. */
   readonly counts?: readonly QueueCounts[] | undefined
-  /** Shard time until which create requests of removed records may be remembered. Absent: 0. */
+  /**
+   * The shard time until which the create request of some removed record may still be remembered.
+   * It defaults to 0.
+   */
   readonly creationsUntilMs?: number | undefined
-  /** The feature level whose rules the machine follows (APPLY-2). Absent: 0. */
+  /** The feature level whose rules the machine follows (APPLY-2). It defaults to 0. */
   readonly level?: number | undefined
-  /** Absent: the shard was never restored. */
+  /** This is present only if the shard was restored from a backup. */
   readonly lostPeriod?: LostPeriod | undefined
 }
 
-/** The time between a restored point and the end of the cluster that it came from. */
+/** The time between the point to which a backup was restored and the end of the old cluster. */
 export interface LostPeriod {
   /** Tasks and schedules with lower numbers were restored. */
   readonly belowNumber: number
-  /** 0: not known yet. */
+  /** The end of the period, or 0 while it is not known yet. */
   readonly untilMs: number
 }
 
-/** Tasks of one queue by stored state, in the order of `countedStates`. */
+/** The number of tasks of one queue in each stored state, in the order of `countedStates`. */
 export interface QueueCounts {
   readonly namespace: string
   readonly queue: string

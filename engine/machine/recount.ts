@@ -1,5 +1,7 @@
-// Checks GROUP-1 and GROUP-4 over all tasks of a shard, given in any order. It keeps a few numbers
-// for each barrier, and nothing for a child.
+// Verifies the tallies in which tasks count the children or predecessors that they wait for. Given
+// all tasks of a shard in any order, it checks that each tally matches a recount (GROUP-1), and
+// that no record was removed while it was still needed (GROUP-4). It keeps a few numbers for each
+// tally, and nothing for an individual child.
 
 import { mayGoOn } from './ancestors.ts'
 import { columnOf, groupOf, type Stage, stages, type Tally } from './family-records.ts'
@@ -11,12 +13,18 @@ const columns = ['unfinished', 'completed', 'failed', 'cancelled'] as const
 interface Waiter {
   readonly key: string
   readonly stored: Tally
-  /** The columns whose tasks must all be there. Retention may have taken those of the others. */
+  /**
+   * The tally columns whose tasks must all still exist. Tasks in the other columns may have been
+   * removed after their retention.
+   */
   readonly kept: readonly (keyof Tally)[]
 }
 
 export class TallyRecount {
-  /** Both by the parent's number, and the stage or the follower's key. */
+  /**
+   * Both maps are keyed by the parent's number, followed by the stage for the parent's own tally,
+   * or by the child's key for a tally of predecessors.
+   */
   readonly #waiters = new Map<string, Waiter>()
   readonly #found = new Map<string, Tally>()
 
@@ -44,7 +52,7 @@ export class TallyRecount {
     this.#waiters.set(name, { key, stored, kept: mayGoOn(task) ? needed : ['unfinished'] })
   }
 
-  /** The first tally that is wrong, in words. */
+  /** Describes the first tally that is wrong, or returns undefined if all are right. */
   fault(): string | undefined {
     for (const [name, { key, stored, kept }] of this.#waiters) {
       const found = this.#found.get(name) ?? none

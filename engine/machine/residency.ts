@@ -1,27 +1,33 @@
-// Cache admission: which records stay in memory after a flush. It changes no outcome (OVERLAY-4).
-// Their bytes are copied if they are views of something much larger, such as a whole log entry.
+// Decides which records stay cached after they have been flushed to disk. This never affects an
+// outcome (OVERLAY-4). A cached record's byte arrays are copied if they are views that would keep a
+// much larger buffer alive, such as a whole log entry.
 
 import type { Slab } from '#base/slab'
 import type { TaskDefinition, TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
 import { isWaiting, scheduleDueMs } from './tasks.ts'
 
-/** What a stored row holds besides the byte strings that are looked at here. */
+/** An allowance for the size of a stored row apart from the byte arrays that this file measures. */
 const rowBytes = 1_024
 
 type Copy = (bytes: Uint8Array) => Uint8Array
 
-/** Whether an attempt is in flight or due before `untilMs`, so that the task is read again soon. */
+/**
+ * Returns whether the task should stay cached, and prepares it for that. A task is cached if an
+ * attempt is in flight or due before `untilMs`, because it will then be read again soon.
+ */
 export function cacheIfNear(
   task: TaskRecord,
   { untilMs, slab }: { readonly untilMs: number; readonly slab: Slab },
 ): boolean {
   const { definition, attempts, lease, origin, extra } = task
   if (isWaiting(task) ? task.nextAttemptAtMs >= untilMs : lease === undefined) return false
-  // These few hold the bytes of another record, or of many log entries.
+  // Callbacks, digests and skipped ranges are rare, and would keep the bytes of another record or
+  // of many log entries alive.
   if ((extra?.cause ?? extra?.collected ?? origin?.run?.times) !== undefined) return false
   const copy: Copy = (bytes) => slab.copy(bytes)
-  // Otherwise a run goes on sharing the bytes of its schedule's template.
+  // Copy only if that frees memory, so that a run keeps sharing the bytes of its schedule's
+  // template.
   if (retainsMore(definition.spec, definition.spec.length)) {
     task.definition = detached(definition, copy)
   }
@@ -32,8 +38,8 @@ export function cacheIfNear(
 }
 
 /**
- * Lets go of the stored row that a task was read from. For a small task, the row and its buffer
- * take several times as much memory as the spec, which is all that is still needed of them.
+ * Copies a small task's spec, so that the stored row that it was decoded from can be freed. The row
+ * and its buffer take several times as much memory as the spec.
  */
 export function releaseRow(task: TaskRecord, slab: Slab): void {
   const { definition, attempts, extra } = task
@@ -42,17 +48,21 @@ export function releaseRow(task: TaskRecord, slab: Slab): void {
   task.definition = detached(definition, (bytes) => slab.copy(bytes))
 }
 
-/** Whether the schedule changes again soon: a run of it will end, or it is due before `untilMs`. */
+/**
+ * Returns whether the schedule should stay cached, and prepares it for that. It is cached if it
+ * will change again soon, because a run is active or the schedule is due before `untilMs`.
+ */
 export function cacheIfActive(schedule: ScheduleRecord, untilMs: number): boolean {
   const { life, spec, template } = schedule
   if (life === undefined) return false
   const dueMs = scheduleDueMs(schedule)
   if (life.runningCount === 0 && (dueMs === 0 || dueMs >= untilMs)) return false
-  // Such a run holds the log entry of its trigger.
+  // A buffered run with its own definition would keep the log entry that triggered it alive.
   if (life.buffer.some((run) => run.definition !== undefined)) return false
   const { skippedSpec, policy } = life
   if (!retainsMore(spec, spec.length + template.spec.length + skippedSpec.length)) return true
-  // Not from the slab: a schedule may stay for months, and would hold its block as long.
+  // Do not allocate from the slab. A schedule may stay cached for months, and would keep a whole
+  // slab block alive for that long.
   const copy: Copy = (bytes) => Uint8Array.prototype.slice.call(bytes)
   const callbacks = policy.callbacks.map((one) => detachedCallback(one, copy))
   schedule.spec = copy(spec)

@@ -1,4 +1,5 @@
-// Retry decisions and exponential backoff, in integers. The jitter arrives inside the command.
+// Decides on retries and computes exponential backoff. All replicas must get the same result, so
+// the arithmetic uses integers and the random jitter is carried in the command.
 
 import { assert } from '#base/assert'
 import { limits } from './limits.ts'
@@ -36,8 +37,9 @@ export function backoffMs(
     listedMs === undefined ? Math.min(policy.maxBackoffMs, limits.backoffMaxMs) : limits.waitMaxMs
   const middleMs = Math.min(listedMs ?? growth(policy, maxMs, after.attempt), maxMs)
   const spanMs = divFloor(middleMs * Math.min(policy.jitterPercent, 100), 100)
-  // Spread over [middle - span, middle + span], but not above the maximum: at the plateau the whole
-  // spread lies below it, so that a burst of retries does not meet again in one millisecond.
+  // Spread the delay over [middle - span, middle + span], with the range cut off at the maximum.
+  // Capping each delay afterwards would give many retries exactly the maximum, and they would all
+  // be due in the same millisecond.
   const fromMs = middleMs - spanMs
   const untilMs = Math.min(middleMs + spanMs, maxMs)
   const policyMs = fromMs + divFloor((untilMs - fromMs) * after.jitter, jitterSteps)
@@ -49,14 +51,14 @@ function growth(policy: RetryPolicy, maxMs: number, attempt: number): number {
   let delayMs = Math.min(policy.minBackoffMs, maxMs)
   for (let grown = 1; grown < attempt; grown += 1) {
     const nextMs = Math.min(divFloor(delayMs * percent, 100), maxMs)
-    // Stops at the plateau: attempts without bound must not cost work without bound.
+    // Stop once the delay no longer grows, since the number of attempts may be unbounded.
     if (nextMs === delayMs) return delayMs
     delayMs = nextMs
   }
   return delayMs
 }
 
-/** Exact for safe integers; a float quotient may round up to the next integer. */
+/** Divides and rounds down exactly. A floating-point quotient may round up to the next integer. */
 function divFloor(dividend: number, divisor: number): number {
   assert(Number.isSafeInteger(dividend), 'integer arithmetic stays exact', () => dividend)
   return (dividend - (dividend % divisor)) / divisor

@@ -1,5 +1,6 @@
 // A schedule has `concurrentRunsMax` slots, and each unfinished run occupies one. This file decides
-// whether one is free, and takes a redriven run back into its schedule.
+// whether a slot is free, and takes a run back into its schedule when it is redriven (restarted
+// after it failed). A schedule's `life` is its policies and run-time state.
 //   SCHEDULE-13. A redriven run occupies a slot like any other. If none is free it waits in the
 //       schedule's buffer, from which no overlap policy drops it.
 
@@ -31,7 +32,7 @@ export function hasFreeSlot({ runningCount, stopping, policy }: ScheduleLife): b
   return runningCount + (stopping?.length ?? 0) < policy.concurrentRunsMax
 }
 
-/** Finds the schedule that made a run. A later schedule with the same id is not that one. */
+/** Finds the schedule that created a run. A later schedule with the same id does not match. */
 export function scheduleOf(state: State, { origin }: TaskRecord): ScheduleRecord | undefined {
   if (origin?.run === undefined) return undefined
   const schedule = state.schedules.read(origin.scheduleKey)
@@ -55,8 +56,8 @@ export function refuseIfTooManyWait(state: State, task: TaskRecord): Outcome | u
 /** Gives a redriven run a slot, or a place in the buffer. It is called inside `changeTask`. */
 export function rejoinSchedule(state: State, task: TaskRecord): void {
   if (task.origin === undefined || !follows(state, 'redrivesTakeSlots')) return
-  // The occurrence that once replaced this run has had its turn. If the mark stayed, the next
-  // failure would cancel the run instead of retrying it.
+  // The occurrence that was replacing this run no longer needs its slot. If the mark stayed, the
+  // next failure would cancel the run instead of retrying it.
   if (task.extra?.isReplaced === true) addExtra(task, { isReplaced: undefined })
   if (task.extra?.slot !== undefined) addExtra(task, { slot: undefined })
   const schedule = scheduleOf(state, task)
@@ -68,7 +69,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
     occupySlot(state, schedule, nominalMs)
     return
   }
-  // A restore uses this time to decide whether the run may already have had its turn.
+  // A restore from a backup uses this time to decide whether the run may already have started.
   const fireAtMs = Math.max(task.definition.fireAtMs, nowMs(state))
   task.definition = { ...task.definition, fireAtMs }
   addExtra(task, { slot: 'AWAITED' })
@@ -84,7 +85,10 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
   changeLife(state, schedule, { buffer: [...life.buffer, run], endedAtMs: 0 })
 }
 
-/** A run that only goes back to waiting for its children has no attempt that could be held back. */
+/**
+ * Returns whether a redriven run has to wait for a slot. A run that only goes back to waiting for
+ * its children does not, since it has no attempt to hold back.
+ */
 function mustWait(life: ScheduleLife, task: TaskRecord): boolean {
   return life.policy.overlap !== 'ALLOW_ALL' && !hasFreeSlot(life) && stageOf(task) === undefined
 }

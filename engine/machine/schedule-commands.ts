@@ -1,7 +1,10 @@
-// Schedule commands: define, step, pause, resume, trigger, remove. The leader computes the times;
-// schedule-runs.ts applies the overlap policies.
-//   SCHEDULE-4. A step applies only to the version, next time and last end that it was computed
-//       for. So no occurrence is missed or doubled, even across a change of leader.
+// Applies the commands that define, step, pause, resume, trigger and remove schedules. The leader
+// computes a schedule's times, and proposes a step that lists which due occurrences run and which
+// are skipped. schedule-runs.ts applies the overlap policies. A schedule's `life` is its policies
+// and run-time state.
+//   SCHEDULE-4. A step applies only if the schedule's version, its next time and the end of its
+//       last run are those that the step was computed for. So no occurrence is missed or doubled,
+//       even across a change of leader.
 //   SCHEDULE-5. Occurrences due under the old definition are handled by the command that replaces
 //       it.
 
@@ -79,12 +82,15 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
   return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
 }
 
-/** The entry proposed for a taken schedule has been applied. If it is still due, it is requeued. */
+/**
+ * Clears the "taken" mark that the leader put on a due schedule when it proposed this command. If
+ * the schedule is still due, it is queued again.
+ */
 function settleSchedule(state: State, key: string): void {
   if (state.dueSchedules.settle(key)) putBackSchedule(state, key)
 }
 
-/** SCHEDULE-4. */
+/** Returns whether the step was computed for the schedule's current state (SCHEDULE-4). */
 function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
   const life = lifeOf(schedule)
   if (schedule.version !== step.expectedVersion) return false
@@ -103,7 +109,8 @@ function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): v
     lastNominalMs = item.type === 'run' ? item.nominalMs : item.lastMs
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
-    // The result must not depend on how the leader grouped occurrences into steps.
+    // Process ended runs after each item, so that the result does not depend on how the leader
+    // grouped occurrences into steps.
     settleEnded(state)
   }
   changeSchedule(state, schedule, (s) => {
@@ -121,7 +128,8 @@ function offerItem(
   item: Extract<StepItem, { type: 'run' }>,
 ): void {
   const life = lifeOf(schedule)
-  // Once the delayed runs have ended, a backfill or a redrive must not be taken for one of them.
+  // Clear `heldUntilMs` once the runs that a pause delayed have ended. Otherwise a later backfill
+  // or redrive of an old time would be mistaken for such a run.
   if (life.heldUntilMs !== undefined && !followsHeldRun(life, item)) {
     changeLife(state, schedule, { heldUntilMs: undefined })
   }
@@ -136,7 +144,8 @@ function steppedLife(state: State, life: ScheduleLife, step: ScheduleStep): Part
   const { settledMs, nextNominalMs, awaitsEnd, backlog } = step
   const pauses = life.pauses.filter(({ untilMs }) => untilMs > settledMs)
   if (life.isExhausted) return { settledMs, pauses, backlog: undefined }
-  // No run is left whose end could wake the schedule, so the leader must look at it now.
+  // The next time may depend on the end of a run. If no run is left whose end could wake the
+  // schedule, the leader must evaluate it now.
   const isIdle = awaitsEnd && life.runningCount === 0 && life.buffer.length === 0
   const lookAtMs = isIdle ? Math.max(state.clockMs, 1) : step.lookAtMs
   const isExhausted = nextNominalMs === 0 && !awaitsEnd && lookAtMs === 0
@@ -235,7 +244,10 @@ interface Changed {
   readonly inFlightTask?: string
 }
 
-/** Gives the new template to the schedule's own runs; an attempt in flight keeps the old one. */
+/**
+ * Gives the new template to unfinished scheduled and catch-up runs. An attempt in flight keeps the
+ * old template.
+ */
 function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
   let changed: Changed = noRuns
   for (const task of runsOf(state, schedule)) {
@@ -323,7 +335,10 @@ function withSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
   return [{ fromMs: first.fromMs, untilMs: second.untilMs }, ...rest]
 }
 
-/** Buffered runs are skipped. Existing tasks stay, unless the command cancels them. */
+/**
+ * Removes a schedule and skips its buffered runs. Existing tasks stay, unless the command cancels
+ * them.
+ */
 export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
   const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
   const before = remembered(state, key, hash)
@@ -346,18 +361,19 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
     cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
   }
   removeSchedule(state, schedule)
-  // Nothing else would ever end their wait.
+  // Start the redriven runs that were waiting for a slot. Without the schedule they would wait
+  // forever.
   for (const task of runs.filter(awaitsSlot)) startRedrivenRun(state, task)
   const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = key } = changed
   rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled: changedCount })
-  // An update can create a missing schedule. So however old this one is, a late retry of any of its
-  // requests could bring it back.
+  // An update can create a missing schedule. So a late retry of any of the schedule's requests
+  // could recreate it, however old the schedule is.
   const { requests } = schedule
   rememberCreation(state, { key, createdAtMs: state.atMs, requests }, command.creationMemoryMs)
   return { ...ok(version), ...changed }
 }
 
-/** The response that the request got when it removed the schedule. */
+/** Rebuilds the response that a repeated request got when it first removed the schedule. */
 function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
   const changed = { ...ok(0, true), changedCount: cancelled }
   return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }

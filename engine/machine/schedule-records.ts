@@ -1,5 +1,6 @@
-// The stored record of a schedule: definition, policies, progress, active runs and counts.
-// In the lists of names, a name's position is its stored number: only append.
+// The stored record of a schedule: definition, policies, progress, active runs and counts. An
+// occurrence is one nominal (scheduled) time, and a run is an occurrence that has become a task. In
+// the lists of names, a name's position is its stored number, so only append to them.
 
 import {
   type Callback,
@@ -22,7 +23,7 @@ export type OverlapPolicy = (typeof overlapPolicies)[number]
 export const catchupModes = ['SKIP', 'ONCE', 'ALL'] as const
 export type CatchupMode = (typeof catchupModes)[number]
 
-/** An update replaces it as a whole. */
+/** A schedule's policies. An update replaces the whole object. */
 export interface SchedulePolicy {
   readonly overlap: OverlapPolicy
   readonly concurrentRunsMax: number
@@ -31,17 +32,17 @@ export interface SchedulePolicy {
   /** Occurrences missed longer ago than this are not caught up. */
   readonly catchupWindowMs: number
   readonly catchupRunsMax: number
-  /** An occurrence delayed by up to this is late; beyond it, missed. */
+  /** An occurrence that is delayed by up to this long is merely late. Beyond that it is missed. */
   readonly graceMs: number
-  /** The schedule ends after this many scheduled or catch-up runs; 0: no bound. */
+  /** The schedule ends after this many scheduled or catch-up runs. 0 means no limit. */
   readonly runsMax: number
-  /** Pauses after so many failures in a row; 0: never. */
+  /** The schedule pauses after this many failed runs in a row. 0 means never. */
   readonly pauseAfterFailures: number
-  /** Resumes this long after such a pause; 0: only manually. */
+  /** The schedule resumes this long after such a pause. With 0 it must be resumed manually. */
   readonly resumeAfterMs: number
-  /** The record is removed this long after the schedule's end; undefined: never. */
+  /** The record is removed this long after the schedule's end. If undefined, it is kept. */
   readonly deleteAfterMs: number | undefined
-  /** Some of its times are counted from the end of the previous run. */
+  /** True if some of the schedule's times are counted from the end of the previous run. */
   readonly followsRuns: boolean
   readonly callbacks: readonly ScheduleCallback[]
 }
@@ -55,22 +56,25 @@ export interface SchedulePause {
   readonly reason: string
   readonly by: string
   readonly atMs: number
-  /** 0: until it is resumed. */
+  /** When the pause ends, or 0 if it lasts until the schedule is resumed. */
   readonly untilMs: number
 }
 
-/** Half open. */
+/** The half-open interval [fromMs, untilMs). */
 export interface TimeSpan {
   readonly fromMs: number
   readonly untilMs: number
 }
 
-/** The missed range and where catching up starts; fixed when the leader first finds it. */
+/**
+ * A range of overdue occurrences that is being caught up, starting at `runFromMs`. It is fixed when
+ * the leader first finds the schedule overdue.
+ */
 export interface Backlog {
   readonly runFromMs: number
-  /** Inclusive. */
+  /** The inclusive end of the range. */
   readonly untilMs: number
-  /** Later occurrences do not count as missed. */
+  /** Occurrences after this time do not count as missed. */
   readonly missedUntilMs: number
 }
 
@@ -81,32 +85,39 @@ export interface BufferedRun {
   readonly source: RunSource
   readonly missedCount: number
   readonly firstMissedMs: number
-  /** Absent: the template as of the start of the run. */
+  /**
+   * Overrides the template. If absent, the run uses the template that is current when it starts.
+   */
   readonly definition?: TaskDefinition | undefined
-  /** Catch-up ALL owes it a run, so no overlap policy drops or counts it (SCHEDULE-12). */
+  /**
+   * True if catch-up mode ALL requires this run. The overlap policy neither drops it nor counts it
+   * against its buffer limit (SCHEDULE-12).
+   */
   readonly isOwed?: boolean | undefined
-  /** It is a redriven run, so it already has a task record (SCHEDULE-13). */
+  /** True for a failed run that was redriven, and so already has a task record (SCHEDULE-13). */
   readonly isRedriven?: boolean | undefined
 }
 
 /** A schedule's newest occurrence at the moment when its times were changed (SCHEDULE-17). */
 export interface LastOccurrence {
   readonly nominalMs: number
-  /** What the clock showed in the zone that the schedule had then, counted as if it were UTC. */
+  /**
+   * The occurrence's wall-clock time in the schedule's old time zone, encoded as if it were UTC.
+   */
   readonly localMs: number
 }
 
 export interface ScheduleCounts {
-  /** Runs started. */
+  /** The number of runs that have started. */
   readonly runs: number
-  /** Scheduled and catch-up runs only, for `runsMax`. */
+  /** The number of scheduled and catch-up runs, which `runsMax` limits. */
   readonly ownRuns: number
   readonly completed: number
   readonly failed: number
-  /** Cancelled or expired. */
+  /** The number of runs that were cancelled or expired. */
   readonly cancelled: number
   readonly missed: number
-  /** In the order of `skipReasons`. */
+  /** The number of skipped occurrences for each reason, in the order of `skipReasons`. */
   readonly skipped: readonly number[]
 }
 
@@ -122,42 +133,50 @@ export interface ScheduleLife {
   /** The template's spec without payload and metadata, for SKIPPED records. */
   readonly skippedSpec: Uint8Array
   readonly pause: SchedulePause | undefined
-  /** Pauses that are over and whose occurrences are not settled yet. Ascending. */
+  /** Past pauses whose occurrences have not been processed yet, in ascending order. */
   readonly pauses: readonly TimeSpan[]
   readonly backlog: Backlog | undefined
-  /** Every time up to this is decided. */
+  /** Every occurrence up to this time has been run, buffered or skipped. */
   readonly settledMs: number
-  /** The next time is unknown until a run ends. */
+  /** True if the next time is unknown until a run ends. */
   readonly awaitsEnd: boolean
-  /** When the leader must search for the next time; 0: it need not. */
+  /** When the leader must search for the next time, or 0 if no search is needed. */
   readonly lookAtMs: number
-  /** When the last run ended; 0: none has. */
+  /** When the last run ended, or 0 if none has. */
   readonly lastEndMs: number
-  /** No further time, or all runs used up. */
+  /** True if the schedule has no further occurrence, or has reached `runsMax`. */
   readonly isExhausted: boolean
-  /** Exhausted and the last run over; 0: not yet. */
+  /** When the schedule was both exhausted and without unfinished runs, or 0 until then. */
   readonly endedAtMs: number
-  /** Nominal times of runs that are not over, the oldest first; at most `runsListedMax`. */
+  /** The nominal times of up to `runsListedMax` unfinished runs, oldest first. */
   readonly runs: readonly number[]
-  /** All active runs, listed or not. */
+  /** The number of unfinished runs, including any that `runs` does not list. */
   readonly runningCount: number
   readonly buffer: readonly BufferedRun[]
-  /** Missed occurrences that the next run covers (ONCE). */
+  /** The number of missed occurrences that the next run covers in catch-up mode ONCE. */
   readonly missedCount: number
   readonly firstMissedMs: number
   readonly counts: ScheduleCounts
   readonly failuresInRow: number
-  /** Those of `failuresInRow` before the last manual resume: they cause no further pause. */
+  /**
+   * How many of `failuresInRow` came before the last manual resume. They cause no further pause.
+   */
   readonly failuresForgiven: number
   /** A CONSECUTIVE_FAILURES callback has fired, so the next success fires RECOVERY. */
   readonly toldFailures: boolean
   readonly lastTaskMs: number
   readonly triggers: readonly TriggerRequest[]
-  /** For each cancelled run that keeps its slot, the numbers of its leased tasks (SCHEDULE-15). */
+  /**
+   * Lists the cancelled runs that still count against `concurrentRunsMax` because their handlers
+   * are stopping. Each entry holds the numbers of the run's tasks that have a lease (SCHEDULE-15).
+   */
   readonly stopping?: readonly (readonly number[])[] | undefined
-  /** The settled time of the last step that a paused cluster or queue held back (SCHEDULE-16). */
+  /**
+   * The value of `settledMs` when a paused cluster or queue last held the schedule's runs back
+   * (SCHEDULE-16).
+   */
   readonly heldUntilMs?: number | undefined
-  /** It is out of date once `lastNominalMs` has moved on. */
+  /** This is valid only as long as its time equals the schedule's `lastNominalMs`. */
   readonly lastOccurrence?: LastOccurrence | undefined
 }
 
@@ -165,9 +184,12 @@ export interface ScheduleLife {
 export interface ScheduleRecord {
   readonly key: string
   readonly number: number
-  /** The etag: grows with each change of the definition or the pause, not with runs. */
+  /** The etag. It grows with each change of the definition or the pause, but not with runs. */
   version: number
-  /** Opaque here: cron text, zone, jitter. The leader evaluates it and proposes the result. */
+  /**
+   * The encoded cron text, zone and jitter. The state machine does not decode them. The leader
+   * evaluates them and proposes the result.
+   */
   spec: Uint8Array
   /** What each occurrence's task looks like; `fireAtMs` is replaced by the occurrence's time. */
   template: TaskDefinition
@@ -179,11 +201,13 @@ export interface ScheduleRecord {
   readonly createdAtMs: number
   updatedAtMs: number
   requests: readonly IdempotencyRecord[]
-  /** Absent in a record that an older build wrote and nothing has changed since: use `lifeOf`. */
+  /**
+   * This is absent in a record that is unchanged since an older build wrote it, so use `lifeOf`.
+   */
   life?: ScheduleLife | undefined
 }
 
-/** For schedules created before policies existed: every occurrence runs. */
+/** The policy of schedules that were created before policies existed: every occurrence runs. */
 const oldPolicy: SchedulePolicy = {
   overlap: 'ALLOW_ALL',
   concurrentRunsMax: 1,

@@ -1,12 +1,16 @@
-// Runs of a schedule: overlap policies, the run buffer, skips, counts and the pause after failures.
+// Manages the runs of a schedule: overlap policies, skips, counts and the pause after failures.
+// Each unfinished run occupies one of the schedule's `concurrentRunsMax` slots, and occurrences
+// that wait for a slot are kept in its buffer. A schedule's "own" runs are its scheduled and
+// catch-up runs, as opposed to manual runs and backfills. Its `life` is its policies and run-time
+// state.
 //   SCHEDULE-1. An occurrence is one task, named after its schedule and nominal time, so it is
 //       created once even if it is proposed twice.
 //   SCHEDULE-2. An occurrence that does not run is a SKIPPED record with its reason, or within the
 //       range of one.
 //   SCHEDULE-3. Each run is counted once when it starts and once when it first ends. A redrive
 //       changes neither these counts nor the failures in a row.
-//   SCHEDULE-12. With catch-up ALL, occurrences that pile up wait for each other and run in order.
-//       The overlap policy judges only those that are on time.
+//   SCHEDULE-12. With catch-up ALL, overdue occurrences are "owed": they wait for each other and
+//       run in order. The overlap policy applies only to occurrences that are on time.
 //   SCHEDULE-16. The same holds for occurrences that fall due while a paused cluster or queue holds
 //       the schedule's runs back, and afterwards until those runs have ended.
 
@@ -62,7 +66,7 @@ interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
 type Occurrence = Pick<BufferedRun, 'nominalMs' | 'source'>
 type Skip = Extract<StepItem, { type: 'skip' }>
 
-/** A change of the definition or the pause: it raises the version and records the request. */
+/** Changes a schedule's definition or pause, raises its version and records the request. */
 export function reviseSchedule(
   state: State,
   schedule: ScheduleRecord,
@@ -135,7 +139,10 @@ export function followsHeldRun(life: ScheduleLife, offer: Occurrence): boolean {
   return times.some((nominalMs) => nominalMs <= heldUntilMs)
 }
 
-/** The most that one outage leaves: the missed runs, and a late one for each second of grace. */
+/**
+ * Computes how many owed runs may be buffered. That is the most that one outage can leave behind:
+ * the missed runs, plus one late run for each second of the grace period.
+ */
 function owedMax({ policy, heldUntilMs }: ScheduleLife): number {
   const { catchupRunsMax, graceMs, overlap, bufferMax } = policy
   // A pause must not lose runs that the overlap policy alone would have kept.
@@ -143,7 +150,9 @@ function owedMax({ policy, heldUntilMs }: ScheduleLife): number {
   return Math.max(keptAnyway, catchupRunsMax + Math.ceil(graceMs / 1_000) + 1)
 }
 
-/** A run pushes only runs of its own kind out of the buffer. */
+/**
+ * Returns the kind of a buffered run. A run pushes only runs of the same kind out of the buffer.
+ */
 function classify(state: State, run: BufferedRun): 'REDRIVEN' | 'OWED' | 'BACKFILL' | 'PLAIN' {
   if (run.isRedriven === true) return 'REDRIVEN'
   if (run.isOwed === true) return 'OWED'
@@ -153,10 +162,12 @@ function classify(state: State, run: BufferedRun): 'REDRIVEN' | 'OWED' | 'BACKFI
 
 interface Buffering {
   readonly run: BufferedRun
-  /** So many runs of its kind may wait. Beyond that the oldest are skipped, for `reason`. */
+  /** How many runs of the same kind may wait. Beyond that, the oldest are skipped with `reason`. */
   readonly max: number
   readonly reason: SkipReason
-  /** It has ended a run in order to take its place, so it goes ahead of the other kinds. */
+  /**
+   * True if the run has cancelled another to take its slot. It then goes ahead of the other kinds.
+   */
   readonly overtakes?: boolean
 }
 
@@ -166,7 +177,8 @@ function buffer(state: State, schedule: ScheduleRecord, of: Buffering): RunAnswe
   const isAlike = (run: BufferedRun): boolean => classify(state, run) === kind
   const firstOther = of.overtakes === true ? before.findIndex((run) => !isAlike(run)) : -1
   const all = before.toSpliced(firstOther < 0 ? before.length : firstOther, 0, of.run)
-  // Having overtaken, the new run may stand before older ones of its kind. It is still the newest.
+  // A run that overtakes may be placed before older runs of its kind. It must still count as the
+  // newest when the oldest are dropped.
   const byAge = follows(state, 'backfillsKeepTheirPlaces') ? [...before, of.run] : all
   const alike = all.length > of.max ? byAge.filter(isAlike) : []
   const dropped = new Set(alike.slice(0, Math.max(0, alike.length - of.max)))
@@ -181,7 +193,8 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
   const { nominalMs, source, missedCount, firstMissedMs } = run
   const definition = run.definition ?? schedule.template
   const key = occurrenceKey(schedule.key, nominalMs)
-  // The caller has found the occurrence open, so only a backfill can meet a record.
+  // The caller has checked that the occurrence may start, so only a backfill can find an existing
+  // record, which it replaces.
   const skipped = source === 'BACKFILL' ? state.tasks.read(key) : undefined
   if (skipped !== undefined) removeTask(state, skipped)
   const isInDoubt = isRunInDoubt(state, schedule, definition, run)
@@ -233,7 +246,8 @@ function originOf(
 }
 
 /**
- * `runsMax` is reached: the schedule gets no further time, and its own buffered runs are skipped.
+ * Marks a schedule that has reached `runsMax` as exhausted. It gets no further occurrence, and its
+ * own buffered runs are skipped.
  */
 export function exhaust(state: State, schedule: ScheduleRecord): void {
   const { buffer: waiting } = lifeOf(schedule)
@@ -267,7 +281,10 @@ export function skipOffer(
   return 'SKIPPED'
 }
 
-/** SCHEDULE-2. A range gets one record, named after its last occurrence, that can list them all. */
+/**
+ * Records skipped occurrences. A range gets a single SKIPPED record, which is named after its last
+ * occurrence and holds enough to list them all (SCHEDULE-2).
+ */
 export function skip(
   state: State,
   schedule: ScheduleRecord,
@@ -340,7 +357,8 @@ export function runEnded(state: State, task: TaskRecord): void {
   const { origin, extra } = task
   if (origin === undefined || task.state === 'SKIPPED') return
   const isRedriven = (extra?.redriveCount ?? 0) > 0
-  // It was redriven below the feature level of SCHEDULE-13, and took no slot.
+  // The run was redriven at a feature level at which redrives took no slot, so there is none to
+  // free (SCHEDULE-13).
   if (isRedriven && extra?.slot === undefined) return
   const schedule = scheduleOf(state, task)
   if (schedule === undefined) return
@@ -362,7 +380,8 @@ export function runEnded(state: State, task: TaskRecord): void {
 
 function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
   removeFromBuffer(state, schedule, nominalMs)
-  // An interval that counts from the end of a run may have been waiting for this one alone.
+  // If the schedule's interval counts from the end of a run, this may have been the only run that
+  // it was waiting for. Make the leader evaluate the schedule again.
   const lookAtMs = Math.max(state.clockMs, 1)
   if (lifeOf(schedule).awaitsEnd) changeLife(state, schedule, { lookAtMs })
 }
@@ -401,7 +420,8 @@ function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRe
   const { pauseAfterFailures: bound, resumeAfterMs } = policy
   if (task.state !== 'FAILED' || bound === 0 || schedule.paused) return
   if (failuresInRow - failuresForgiven < bound) return
-  // A paused schedule would never be deleted after its end.
+  // Do not pause a schedule that has nothing left to start. While paused, it would never be deleted
+  // after its end.
   if (isExhausted && waiting.length === 0 && follows(state, 'lastRunsDoNotPause')) return
   const atMs = state.clockMs
   const reason = `${failuresInRow} runs failed in a row`

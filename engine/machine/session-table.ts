@@ -1,10 +1,11 @@
-// The session table of a shard, with a cached earliest expiry.
+// Holds the sessions by which nodes and workers keep their leases on a shard alive, and caches the
+// earliest expiry.
 
 import type { SessionRecord } from './records.ts'
 
 export class SessionTable {
   readonly #byId = new Map<number, SessionRecord>()
-  /** NaN: must be recomputed. */
+  /** The earliest expiry of any session, or NaN if it must be recomputed. */
   #earliestMs: number = Infinity
 
   get byId(): ReadonlyMap<number, SessionRecord> {
@@ -15,7 +16,7 @@ export class SessionTable {
     const replaced = this.#byId.get(session.id)
     if (replaced?.expiresAtMs === this.#earliestMs) this.#earliestMs = Number.NaN
     this.#byId.set(session.id, session)
-    // Stays NaN if it is.
+    // `Math.min` propagates NaN, so an invalid cache stays invalid.
     this.#earliestMs = Math.min(this.#earliestMs, session.expiresAtMs)
   }
 
@@ -24,7 +25,7 @@ export class SessionTable {
     if (session.expiresAtMs === this.#earliestMs) this.#earliestMs = Number.NaN
   }
 
-  /** Infinity: there is no session. */
+  /** Returns when the first session expires, or Infinity if there is no session. */
   earliestExpiryMs(): number {
     if (Number.isNaN(this.#earliestMs)) {
       this.#earliestMs = Infinity

@@ -1,6 +1,7 @@
-// Executor sessions: open, renew, close, expire. One renewal keeps all of an executor's leases on
-// this shard. An expired or closed session may hold leases for a few more entries, because an entry
-// releases only a bounded number. It is dead all the same: no grant, renewal or reopening.
+// Opens, renews, closes and expires sessions. A node or worker has one session per shard, and one
+// renewal keeps all its leases there alive. An expired or closed session may still hold leases for
+// a few log entries, because each entry releases only a bounded number. Meanwhile it gets no new
+// leases, and cannot be renewed or reopened.
 
 import { sortedNumberKeys } from '#base/order'
 import { loseLease } from './attempts.ts'
@@ -39,7 +40,7 @@ export function closeSession(state: State, command: CloseSession): Outcome {
   return ok(0)
 }
 
-/** Before the clock jumps: live sessions keep their remaining time. */
+/** Extends all live sessions before the clock jumps, so that they keep their remaining time. */
 export function spareSessions(state: State, jumpMs: number): void {
   for (const id of sortedNumberKeys(state.sessions.byId)) {
     const session = liveSession(state, id)
@@ -48,7 +49,10 @@ export function spareSessions(state: State, jumpMs: number): void {
   }
 }
 
-/** Sessions in ascending order of id, their leases in ascending order of task number. */
+/**
+ * Releases the leases of expired sessions. It goes by session id and then by task number, so that
+ * all replicas use the same order.
+ */
 export function expireSessions(state: State): void {
   if (state.sessions.earliestExpiryMs() > state.clockMs) return
   for (const id of sortedNumberKeys(state.sessions.byId)) {

@@ -1,4 +1,5 @@
-// The linked list of a task's children, along which a cancel travels (sweep.ts).
+// Maintains the linked list of a task's children. When the task is cancelled, sweep.ts follows this
+// list to cancel the children.
 //   GROUP-8. Every stored child can be reached from its parent's `lastChild`. A dead letter may
 //       outlive its siblings and then be redriven, and a cancel of its parent must still find it.
 
@@ -13,7 +14,10 @@ export function linkChild(state: State, key: string, { previous, parentNumber }:
   if (follows(state, 'siblingsStayLinked')) amendLink(state, previous, parentNumber, { next: key })
 }
 
-/** Joins the neighbours of a task that is about to be removed. No sweep is under way (GROUP-4). */
+/**
+ * Links the neighbours of a child that is about to be removed to each other. No cancellation can be
+ * walking the list, because children are not removed during one (GROUP-4).
+ */
 export function unlinkChild(state: State, task: TaskRecord): void {
   const link = task.extra?.family?.link
   if (link === undefined || !follows(state, 'siblingsStayLinked')) return

@@ -1,5 +1,6 @@
 // A shard's in-memory state, and the only functions that change its tasks, schedules and sessions.
-// Every change marks the record dirty, enters the digest, and updates the timer and the indexes.
+// Every change marks the record dirty, is mixed into the state hash by which replicas are compared,
+// and updates the record's timer and the indexes.
 
 import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
@@ -49,7 +50,7 @@ const reservationBytes = 100
 const bufferedRunBytes = 30
 const numberBytes = 9
 
-/** Tests narrow the limits on work per entry and on memory; everything else runs with `limits`. */
+/** The limits on work per entry and on memory that tests may lower. Production uses `limits`. */
 export type Bounds = Record<
   Extract<keyof typeof limits, `${string}PerEntryMax` | `clean${string}` | 'sweepFromTimers'>,
   number
@@ -60,7 +61,10 @@ export interface State extends QueueState {
   appliedTerm: number
   nextNumber: number
   taskCount: number
-  /** Until then, create requests of removed records may be remembered; 0: none ever was. */
+  /**
+   * The time until which the create request of some removed record may still be remembered, or 0 if
+   * none ever was.
+   */
   creationsUntilMs: number
   level: number
   lostPeriod: ShardMeta['lostPeriod']
@@ -70,16 +74,19 @@ export interface State extends QueueState {
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
   readonly counts: TaskCounts
   readonly sessions: SessionTable
-  /** One lane. */
+  /** The keys of the schedules that are due. They have no priorities, so there is a single lane. */
   readonly dueSchedules: ReadyLanes
   readonly bounds: Bounds
-  /** Events of the last entry. Not stored. */
+  /** The events of the last entry. They are not part of the stored state. */
   events: MachineEvent[]
-  /** Measurements of the last entry. Not stored. */
+  /** The measurements of the last entry. They are not part of the stored state. */
   measurements: Measurement[]
-  /** Where the entry being applied leaves its transitions, if the shell asks for them. */
+  /** The list that receives the task transitions of the current entry, if the caller wants them. */
   transitions: TaskTransition[] | undefined
-  /** The entry being applied: the proposer's wall clock, and the work it may still do. */
+  /**
+   * The proposer's wall clock in the entry being applied. The next two fields are the entry's
+   * remaining work budget.
+   */
   atMs: number
   expiriesLeft: number
   leasesLostLeft: number
@@ -174,7 +181,7 @@ function bytesOfSchedule({ spec, template, life }: ScheduleRecord): number {
   return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
 }
 
-/** Bytes of the buffered runs that override the template. */
+/** Sums the spec sizes of the buffered runs that override their schedule's template. */
 export function bufferedBytes(buffer: readonly BufferedRun[]): number {
   let bytes = 0
   for (const { definition } of buffer) bytes += definition?.spec.length ?? 0
@@ -196,7 +203,7 @@ function bytesOfTask(task: TaskRecord): number {
 
 // ---- tasks
 
-/** Changes a task and moves it to the state `to`: the only place that does. */
+/** Changes a task and moves it to the state `to`. Every state transition goes through here. */
 export function changeTask(
   state: State,
   task: TaskRecord,
@@ -236,7 +243,8 @@ export function changeTask(
   if (timer.kind !== 'FIRE') state.ready.forget(task.key)
   // The new timer will enqueue the task again, perhaps in a more urgent lane.
   else if (timer !== was) state.ready.leave(task.key)
-  // The reason to hold it back may be gone: requeue it, so that the leader decides again.
+  // If the task was held back on a wait list, the change may have removed the reason. Requeue it,
+  // so that the leader decides again.
   else if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
   if (timer !== was) {
     state.order.remove(was)
@@ -246,7 +254,10 @@ export function changeTask(
   if (order !== wasOrder) wakeNext(state, order)
 }
 
-/** Every way back to waiting passes here: a retry, a snooze, a lost lease, a redrive (GROUP-7). */
+/**
+ * Blocks a waiting task while tasks that it depends on are unfinished. Every way back to waiting
+ * passes through here: a retry, a snooze, a lost lease and a redrive (GROUP-7).
+ */
 function holdAtBarrier(state: State, task: TaskRecord): void {
   const before = reviseBarrier(task, nowMs(state))
   if (before !== undefined && follows(state, 'retriesWaitAgain')) addFamily(task, { before })
@@ -254,8 +265,8 @@ function holdAtBarrier(state: State, task: TaskRecord): void {
 }
 
 /**
- * Ends the lease that outlasted a cancel (LEASE-7). The task has ended before, so there is no
- * event, and the etag that the cancel returned stays valid.
+ * Ends the lease that a cancelled task kept while its handler was stopping (LEASE-7). The task has
+ * already ended, so no event is emitted, and the etag that the cancel returned stays valid.
  */
 export function dropLease(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task gives up a lease in silence', () => task.key)
@@ -279,25 +290,33 @@ export function extendLease(state: State, task: TaskRecord, lease: Lease): void 
   digestTask(state, task)
 }
 
-/** Notes a late success on its attempt (LEASE-9). The task may have ended, so there is no event. */
+/**
+ * Records a success that was reported after its attempt had been given up (LEASE-9). The task may
+ * have ended, so no event is emitted.
+ */
 export function recordLateSuccess(state: State, task: TaskRecord, attempt: AttemptRecord): void {
   state.tasks.beforeChange(task)
   const noted = { ...attempt, lateSuccessAtMs: state.atMs }
   task.attempts = task.attempts.map((one) => (one.token === attempt.token ? noted : one))
-  // A redrive that was decided without this knowledge must not match the dead letter's etag.
+  // Change a failed task's etag, so that a conditional redrive is refused if the client decided on
+  // it without knowing of the success.
   if (task.state === 'FAILED') task.version += 1
   state.tasks.afterChange(task)
   digestTask(state, task)
   touch(state, task.key)
 }
 
-/** A change of a task's links or tallies. A million of them are no events, and keep its etag. */
+/**
+ * Updates a task's links to its relatives, or its counts of them. This can happen a million times
+ * to one parent, so it emits no event and keeps the task's etag.
+ */
 export function amendTask(state: State, task: TaskRecord, change: Partial<Family>): void {
   const was = state.tasks.beforeChange(task)
   addFamily(task, change)
   const timer = state.tasks.afterChange(task)
   digestTask(state, task)
-  // A sweep that goes on at the same time has used up its timer.
+  // A sweep (the gradual cancellation of children) may continue with an unchanged due time. Its
+  // timer has already been popped, so it must be set again.
   if (timer !== was || change.sweep !== undefined) setTimer(state, timer)
 }
 
@@ -308,7 +327,7 @@ function setTimer(state: State, timer: DueRow): void {
 
 export interface NewTask extends tasks.InitialFields {
   readonly extra?: TaskExtra | undefined
-  /** Absent: 1. */
+  /** The initial version, which defaults to 1. */
   readonly version?: number
 }
 
@@ -351,7 +370,7 @@ function addTask(state: State, task: TaskRecord): void {
 export function removeTask(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
   if (task.lease !== undefined) dropLease(state, task)
-  // A stale timer may have enqueued the task on a follower after its end.
+  // On a Raft follower, a stale timer may have enqueued the task after it ended.
   state.ready.forget(task.key)
   state.tasks.remove(task)
   state.taskCount -= 1
@@ -365,24 +384,27 @@ function touch(state: State, key: string): void {
   if (state.watched.size > 0 && state.watched.has(key)) state.touched.push(key)
 }
 
-/** Sets rarely used fields; called inside `changeTask`. */
+/** Sets some of the task's rarely used fields. Call it inside `changeTask`. */
 export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
   task.extra = { ...(task.extra ?? tasks.plainTask), ...more }
 }
 
-/** The same for its family. */
+/** Sets some fields of the task's `family`. Call it inside `changeTask`. */
 export function addFamily(task: TaskRecord, more: Partial<Family>): void {
   addExtra(task, { family: { ...(task.extra?.family ?? noFamily), ...more } })
 }
 
-/** Ends a task for good (TASK-1); called inside `changeTask`. */
+/** Records when and why a task ended (TASK-1). Call it inside `changeTask`. */
 export function markEnded(state: State, task: TaskRecord, reason: TaskRecord['endReason']): void {
   task.nextAttemptAtMs = 0
   task.endedAtMs = nowMs(state)
   task.endReason = reason
 }
 
-/** The API has validated it, so a failure is our bug. A fraction would break the timer order. */
+/**
+ * Asserts that a definition's numbers are non-negative integers, since a fraction would break the
+ * order of timers. The API has already validated them, so a failure here is a bug.
+ */
 export function assertDefinition(definition: TaskDefinition): void {
   const { fireAtMs, priority, attemptTimeoutMs, startDeadlineMs, retentionMs, retry } = definition
   assertCount(fireAtMs)
@@ -403,7 +425,7 @@ export function assertDefinition(definition: TaskDefinition): void {
 }
 
 function assertCount(value: number): void {
-  // Not `assert` with a closure, which would be allocated eleven times for each task.
+  // This avoids `assert`, whose closure would be allocated eleven times for each task.
   if (Number.isSafeInteger(value) && value >= 0) return
   throw new AssertionFailure(`a definition holds whole numbers from 0 on: ${value}`)
 }
@@ -422,7 +444,8 @@ export function changeSchedule(
   const timer = state.schedules.afterChange(schedule)
   digestSchedule(state, schedule)
   emitScheduleChanged(state, schedule, { version, paused, isExhausted })
-  // With an unchanged timer the schedule must stay queued or taken: nothing would bring it back.
+  // If the timer is unchanged, a due schedule must stay in `dueSchedules`. Its timer has already
+  // fired, so nothing would queue it again.
   if (timer === was) return
   state.dueSchedules.forget(schedule.key)
   if (timer !== undefined) state.timers.set(timer)
@@ -473,7 +496,10 @@ export function ok(version: number, repeated = false): Done {
   return { ok: true, version, repeated }
 }
 
-/** The start of retentions and windows. The shard clock alone lags while nothing is due. */
+/**
+ * Returns the current time, from which retentions and windows count. It includes the proposer's
+ * clock, because the shard clock lags while nothing is due.
+ */
 export function nowMs({ clockMs, atMs }: State): number {
   return Math.max(clockMs, atMs)
 }

@@ -1,10 +1,11 @@
-// Task states and attempt outcomes, with the number that each stored format uses for them.
-// The numbers are formats: never change one. A new row takes the next free number of each column.
+// Task states and attempt outcomes, with the number that each stored format uses for them. These
+// numbers are on disk, so never change one. A new row takes the next free number of each column.
 
 /**
- * `record`: in task records and retention lists, and the position in `QueueCounts.counts`.
- * `event`: in the event log, where 0 means no state. `digest`: in the rolling digest.
- * READY is not stored: a waiting task is ready when its next attempt is due (`stateAt`).
+ * The `record` number is used in task records and retention lists, and is the position in
+ * `QueueCounts.counts`. The `event` number is used in the event log, where 0 means no state. The
+ * third number is mixed into the state hash. READY is not stored: a waiting task is ready when its
+ * next attempt is due (`stateAt`).
  */
 export const taskStates = {
   PENDING: { record: 0, event: 1, digest: 1, isTerminal: false, isLeased: false },
@@ -19,8 +20,9 @@ export const taskStates = {
 } as const
 
 /**
- * `record`: in attempt records. `command`: in the results of `CompleteAttempts`. `released`: in a
- * task's last released attempt. An outcome without a column never occurs in that format.
+ * The `record` number is used in attempt records, `command` in the results of `CompleteAttempts`,
+ * and `released` in a task's last released attempt. An outcome without a column never occurs in
+ * that format.
  */
 export const attemptOutcomes = {
   SUCCEEDED: { record: 0, command: 0 },
@@ -33,13 +35,15 @@ export const attemptOutcomes = {
   NOT_SENT: { record: 6, command: 4, released: 0 },
   /** The request was sent, but the connection closed before the response: the result is unknown. */
   BROKEN_OFF: { record: 7, command: 5 },
-  /** Like FAILED_RETRYABLE; the target asked for a lower rate. */
+  /** The target asked for a lower rate. This is handled like FAILED_RETRYABLE. */
   THROTTLED: { record: 8, command: 6 },
-  /** Like FAILED_PERMANENT; the target reported that it is gone. */
+  /** The target reported that it is gone. This is handled like FAILED_PERMANENT. */
   TARGET_DISABLED: { record: 9, command: 7 },
   /** The executor postponed the task. The attempt does not count. */
   SNOOZED: { record: 10, command: 8, released: 1 },
-  /** The attempt goes on: the receiver reports its result within `backoffMs` (LEASE-6). */
+  /**
+   * The attempt continues, and the receiver will report its result within `backoffMs` (LEASE-6).
+   */
   ACCEPTED: { command: 9 },
 } as const
 

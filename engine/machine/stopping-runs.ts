@@ -1,6 +1,7 @@
-// A cancelled run ends at once, but workers may need a while to stop its handlers (LEASE-7).
-//   SCHEDULE-15. If other runs are waiting when a run is cancelled, it keeps its slot until neither
-//       it nor any of its descendants holds a lease.
+// A cancelled run of a schedule ends at once, but workers may need a while to stop its handlers
+// (LEASE-7). This file keeps the schedule's next run from starting during that time.
+//   SCHEDULE-15. If other runs are waiting when a run is cancelled, it keeps its concurrency slot
+//       until neither it nor any of its descendants holds a lease.
 
 import { ancestorsOf } from './ancestors.ts'
 import { follows } from './level.ts'
@@ -20,8 +21,8 @@ export function keepSlotWhileStopping(
   const { buffer, stopping = [] } = lifeOf(schedule)
   if (buffer.length === 0 || !follows(state, 'stoppingRunsKeepSlots')) return
   const members = findLeasedDescendants(state, schedule, cancelled)
-  // The sweep of a large family may reach these only later. Once they are cancelled, their leases
-  // can end in only one way, which leads to `noteStopped`.
+  // Cancel the leased descendants now, because the gradual cancellation of a large family may reach
+  // them only later. The lease of a cancelled task always ends with a call of `noteStopped`.
   for (const member of members) {
     if (!hasEnded(member)) cancelNow(state, member, byParent)
   }
@@ -32,7 +33,10 @@ export function keepSlotWhileStopping(
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
 
-/** It searches the shard's leases, because a run may have a million descendants. */
+/**
+ * Finds the run's descendants that hold a lease. It scans the shard's leases instead of the
+ * descendants, of which there may be a million.
+ */
 function findLeasedDescendants(
   state: State,
   schedule: ScheduleRecord,
@@ -49,7 +53,10 @@ function findLeasedDescendants(
   return found.sort((a, b) => a.number - b.number)
 }
 
-/** An ended task has given up its lease. Returns the schedule that was waiting for that, if any. */
+/**
+ * Records that an ended task has given up its lease. Returns the schedule that was waiting for
+ * this, if there is one.
+ */
 export function noteStopped(state: State, task: TaskRecord): ScheduleRecord | undefined {
   const scheduleKey = scheduleKeyIn(task.key)
   const schedule = scheduleKey === undefined ? undefined : state.schedules.read(scheduleKey)

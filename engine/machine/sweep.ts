@@ -1,6 +1,8 @@
-// Cancels the descendants of a cancelled task: as many as the entry's budget allows, and the rest
-// by a timer, so that a million of them stall no replica and a new leader has nothing to take over.
-//   GROUP-3. No attempt begins below a cancelled task, even where the sweep has not arrived yet.
+// A sweep cancels the descendants of a cancelled task. It cancels as many as the log entry's work
+// budget allows, and sets a timer to continue. That way a million descendants do not stall a
+// replica, and a new leader has no unfinished job to take over.
+//   GROUP-3. No descendant of a cancelled task begins an attempt, even if the sweep has not reached
+//       it yet.
 
 import { childAt } from './ancestors.ts'
 import type { Sweep } from './family-records.ts'
@@ -12,10 +14,13 @@ import { cancelNow } from './task-commands.ts'
 import { hasEnded } from './tasks.ts'
 
 const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
-/** Ends the key of a reservation that serves as a sweep's timer. */
+/** The key suffix of a reservation record that serves as a sweep's timer. */
 const timerSuffix = '@sweep'
 
-/** Begins or continues. The newest go first, so a follower goes before its predecessor. */
+/**
+ * Begins or continues a sweep. The newest children are cancelled first, so a child is cancelled
+ * before the siblings that it waits for.
+ */
 export function sweepChildren(state: State, parent: TaskRecord): void {
   const family = parent.extra?.family
   let next = family?.sweep?.next ?? family?.lastChild ?? ''
@@ -25,14 +30,14 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
     const child = childAt(state.tasks, next, parent.number)
     next = child?.extra?.family?.link?.previous ?? ''
     if (child === undefined || child.state === 'CANCELLED') continue
-    // One that has failed, or was forced to run, may have unfinished children of its own.
+    // A child that has failed, or was forced to run early, may have unfinished children of its own.
     if (hasEnded(child)) sweepChildren(state, child)
     else cancelNow(state, child, byParent)
   }
   const rest: Sweep = { next, dueMs: Math.max(state.clockMs, 1) }
   amendTask(state, parent, { sweep: next === '' ? undefined : rest })
-  // A record has one timer (TASK-2), and the lease needs it until the parent's handler has stopped,
-  // which may take hours (LEASE-7). So a reservation that expires at once stands in for the timer.
+  // A record has only one timer (TASK-2). The parent's lease uses it until the handler has stopped,
+  // which may take hours (LEASE-7). So a reservation that expires at once serves as a second timer.
   if (next !== '' && parent.lease !== undefined && follows(state, 'sweepsIgnoreLeases')) {
     setReminder(state, { key: parent.key + timerSuffix, task: parent.key }, rest.dueMs)
   }

@@ -1,5 +1,6 @@
-// Client commands on tasks: create (with dedupe and debounce), update, reschedule, run now, cancel,
-// redrive and delete. A repeated request gets its first response, whatever happened since.
+// Applies the clients' commands on tasks: create (with dedupe and debounce), update, reschedule,
+// run now, cancel, redrive and delete. A repeated request gets its first response, whatever has
+// happened since. The holder of a dedupe key is the task that has reserved it.
 
 import { isBelowCancelled, keeperOf } from './ancestors.ts'
 import { attemptEnded, withAttempt } from './attempts.ts'
@@ -104,17 +105,18 @@ function insertNew(
   return ok(task.version)
 }
 
-/** The task under the command's key, if there is one, gives way to the new one. */
+/** Creates the task, and replaces the existing task with the same key if there is one. */
 function replaceTask(state: State, task: TaskRecord | undefined, command: CreateTask): Outcome {
   const { key, definition, requestHash: hash, memoryMs = 0 } = command
-  // A late repetition must not undo a later replacement or deletion, which forget the record.
+  // A delayed repetition must not undo a later replacement or deletion. Those remove the old
+  // record, so the request is remembered separately.
   if (remembered(state, key, hash) !== undefined) return ok(task?.version ?? 0, true)
   if (task !== undefined) {
     const needed = removalRefusal(state, task)
     if (needed !== undefined) return needed
     failIfInDoubt(state, task)
     const { version, lease } = task
-    // Also the lease of a cancelled task, whose handler has not stopped yet (LEASE-7).
+    // This also covers a cancelled task whose handler has not stopped yet (LEASE-7).
     if (lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
     if (definition.extra?.handler === undefined && mayHaveArrived(task)) {
       return { ok: false, code: 'TASK_DELIVERED', version }
@@ -126,10 +128,12 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
     redefine(state, task, { definition, hash })
     return ok(task.version)
   }
-  // A new record, so that neither its retry policy nor a worker's dedupe counts the old attempts.
+  // Create a new record, so that the old attempts count neither for the retry policy nor for a
+  // worker's detection of duplicates.
   if (!hasEnded(task)) cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
   removeTask(state, task)
-  // Etags and late retries that were meant for the old task must not change this one.
+  // Continue the old version and keep the old requests, so that etags and delayed retries that were
+  // meant for the old task cannot change the new one.
   const version = task.version + 1
   const requests = withRequest(task.requests, { hash, version, attempt: 0 })
   insertTask(state, { key, definition, requests, origin: undefined, version })
@@ -144,13 +148,13 @@ const refusedOutcomes: readonly AttemptOutcome[] = [
   'NOT_SENT',
 ]
 
-/** Whether a receiver may have processed it, and so remembers its idempotency key. */
+/** Returns whether a receiver may have processed the task, and so remembers its idempotency key. */
 function mayHaveArrived({ attempts, endReason }: TaskRecord): boolean {
   if (endReason === 'OUTCOME_UNKNOWN') return true
   return attempts.some(({ outcome }) => !refusedOutcomes.includes(outcome))
 }
 
-/** Another task holds the dedupe key. */
+/** Applies the command's conflict policy when another task holds the dedupe key. */
 function resolveConflict(
   state: State,
   command: CreateTask,
@@ -160,13 +164,13 @@ function resolveConflict(
   const task = state.tasks.read(holder.task)
   const version = task?.version ?? 0
   const refused: Outcome = { ok: false, code: 'DEDUPE_KEY_HELD', version, heldBy: holder.task }
-  // The holder's record was removed within the window, so there is no task to return. A new task
-  // with the same id does not hold the key and must not be changed.
+  // The holder's record may have been removed within the dedupe window, leaving no task to return.
+  // A new task with the same id does not hold the key, and must not be changed.
   const isLost = task?.extra?.reservation?.key !== reservation.key
   if (isLost && isFollowed(reservation)) return insertNew(state, command)
   if (isLost) return refused
   const previous = findRequest(task, command.requestHash)
-  // Every repetition gets this holder, even after it has ended (DEDUPE-1).
+  // Every repetition of the request must return this holder, even after it has ended (DEDUPE-1).
   const { requestHash: hash, memoryMs = 0 } = command
   const answered = { key: reservation.key, task: task.key, hash, memoryMs }
   const returned = (version: number): Outcome => {
@@ -187,7 +191,7 @@ function resolveConflict(
       if (failIfInDoubt(state, task) && !isFollowed(reservation)) {
         return { ...refused, version: task.version }
       }
-      // The children that it has started belong to the old content.
+      // A task that has started children cannot be edited, because they belong to its old content.
       const isEditable = isWaiting(task) && task.extra?.family?.started === undefined
       if (isFollowed(reservation) && !isEditable) {
         // A retry of the old content must not arrive after the new task, which takes the key.
@@ -212,12 +216,18 @@ function resolveConflict(
   }
 }
 
-/** Whether an edit that is too late for the holder becomes a new task, so that it is delivered. */
+/**
+ * Returns whether an edit that comes too late to change the holder becomes a new task, so that it
+ * is still delivered.
+ */
 function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
   return onConflict === 'DEBOUNCE' && maxWaitMs !== undefined
 }
 
-/** Continuous edits postpone a debounced task by at most `maxWaitMs`; a retry keeps its wait. */
+/**
+ * Caps the new due time, so that continuous edits postpone a debounced task by at most `maxWaitMs`.
+ * The cap never shortens the backoff of a retry.
+ */
 function bounded(
   { definition, reservation }: CreateTask,
   { createdAtMs, nextAttemptAtMs }: TaskRecord,
@@ -228,14 +238,14 @@ function bounded(
   return { ...definition, fireAtMs: latestMs }
 }
 
-/** The task takes a new definition, its time included. */
+/** Gives the task a new definition, including its due time. */
 function redefine(
   state: State,
   task: TaskRecord,
   to: {
     readonly definition: TaskDefinition
     readonly hash: number
-    /** New content gets its own attempts and age, however often the old content failed. */
+    /** If true, the attempt count and the age restart, however often the old content has failed. */
     readonly resetsRetries?: boolean
   },
 ): void {
@@ -264,8 +274,8 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   changeTask(state, task, task.state, (t) => {
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
-    // A retry keeps its time unless the client names a new one. While an attempt runs the new time
-    // counts for the next.
+    // A retry keeps its time unless the client gives a new one. If an attempt is in flight, the new
+    // time applies to the next attempt.
     if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {
       t.nextAttemptAtMs = editedDueMs(state, definition)
     }
@@ -273,7 +283,10 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   return inFlight(ok(task.version), attempt)
 }
 
-/** Unlike an update it moves a retry to the time that it names, even if that is the old one. */
+/**
+ * Moves a task to the given time. Unlike an update, it also moves a retry when that time equals the
+ * task's original due time.
+ */
 export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
@@ -286,7 +299,7 @@ export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   return inFlight(ok(task.version), attempt)
 }
 
-/** A task that is already due keeps its time; only the request is recorded. */
+/** Makes a task due now. A task that is already due keeps its time. */
 export function runTask(state: State, command: RunTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
@@ -303,7 +316,8 @@ export function runTask(state: State, command: RunTask): Outcome {
   }
   if (!isWaiting(task)) return { ok: false, code: 'TASK_IN_FLIGHT', version: task.version }
   changeTask(state, task, task.state, (t) => {
-    // "Never early" now refers to this moment. The jitter is dropped with the rest of the wait.
+    // Move `fireAtMs` as well, so that the task does not start before its own due time. The jitter
+    // is dropped with the rest of the wait.
     const fireAtMs = Math.min(t.definition.fireAtMs, atMs)
     t.definition = withoutJitter({ ...t.definition, fireAtMs })
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
@@ -336,14 +350,19 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   return inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))
 }
 
-/** It keeps its end, but its descendants may be unfinished, as after WAIT_TIMEOUT (GROUP-3). */
+/**
+ * Starts to cancel the descendants of a task that has already ended. The task keeps its final
+ * state, but its descendants may be unfinished, for example after WAIT_TIMEOUT (GROUP-3).
+ */
 function cancelBelow(state: State, task: TaskRecord): void {
   const { lastChild: next = '', sweep } = task.extra?.family ?? {}
   if (next === '' || sweep !== undefined) return
   amendTask(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
 }
 
-/** Returns the attempt that was under way; 0: none. */
+/**
+ * Cancels the task. Returns the number of the attempt that was in flight, or 0 if there was none.
+ */
 export function cancelNow(
   state: State,
   task: TaskRecord,
@@ -368,13 +387,16 @@ export function cancelNow(
   return attempt
 }
 
-/** The attempt that a cancel cut off, by its record; 0: none was under way. */
+/** Returns the number of the attempt that an earlier cancel interrupted, or 0 if there was none. */
 function cutAttempt(task: TaskRecord): number {
   const last = task.attempts.at(-1)
   return last?.outcome === 'CANCELLED' ? last.attempt : 0
 }
 
-/** FAILED → PENDING, the only way back from an end (TASK-1). Its attempts stay on record. */
+/**
+ * Redrives a task from FAILED to PENDING, which is the only way out of a final state (TASK-1). Its
+ * earlier attempts stay in the record.
+ */
 export function retryTask(state: State, command: RetryTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
@@ -405,7 +427,10 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   return ok(task.version)
 }
 
-/** A wait can fail long before the task's own time, and a redrive must not make it run early. */
+/**
+ * Chooses the due time of a redriven task. A wait for other tasks can fail long before the task's
+ * own due time, and a redrive must not make it run early.
+ */
 function chooseRedriveTime(state: State, task: TaskRecord, command: RetryTask): number {
   const keepsTime = hasFailedWaiting(task) && follows(state, 'redrivenWaitersKeepTime')
   if (!keepsTime || command.isTimeChosen === true) return command.fireAtMs
@@ -413,13 +438,14 @@ function chooseRedriveTime(state: State, task: TaskRecord, command: RetryTask): 
 }
 
 function cancelledRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  // Its own sweep may outlast the record of the cancelled ancestor.
+  // The task's own children may still be being cancelled after the cancelled ancestor's record is
+  // gone.
   const isSwept = task.extra?.family?.sweep !== undefined
   if (!isSwept && !isBelowCancelled(state.tasks, task)) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
 }
 
-/** It would fail again at once. */
+/** Refuses a redrive that would fail again at once, because too many awaited tasks have failed. */
 function failingRefusal(task: TaskRecord): Outcome | undefined {
   const barrier = barrierOf(task)
   if (barrier?.state !== 'SEALED' || barrier.unfinished > 0 || isTolerable(barrier))
@@ -427,14 +453,14 @@ function failingRefusal(task: TaskRecord): Outcome | undefined {
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_FAILING' }
 }
 
-/** GROUP-4. */
+/** Refuses to remove a task whose record its parent, siblings or children still need (GROUP-4). */
 function removalRefusal(state: State, task: TaskRecord): Outcome | undefined {
   const heldBy = keeperOf(state.tasks, task)?.key
   if (heldBy === undefined) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_NEEDED', heldBy }
 }
 
-/** The task's end freed its dedupe key, and another task may hold it by now. */
+/** Refuses a redrive if another task has taken the dedupe key since this task ended. */
 function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
   const reservation = exclusiveKeyOf(task)
   const holder = reservation === undefined ? undefined : holderOf(state, reservation.key)
@@ -444,7 +470,7 @@ function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
 
 export function deleteTask(state: State, command: DeleteTask): Outcome {
   const { key, requestHash: hash, expectedVersion, force, memoryMs } = command
-  // First of all: a late repetition must not delete a new task of the same name.
+  // Check this first, because a delayed repetition must not delete a new task with the same id.
   const before = remembered(state, key, hash)
   if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)
   let task = readCancellable(state, key)
@@ -464,17 +490,22 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
   unlinkChild(state, task)
   removeTask(state, task)
   rememberRequest(state, { key, hash, memoryMs, attempt })
-  // The create request is unknown once `idempotencyRecordsMax` later ones have displaced it.
+  // Find the create request. It is gone if `idempotencyRecordsMax` later requests have displaced
+  // it.
   const requests = task.requests.filter(({ version: made }) => made === 1)
   const { createdAtMs } = task
-  // It would shorten the memory of a digest's first event (COLLECT-1).
+  // A digest's create request is already remembered as its first event. Remembering it again here
+  // would shorten the time for which a repetition is recognised (COLLECT-1).
   if (task.extra?.collected === undefined) {
     rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
   }
   return inFlight(ok(version), attempt)
 }
 
-/** The outcome of a write that is refused or was already applied; undefined: it may proceed. */
+/**
+ * Returns the outcome of a write that is refused or was already applied, or undefined if the write
+ * may proceed.
+ */
 function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefined {
   const repeated = previousOutcome(task, command.requestHash)
   if (repeated !== undefined) return repeated
@@ -482,9 +513,13 @@ function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefin
   return versionRefusal(task, command.expectedVersion)
 }
 
-/** Ends a task in doubt, which an edit must not make runnable (RESTORED-1). */
+/**
+ * Refuses an edit and fails the task if it is AT_MOST_ONCE and may have run before the cluster was
+ * restored from a backup. An edit must not make such a task runnable (RESTORED-1).
+ */
 function doubtRefusal(state: State, task: TaskRecord): Outcome | undefined {
-  // If it failed before the end of its wait, neither its children nor RunTask would bring it back.
+  // A task that waits for others is only marked. If it failed before the end of its wait, neither a
+  // redrive of its children nor RunTask would revive it.
   if (isBlocked(task)) keepDoubt(state, task)
   if (isBlocked(task) || !failIfInDoubt(state, task)) return undefined
   return { ok: false, code: 'TASK_ENDED', version: task.version }
@@ -503,7 +538,7 @@ export function versionRefusal({ version }: Versioned, expected: number): Outcom
 
 const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
 
-/** Names the attempt that may still reach its target with the old definition. */
+/** Adds to the outcome the attempt that may still reach its target with the old definition. */
 function inFlight(outcome: Done, attempt: number): Outcome {
   return attempt !== 0 ? { ...outcome, inFlightAttempt: attempt } : outcome
 }
