@@ -1,5 +1,6 @@
-// The typed table of shard calls, and the local replica's handlers for them. They serve this node's
-// API and other nodes alike; cluster/router.ts finds the leader.
+// Defines the calls that can be made to a shard, and implements them on the local replica. The same
+// handlers serve this node's API and requests from other nodes; cluster/router.ts finds the leader.
+// Several optional fields are missing from the responses of nodes with an older release.
 
 import { defined } from '#base/assert'
 import { type GroupId, nodeOf } from '#base/brand'
@@ -96,13 +97,16 @@ export interface ShardCalls {
   queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
   queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
   usage: Call<UsageQuery & Consistency, Usage>
-  /** For the list of problems and the notification rules. */
+  /** Collects the data for the list of problems and for notification rules. */
   conditions: Call<ConditionsQuery, ShardConditions>
-  /** Finished tasks, for the trimmer that bounds their number. */
+  /** Finds finished tasks for the background job that limits their number. */
   retained: Call<RetainedRequest, RetainedTasks>
   forecast: Call<ForecastQuery, ShardForecast>
   events: Call<EventsRequest, EventsAnswer>
-  /** To the home shard of limit scopes: one allowance per requested scope, in order. */
+  /**
+   * Asks for rate limit tokens and concurrency shares of the limits that this shard manages. The
+   * response has one allowance per requested scope, in order.
+   */
   allowances: Call<AllowanceRequest, { readonly allowances: readonly Allowance[] }>
   awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>
   leaseWork: Call<LeaseWorkRequest, LeaseWorkAnswer>
@@ -118,13 +122,13 @@ export type ShardHandlers = {
 }
 
 interface Consistency {
-  /** False: linearizable, by a read index. True: this replica's current state. */
+  /** If true, the replica answers from its current state. Otherwise the read is linearizable. */
   readonly stale: boolean
 }
 
 export interface WriteRequest {
   readonly commands: readonly CommandFields[]
-  /** Estimate of their encoded size. */
+  /** The estimated size of the encoded commands. */
   readonly bytes: number
   /** Keys of tasks to return as they are after the write. */
   readonly returnTasks: readonly string[]
@@ -135,24 +139,30 @@ export interface WriteAnswer {
   readonly outcomes: readonly Outcome[]
   readonly tasks: readonly (TaskRecord | undefined)[]
   readonly schedules: readonly (ScheduleRecord | undefined)[]
-  /** Shard time of the answer; it decides which of the tasks are READY. */
+  /** The shard's replicated clock at the response. It decides which of the tasks are READY. */
   readonly clockMs: number
-  /** Set by the router: an earlier try of this write may have been applied. */
+  /** The router sets this if an earlier try of the write may have been applied. */
   readonly isResent?: boolean
-  /** For each of a read's `dedupeKeys`, even if its task is gone. A 0.6.0 node leaves it out. */
+  /**
+   * Whether each of a read's `dedupeKeys` is still reserved, even if its task is gone. A 0.6.0 node
+   * leaves it out.
+   */
   readonly areReserved?: readonly boolean[]
-  /** For a read on the leader: the reason each task waits. */
+  /** The reason why each task waits. It is set only for a read on the leader. */
   readonly holds?: readonly (TaskHold | undefined)[]
 }
 
 export interface ReadRequest extends Consistency {
   readonly tasks: readonly string[]
   readonly schedules: readonly string[]
-  /** Answers when this task is in one of the states, is gone, or the time is up. */
+  /** Delays the response until a task reaches one of the given states, is gone, or time is up. */
   readonly wait?: TaskWait
-  /** Include every known detail in `holds`. */
+  /** If true, `holds` includes details that cost further reads. */
   readonly explains?: boolean
-  /** The tasks that hold these follow the others in the answer. A 0.5.0 node leaves them out. */
+  /**
+   * Also returns the tasks that hold these dedupe keys, after the other tasks. A 0.5.0 node leaves
+   * them out.
+   */
   readonly dedupeKeys?: readonly string[]
 }
 
@@ -168,25 +178,31 @@ export interface DueNow {
 }
 
 export interface ListRequest extends Consistency {
-  /** Occurrences: those of the schedule that the filter names, the newest first. */
+  /** What to list. `occurrence` lists those of the filter's schedule, the newest first. */
   readonly kind: 'task' | 'schedule' | 'occurrence'
   /** For schedules, '' means all namespaces; `afterId` then includes the namespace. */
   readonly namespace: string
-  /** Ids after this one; '' from the start. For occurrences: nominal times before this one. */
+  /**
+   * The page starts after this id, or at the beginning if it is ''. For occurrences it is a nominal
+   * time, and the page has earlier ones.
+   */
   readonly afterId: string
-  /** Records looked at, matching or not: bounds the work of one call. */
+  /** The maximum number of records to examine, matching or not. It limits the work of one call. */
   readonly scanMax: number
   readonly limit: number
-  /** Approximate size bound for tasks; the last may exceed it. Default: one full message. */
+  /**
+   * The approximate size limit for the tasks; the last one may exceed it. The default fills one
+   * message.
+   */
   readonly bytesMax?: number
-  /** Applies to tasks only. */
+  /** The conditions that listed tasks must meet. Schedules are not filtered. */
   readonly filter: TaskFilter
 }
 
 export interface ListAnswer {
   readonly tasks: readonly TaskRecord[]
   readonly schedules: readonly ScheduleRecord[]
-  /** Where the next page starts; undefined: there is none. */
+  /** Where the next page starts, or undefined if this is the last page. */
   readonly nextAfterId: string | undefined
   readonly clockMs: number
 }
@@ -211,14 +227,14 @@ interface LocalShardOptions {
   readonly proposer: Proposer
   readonly store: StateStore
   readonly clock: Clock
-  /** Absent: nothing is limited. */
+  /** The configured rate and concurrency limits. By default nothing is limited. */
   readonly limits?: Pick<LimitView, 'limitOf'>
   readonly work?: WorkerMatcher
   readonly bounds?: RetentionCounts
   readonly stealing?: WorkStealingSource
-  /** Absent: the reasons why tasks wait are unknown. */
+  /** Explains why tasks wait. By default the reasons are unknown. */
   readonly reasons?: WaitReasons
-  /** For forecasts. Absent: there are no calendars. */
+  /** The calendars that forecasts evaluate schedules with. By default there are none. */
   readonly timeSources?: TimeSources
   readonly isSlowStart?: (atMs: number) => boolean
   readonly hostRateOf?: (host: string) => number | undefined
@@ -260,7 +276,7 @@ export class LocalShard implements ShardHandlers {
     })
   }
 
-  /** Proposes and waits until it is committed and applied here. */
+  /** Proposes the commands, and waits until they are committed and applied on this replica. */
   write(request: WriteRequest, timeoutMs: number): Promise<WriteAnswer> {
     return new Promise((resolve, reject) => {
       const deadlineMs = this.options.clock.monotonicMs() + timeoutMs
@@ -359,7 +375,7 @@ export class LocalShard implements ShardHandlers {
     return shardQueueStats(this.replica.machine, request, { due, rates, reasons: this.reasons })
   }
 
-  /** Due tasks by `namespace/queue`, and how many of them are held back, by reason. */
+  /** Counts the due tasks by `namespace/queue`, and those that are held back by reason. */
   async dueNow(): Promise<DueNow> {
     const held = heldByReason(this.replica.machine, this.reasons)
     return { queues: await this.dueTally.look(), held }
@@ -375,7 +391,7 @@ export class LocalShard implements ShardHandlers {
     return answer
   }
 
-  /** Client writes since the start. */
+  /** The number of client writes since this replica started. */
   get callCount(): number {
     return this.options.proposer.callCount
   }
@@ -413,7 +429,8 @@ export class LocalShard implements ShardHandlers {
   }
 
   async retained(request: RetainedRequest): Promise<RetainedTasks> {
-    // A new leader's counts lag by its backlog, and the trimmer deletes tasks by them.
+    // A new leader may have committed entries left to apply. Apply them first, because the caller
+    // deletes tasks on the basis of these counts.
     await this.handle.catchUp()
     this.checkLeads()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
@@ -460,8 +477,9 @@ export class LocalShard implements ShardHandlers {
   }
 
   /**
-   * A list and the start of a stream are linearizable. A stream continues after a position, which
-   * is the same on every replica, so it suffices that this replica is not left behind.
+   * Reads events. A list and the start of a stream are linearizable. A stream continues after a
+   * position that is the same on every replica, so it only needs a cheap leadership check, which
+   * keeps it off a replica that has fallen behind.
    */
   async events(request: EventsRequest, timeoutMs: number): Promise<EventsAnswer> {
     const { after, backwards } = request
@@ -483,7 +501,10 @@ export class LocalShard implements ShardHandlers {
     if (!handle.isLeader) throw readRefused(handle, 'notLeader', nodeOf(handle.leader))
   }
 
-  /** Even a stale read must not be as old as the backlog that a follower builds up in a peak. */
+  /**
+   * Waits until the read may be served. Even a stale read first applies the committed entries,
+   * because a follower postpones that during a load peak and would be far behind.
+   */
   private prepareRead({ stale }: Consistency, timeoutMs: number): Promise<void> {
     return stale ? this.handle.catchUp() : this.readIndex(timeoutMs)
   }
@@ -514,7 +535,8 @@ export class LocalShard implements ShardHandlers {
   }
 
   private async listSchedules(request: ListRequest): Promise<ListAnswer> {
-    // Few and rarely written: a flush first is cheaper than merging.
+    // Schedules are few and rarely written, so flushing first is cheaper than merging the stored
+    // records with those in memory.
     await this.replica.flush()
     const { schedules, nextAfterId } = await scanSchedules(this.source, request)
     return { tasks: [], schedules, nextAfterId, clockMs: this.replica.machine.clockMs }

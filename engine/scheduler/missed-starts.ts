@@ -1,5 +1,5 @@
-// Start deadlines of tasks that wait for workers: proposes to expire those that no worker took.
-// The machine checks each task again when the entry is applied.
+// Tracks the start deadlines of tasks that wait for pull workers, and proposes to expire those that
+// no worker took in time. The state machine checks each task again when the entry is applied.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { dueAtMs, missedStart, type TaskRecord } from '#machine'
@@ -7,12 +7,12 @@ import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Minimum time between two scans for missed start deadlines. */
 export const scanIntervalMs = 250
-/** Tasks that one entry ends. */
+/** The maximum number of tasks that one log entry expires. */
 export const missedPerEntryMax = 256
 
 export class MissedStarts {
   private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
-  /** By task key, in shard time. An entry stays until its deadline at most. */
+  /** Deadlines on the shard clock, keyed by task key. Each is removed once it has passed. */
   private readonly deadlines = new Map<string, number>()
   private scanAtMs = 0
 

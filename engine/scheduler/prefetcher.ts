@@ -1,7 +1,8 @@
-// Does a peak's reading before the peak. In the shards that a node leads, it pins the records that
-// fall due soon and plans the schedules' steps. No delivery waits for a follower's reads.
-//   AHEAD-3. Pinning stops at the node's budget, and every pin ends. What is left out is read when
-//       it is due.
+// Reads records shortly before they fall due, so that a load peak does not wait for the disk. In
+// the shards that this node leads, it pins those records in memory and plans the next steps of
+// their schedules. Followers do not prefetch, because no delivery waits for their reads.
+//   AHEAD-3. Pinning stops at the node's memory budget, and every pin is eventually released.
+//       Records that were not pinned are read when they are due.
 
 import type { Clock } from '#base/clock'
 import {
@@ -13,15 +14,15 @@ import type { DueRow, Machine } from '#machine'
 import type { PreparedSteps } from './schedules/prepared-steps.ts'
 
 export const prefetchLimits = {
-  /** Less than the window of the timing wheel, which says what falls due. */
+  /** How far ahead to read. It must be less than the period that the timing wheel has loaded. */
   aheadMs: 40_000,
-  /** A round takes what has come within `aheadMs` since the round before. */
+  /** The interval between rounds. Each reads the timers that have newly come within `aheadMs`. */
   roundMs: 5_000,
-  /** A record that still waits after so many rounds, as in a paused queue, gives up its room. */
+  /** A record that still waits after this many rounds, as in a paused queue, is unpinned. */
   pinnedRoundsMax: 36,
-  /** This bounds a slice if the clock stands still meanwhile, as it does in tests. */
+  /** The maximum number of timers per time slice. It ends a slice even on a frozen test clock. */
   sliceTimersMax: 500,
-  /** Of the heap. A node with a small one gives `heapShare` of it. */
+  /** The memory budget for pinned records. A node with a small heap uses `heapShare` of it. */
   bytesMax: 256 << 20,
   heapShare: 1 / 16,
 } as const
@@ -33,7 +34,7 @@ export interface PrefetchedShard {
 
 export interface PrefetcherOptions {
   readonly clock: Clock
-  /** Those whose records may be read now. */
+  /** Returns the shards whose records may be read now. */
   readonly shards: () => readonly PrefetchedShard[]
   readonly steps: PreparedSteps
   readonly bytesMax: number
@@ -42,7 +43,7 @@ export interface PrefetcherOptions {
 
 interface Progress {
   readonly untilMs: number
-  /** What is left of the timers before `untilMs`. */
+  /** The timers before `untilMs` that remain to be read. */
   timers: Iterator<DueRow, void> | undefined
 }
 
@@ -50,7 +51,7 @@ export class Prefetcher implements BackgroundJob {
   readonly name = 'read ahead'
   readonly everyMs: number = prefetchLimits.roundMs
   private readonly options: PrefetcherOptions
-  /** A snapshot replaces a shard's machine, which then starts afresh. */
+  /** Progress is keyed by state machine, so it restarts when a snapshot replaces the machine. */
   private readonly progress = new WeakMap<Machine, Progress>()
   private round = 0
 
@@ -78,7 +79,7 @@ export class Prefetcher implements BackgroundJob {
     while (!background.isStopped && this.slice()) await background.nextSlice()
   }
 
-  /** True: there is more to do, and room for it. */
+  /** Pins records for one time slice. Returns true if work and memory budget both remain. */
   private slice(): boolean {
     const { clock, shards, steps, bytesMax } = this.options
     const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + backgroundLimits.sliceMs]
@@ -92,7 +93,7 @@ export class Prefetcher implements BackgroundJob {
         if ((timersLeft -= 1) < 0 || clock.monotonicMs() >= endMs) return true
         const { done, value: timer } = progress.timers.next()
         if (done === true) progress.timers = undefined
-        // What is due already is the scheduler's to read, in its own order.
+        // Skip timers that are already due. The scheduler reads those, in its own order.
         if (done === true || timer.dueMs <= nowMs) continue
         roomBytes += machine.ahead.pinnedBytes()
         const schedule = machine.ahead.pin(timer, this.round)

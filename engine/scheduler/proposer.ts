@@ -12,15 +12,15 @@ import { downgrade } from '#engine/shard/codec/downgrade'
 import type { Outcome } from '#machine'
 import type { GroupHandle, ProposalOutcome } from '#raft/host'
 
-/** Commands in one entry: bounds the work of one apply. */
+/** The maximum number of commands in one entry. It limits the work of applying the entry. */
 export const batchCommandsMax = 1_000
-/** Rough bytes of one entry. */
+/** The approximate maximum size of one entry. */
 export const batchBytesMax: number = 512 << 10
-/** Entries of one shard in flight at the same time. */
+/** The maximum number of one shard's entries that are in flight at the same time. */
 export const entriesInFlightMax = 4
-/** Commands that wait for their entry; beyond it callers are refused. */
+/** The maximum number of queued commands. Beyond it, clients are refused. */
 export const commandsQueuedMax = 50_000
-/** Rough bytes that wait for their entry; beyond it callers are refused. */
+/** The approximate maximum size of the queued commands. Beyond it, clients are refused. */
 export const bytesQueuedMax: number = 64 << 20
 
 type ProposeSettled = (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
@@ -28,7 +28,7 @@ type ProposeSettled = (error: SchedulerError | undefined, outcomes: readonly Out
 interface ProposeOptions {
   /** An estimate of the encoded size. */
   readonly bytes: number
-  /** On the monotonic clock. */
+  /** The proposal's deadline, on the monotonic clock. */
   readonly deadlineMs: number
   /** The leader's own commands go first and are never refused: clients must not starve them. */
   readonly isLeaderCommand?: boolean
@@ -48,13 +48,16 @@ export class Proposer {
   private queuedCommands = 0
   private queuedBytes = 0
   private inFlight = 0
-  /** Of these, the ones with commands of clients. */
+  /** The number of entries in flight that contain commands of clients. */
   private clientsInFlight = 0
-  /** Proposals of clients since the start. */
+  /** The number of client proposals so far, not counting executors' reports. */
   callCount = 0
   private scheduled = false
 
-  /** `level`: the cluster's feature level (TOPOLOGY-17). */
+  /**
+   * `level` returns the cluster's feature level. Commands are downgraded to it or refused, so that
+   * every node can apply them (TOPOLOGY-17).
+   */
   constructor(
     handle: GroupHandle,
     clock: Clock,
@@ -96,7 +99,8 @@ export class Proposer {
     this.queuedBytes += bytes
     if (this.scheduled) return
     this.scheduled = true
-    // After the current turn, so that calls that arrived together share an entry.
+    // Send just before the Raft host's next round, so that calls that arrived together share an
+    // entry.
     this.handle.beforeRound(this.pump)
   }
 
@@ -120,7 +124,10 @@ export class Proposer {
     }
   }
 
-  /** A proposal whose deadline passed in the queue is dropped, so it certainly has no effect. */
+  /**
+   * Returns whether the proposal may still be sent. One whose deadline passed in the queue is
+   * rejected here, so its caller can be sure that it had no effect.
+   */
   private isInTime(waiting: Waiting): boolean {
     if (waiting.deadlineMs > this.clock.monotonicMs()) return true
     waiting.settle(proposalError(this.handle, { type: 'dropped' }), [])
@@ -195,11 +202,11 @@ function proposalError(
   switch (reason) {
     case 'uncommittedLimit':
     case 'proposalQueueFull':
-      return overloaded(reason, `shard ${id} has too much on its way to a quorum ${advice}`)
+      return overloaded(reason, `shard ${id} has too many writes waiting to be committed ${advice}`)
     case 'logFull':
       return overloaded(
         reason,
-        `shard ${id} can not make its state durable fast enough ${advice}`,
+        `shard ${id} cannot write its state to disk fast enough ${advice}`,
         1_000,
       )
     default:

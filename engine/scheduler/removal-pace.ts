@@ -1,21 +1,28 @@
-// Paces the removal of tasks whose retention has ended. Retention counts whole days, so the tasks
-// of an earlier midnight expire just when those of this one are due.
-//   PEAK-3. No task is removed while the shard's background work is postponed, and otherwise a few
-//       with each entry, unless a removal is overdue by `lagMsMax`.
+// Limits how fast finished tasks are deleted when their retention ends. Retention is usually a
+// whole number of days, so the tasks of an earlier midnight expire just when tonight's are due, and
+// deleting them would slow down that load peak.
+//   PEAK-3. No task is removed while the shard postpones its background work for a peak. At other
+//       times each entry removes a few. Neither limit applies once a removal is overdue by
+//       `lagMsMax`.
 
 import type { ShardReplica } from '#engine/shard/replica'
 
 export const removalLimits = {
-  /** Each costs every replica a read: together about a millisecond. */
+  /** The maximum removals per entry. Each costs every replica a read; all take about 1 ms. */
   perEntryMax: 64,
-  /** This allows for the longest postponement, and a minute to catch up. */
+  /**
+   * The longest delay of a removal. It covers the longest postponement and a minute to catch up.
+   */
   lagMsMax: 300_000,
 } as const
 
-/** The level of `AdvanceClock.removalsMax`. Below it the field would be dropped. */
+/** The feature level that introduced `AdvanceClock.removalsMax`. Below it the field is dropped. */
 const pacedSince = 10
 
-/** For an entry that takes the clock to `clockMs`. Undefined: it needs no limit. */
+/**
+ * Returns how many tasks may be removed by an entry that advances the shard clock to `clockMs`, or
+ * undefined for no limit.
+ */
 export function removalsMaxAt(
   { machine, isPostponed }: Pick<ShardReplica, 'machine' | 'isPostponed'>,
   clockMs: number,

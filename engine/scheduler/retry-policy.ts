@@ -1,4 +1,5 @@
-// A task's retry policy as executors apply it: the rules of its spec, with defaults filled in.
+// Converts the retry policy in a task's stored spec into the rules by which an executor classifies
+// an attempt's result, with defaults filled in.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { AttemptRules, RetryAction, RetryRule } from '#engine/delivery/retry-rules'
@@ -8,7 +9,7 @@ import { isUndelivered } from '#engine/shard/task-output'
 import { failureKinds, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
-/** By their numbers in sched.v1.RetryAction; unspecified: RETRY. */
+/** The actions, indexed by their number in sched.v1.RetryAction. UNSPECIFIED (0) means RETRY. */
 const actions: readonly RetryAction[] = [
   'RETRY',
   'RETRY',
@@ -18,7 +19,7 @@ const actions: readonly RetryAction[] = [
   'SUCCEED',
 ]
 
-/** For tasks without a retry policy. */
+/** The rules for tasks without a retry policy. */
 export const defaultRules: AttemptRules = {
   rules: [],
   honoursRetryAfter: true,
@@ -49,13 +50,13 @@ function ruleOf(rule: SpecRetry['rules'][number]): RetryRule {
   }
 }
 
-/** Doublings of the backoff; the policy's maximum backoff usually caps it first. */
+/** The most times that the backoff doubles. The policy's maximum backoff usually caps it first. */
 const doublingsMax = 16
 
 /**
- * Retries an AT_MOST_ONCE task of which nothing was sent. The machine ends such a task at any
- * failure, since it cannot know what the receiver saw. The executor therefore snoozes the task: the
- * attempt does not count, and only the maximum age ends the retries.
+ * Lets an AT_MOST_ONCE task be retried if its request was never sent. The state machine ends such a
+ * task at any failure, since it cannot know what the receiver saw. The executor therefore reports a
+ * snooze instead: the attempt does not count, and only the maximum age ends the retries.
  */
 export function snoozeIfUnsent(
   { definition, extra }: Pick<TaskRecord, 'definition' | 'extra'>,

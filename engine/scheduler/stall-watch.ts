@@ -1,23 +1,29 @@
-// Notices when a shard could not record results for a while: its leader's process or disk stood
-// still, or it had no leader or no majority. All of these look the same from the leader scheduler,
-// which otherwise takes several steps a second: two of its steps lie far apart.
-//   LEADER-11. A stall counts against no session and no lease. Sessions get the time back, and a
-//       lease from before the stall lasts until `leaseGraceMs` after it, so that results which
-//       were held up can arrive.
+// Detects a stall: a period in which a shard could not record results, because its leader's process
+// or disk froze, or it had no leader or no majority. The leader's scheduler normally takes several
+// steps a second, so all of these show up as a long gap between two steps.
+//   LEADER-11. A stall counts against no executor session and no lease. Sessions are extended by
+//       its length, and a lease from before the stall lasts until `leaseGraceMs` after it, so that
+//       delayed results can arrive.
 
 import type { Clock } from '#base/clock'
 import { limits, type SparedLeases } from '#machine'
 
-/** Sessions survive a shorter gap without help: they are renewed after a third of their TTL. */
+/**
+ * The shortest gap that counts as a stall. Sessions survive a shorter one without help, because
+ * they are renewed after a third of their TTL.
+ */
 const stallMsMin = 1_000
 
-/** Returns undefined for a test cluster's clock, which skips time without any stall. */
+/**
+ * Returns the longest gap between steps that is not a stall. Returns undefined for a test cluster's
+ * clock, which skips time without any stall.
+ */
 export function chooseStepGapMsMax(clock: Clock): number | undefined {
   return clock.expect === undefined ? stallMsMin : undefined
 }
 
 export class StallWatch {
-  /** Whether sessions are still to be refunded the time of a stall. */
+  /** True if the sessions have yet to be extended by the length of a stall. */
   isRefundDue = false
   private readonly gapMsMax: number
   /** The monotonic time of the last step at which the shard was known to work. */
@@ -25,12 +31,15 @@ export class StallWatch {
   private isFailing = false
   private spared: SparedLeases | undefined
 
-  /** Steps that lie more than `gapMsMax` apart have a stall between them. */
+  /** A gap of more than `gapMsMax` between two steps counts as a stall. */
   constructor(gapMsMax: number) {
     this.gapMsMax = gapMsMax
   }
 
-  /** A new leader cannot know how long the shard had none, so its first step ends a stall. */
+  /**
+   * Called on becoming leader. The shard was without a leader for an unknown time, so the first
+   * step is treated as the end of a stall.
+   */
   lead(): void {
     this.workedAtMs = Number.NEGATIVE_INFINITY
     this.isFailing = false
@@ -39,7 +48,8 @@ export class StallWatch {
   /** Records a step at the shard time `asOfMs`, and returns whether a stall came before it. */
   step(monotonicMs: number, asOfMs: number, appliedIndex: number): boolean {
     const hasStalled = monotonicMs - this.workedAtMs > this.gapMsMax
-    // A leader whose entries are refused at once takes many steps, but records nothing.
+    // A step after a failure does not prove that the shard works: a leader whose entries are
+    // refused at once takes many steps, but records nothing.
     if (!this.isFailing) this.workedAtMs = monotonicMs
     this.isFailing = false
     if (hasStalled) {
@@ -49,12 +59,12 @@ export class StallWatch {
     return hasStalled
   }
 
-  /** The last step's entry was refused, or was not applied in time. */
+  /** Records that the last step's entry was refused, or was not applied in time. */
   noteFailure(): void {
     this.isFailing = true
   }
 
-  /** The leases that must not reach their deadline in this step. */
+  /** The leases from before the last stall, which must not expire in this step. */
   get sparedLeases(): SparedLeases | undefined {
     return this.spared
   }

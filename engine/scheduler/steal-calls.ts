@@ -3,24 +3,26 @@
 
 import type { TaskRecord } from '#machine'
 
-/** A node has at most one in flight per shard. */
+/** A request for due tasks. A node has at most one in flight per shard. */
 export interface StealRequest {
-  /** The session of the node's process. */
+  /** The executor session of the requesting process, which will hold the leases. */
   readonly sessionId: number
   readonly nodeId: number
   readonly ttlMs: number
-  /** Free slots; 0 only queries the existing leases. */
+  /** The number of tasks that the node can take. With 0, it only asks for its existing leases. */
   readonly count: number
-  /** An answer was lost: the session may hold leases with no running attempt. */
+  /**
+   * True if a response was lost, so the session may hold leases for which no attempt is running.
+   */
   readonly isInDoubt: boolean
 }
 
 export interface StealAnswer {
-  /** Granted to the session, as they are now. */
+  /** The current records of the tasks that were leased to the session. */
   readonly tasks: readonly TaskRecord[]
-  /** Shard time of the answer. */
+  /** The shard's replicated clock at the time of the response. */
   readonly clockMs: number
   readonly hasMore: boolean
-  /** If `isInDoubt`: the leases that the session already held. */
+  /** The leases that the session already held. They are listed only if `isInDoubt` was set. */
   readonly standing: readonly { readonly task: number; readonly token: number }[]
 }

@@ -1,9 +1,10 @@
-// Whether a handler has to stop, and why: the same answer for streams, heartbeats and receivers.
+// Decides whether a running attempt must be asked to stop, and why. Streaming workers, workers that
+// send heartbeats and asynchronous webhook receivers all get their answer from here.
 
 import type { TaskRecord } from '#machine'
 import type { Stop } from './work-calls.ts'
 
-/** For the attempt with this token. Undefined: it may go on. */
+/** Returns why the attempt with this fencing token must stop, or undefined if it may continue. */
 export function stopOf(task: TaskRecord | undefined, token: number): Stop | undefined {
   const isHeld = task?.lease?.token === token
   if (task?.state === 'CANCELLED') {
@@ -14,8 +15,9 @@ export function stopOf(task: TaskRecord | undefined, token: number): Stop | unde
     return { reason: kind === 'TIMEOUT' ? 'TIMED_OUT' : 'LEASE_LOST', isHeld }
   }
   if (task.lease?.overrun === 'BEGUN') return { reason: 'TIMED_OUT', isHeld }
-  // A schedule's run makes room for the next one. A debounced task runs to its end: otherwise
-  // edits that arrive faster than it runs would keep it from ever completing.
+  // A replaced run of a schedule stops to make room for the next one. A replaced debounced task
+  // runs to its end: otherwise edits that arrive faster than it runs would keep it from ever
+  // completing.
   const makesRoom = task.extra?.isReplaced === true && task.origin !== undefined
   return makesRoom ? { reason: 'REPLACED', isHeld } : undefined
 }

@@ -1,8 +1,11 @@
-// Distributed rate limiter, the client side: the tokens and concurrency shares that a shard's
-// leader holds, and its requests for more to each scope's home shard (rate-limiter.ts).
-//   LIMIT-4. A grant in a limited scope takes a token, and keeps the attempts in flight within the
-//       shard's share.
-//   LIMIT-5. An allowance is void if it was requested before this leadership, or too long ago.
+// The client side of the distributed rate limiter. A limit applies to a "scope": a namespace,
+// queue, concurrency key or host. Each scope has a "home" shard, whose leader divides the limit
+// among all shards (rate-limiter.ts). This file requests and spends one shard's "allowances":
+// tokens for a rate limit, and a share of a concurrency limit.
+//   LIMIT-4. Each lease that is granted in a limited scope takes a token, and the attempts in
+//       flight stay within the shard's share.
+//   LIMIT-5. An allowance is invalid if it was requested before the current leadership began, or
+//       too long ago.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -17,14 +20,17 @@ export type LimitKind = 'rate' | 'concurrency'
 export interface GrantLimitsOptions {
   readonly view: Pick<LimitView, 'scopesOf' | 'limitOf' | 'limitedHosts' | 'weightOf'>
   readonly clock: Clock
-  /** This shard's attempts in flight in the scope. */
+  /** Returns the number of this shard's attempts in flight in the scope. */
   readonly used: (scope: LimitScope) => number
-  /** This shard's tasks that wait for the scope. */
+  /** Returns the number of this shard's tasks that wait for the scope's limit. */
   readonly waiting: (scope: LimitScope) => number
   readonly homeOf: (scope: LimitScope) => GroupId
-  /** Makes the machine count each attempt in flight in one more scope. */
+  /**
+   * Makes the state machine also count each attempt in flight under the scope that the callback
+   * returns. It is used for hosts, which the machine does not count by itself.
+   */
   readonly setLeaseScope?: (scopeOf: (task: TaskRecord) => LimitScope | undefined) => void
-  /** Rejects when the home did not answer in time. */
+  /** Asks a home shard for allowances. It rejects if the home does not respond in time. */
   readonly request: (
     home: GroupId,
     demands: readonly AllowanceDemand[],
@@ -40,9 +46,12 @@ interface Balance {
   tokens: number
   share: number
   untilMs: number
-  /** Starts in the entry that is being planned or in flight. */
+  /** The number of attempts started by the log entry that is being planned or is in flight. */
   taken: number
-  /** The beginning of the slow start as last reported by the home, and when (LIMIT-14). */
+  /**
+   * When the rate began to ramp up (slow start), as the home reported at `reportedMs`. The shard
+   * sends it back, so that a new leader of the home can continue the ramp (LIMIT-14).
+   */
   growsFromMs: number
   reportedMs: number
   /** The limit that last held a task back. */
@@ -52,18 +61,18 @@ interface Balance {
 export class GrantLimits {
   private readonly options: GrantLimitsOptions
   private readonly balances = new Map<LimitScope, Balance>()
-  /** Homes with a request in flight. */
+  /** The home shards to which a request is in flight. */
   private readonly requesting = new Set<GroupId>()
   private readonly nextRequestMs = new Map<GroupId, number>()
   private epoch = 0
-  /** The limited hosts by which attempts in flight are currently counted. */
+  /** The limited hosts for which the state machine currently counts attempts in flight. */
   private countedHosts: ReadonlySet<LimitScope> = noHosts
 
   constructor(options: GrantLimitsOptions) {
     this.options = options
   }
 
-  /** Called when a leadership begins or ends (LIMIT-5). */
+  /** Discards all allowances. Called when a leadership begins or ends (LIMIT-5). */
   reset(): void {
     this.epoch += 1
     this.countedHosts = noHosts
@@ -72,7 +81,10 @@ export class GrantLimits {
     this.nextRequestMs.clear()
   }
 
-  /** Starts a plan. The starts of the previous one are by now leased or requeued. */
+  /**
+   * Prepares for planning the next log entry. The tasks of the previous entry have by now been
+   * leased or requeued, so they no longer count as `taken`.
+   */
   begin(): void {
     for (const balance of this.balances.values()) balance.taken = 0
     const hosts = this.options.view.limitedHosts()
@@ -81,7 +93,7 @@ export class GrantLimits {
     this.options.setLeaseScope?.((task) => this.hostScopeOf(task))
   }
 
-  /** The scope of the task's host, if that has a limit. */
+  /** Returns the scope of the task's host, or undefined if the host has no limit. */
   hostScopeOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitScope | undefined {
     const hosts = this.options.view.limitedHosts()
     if (hosts.size === 0) return undefined
@@ -89,7 +101,7 @@ export class GrantLimits {
     return hosts.has(scope) ? scope : undefined
   }
 
-  /** The limited scopes of a task, the narrowest first. */
+  /** Returns the scopes whose limits apply to a task, the narrowest first. */
   scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
     return this.options.view.scopesOf(taskKey, queue, concurrencyKey)
   }
@@ -103,12 +115,14 @@ export class GrantLimits {
     }
   }
 
-  /** The weight that an operator gave to a key within its queue; 0: none. */
+  /**
+   * Returns the fairness weight that an operator gave to a key in its queue, or 0 if none is set.
+   */
   weightOf(queue: LimitScope, key: string): number {
     return this.options.view.weightOf(queue, key)
   }
 
-  /** How many tasks may be released from the scope's wait list now. */
+  /** Returns how many tasks may be released from the scope's wait list now. */
   roomAt(scope: LimitScope): number {
     const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return Number.POSITIVE_INFINITY
@@ -116,7 +130,7 @@ export class GrantLimits {
     return Math.max(0, Math.min(tokens, share - this.usedAt(scope)))
   }
 
-  /** The limit that blocks the scope now, if any. */
+  /** Returns the kind of limit that blocks the scope now, if any. */
   blockedAt(scope: LimitScope): LimitKind | undefined {
     const limit = this.options.view.limitOf(scope)
     if (limit === undefined) return undefined
@@ -126,7 +140,10 @@ export class GrantLimits {
     return kind
   }
 
-  /** Why the scope's wait list waits, also in the moment between room and the next release. */
+  /**
+   * Returns which limit the scope's waiting tasks are held by. Unlike `blockedAt`, it also has an
+   * answer when capacity has just become free and the tasks are not released yet.
+   */
   waitReasonAt(scope: LimitScope): LimitKind {
     if (this.options.view.limitOf(scope)?.ratePerSecond === Infinity) return 'concurrency'
     return this.blockedAt(scope) ?? this.balances.get(scope)?.blockedBy ?? 'rate'
@@ -142,7 +159,7 @@ export class GrantLimits {
       this.options.clock.monotonicMs() < balance.untilMs ? balance : noAllowance
     return {
       tokens: limit.ratePerSecond === Infinity ? Infinity : tokens,
-      // A lowered limit applies at once.
+      // Cap the share, so that a lowered limit applies before the next allowance arrives.
       share: limit.concurrentMax === Infinity ? Infinity : Math.min(share, limit.concurrentMax),
     }
   }
@@ -159,7 +176,7 @@ export class GrantLimits {
 
   /**
    * Requests allowances for scopes with waiting or running tasks. Returns the monotonic time by
-   * which it must be called again; Infinity: only when something changes.
+   * which it must be called again, or Infinity if that is only needed after a change.
    */
   requestAllowances(): number {
     const nowMs = this.options.clock.monotonicMs()
@@ -184,7 +201,7 @@ export class GrantLimits {
       const demands = byHome.get(home) ?? []
       if (demands.length === 0) byHome.set(home, demands)
       const share = nowMs < balance.untilMs ? balance.share : 0
-      // An old report is ignored: the scope may have been idle since.
+      // Do not send old slow-start progress, because the scope may have been idle since.
       const isRecent = nowMs - balance.reportedMs < allowanceLimits.idleMs
       const growsForMs = isRecent ? nowMs - balance.growsFromMs : 0
       if (demands.length < allowanceLimits.scopesMax) {
@@ -193,7 +210,8 @@ export class GrantLimits {
     }
     for (const [home, demands] of byHome) {
       this.requestFrom(home, demands, nowMs)
-      // Move them to the end, so that scopes rotate when one request cannot hold them all.
+      // Move the requested scopes to the end of the map, so that scopes take turns when one request
+      // cannot hold them all.
       for (const { place: scope } of demands) {
         const balance = this.balanceOf(scope)
         this.balances.delete(scope)
@@ -228,7 +246,7 @@ export class GrantLimits {
     balance.growsFromMs = nowMs - growsForMs
     balance.reportedMs = growsForMs === 0 ? Number.NEGATIVE_INFINITY : nowMs
     balance.tokens = (wasValid ? Math.max(0, balance.tokens) : 0) + tokens
-    // The share -1 (unlimited) must not count under a limit that is set later.
+    // A share of -1 means unlimited. Store 0, so that it allows nothing if a limit is set later.
     balance.share = Math.max(0, share)
     balance.untilMs = requestedMs + allowanceLimits.validMs
   }

@@ -3,22 +3,25 @@
 import { compareText } from '#base/order'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 
-/** Sent between nodes. */
+/** The due tasks that wait for one host, and why. It is sent between nodes. */
 export interface HostDelay {
-  /** `namespace/host`, as in delivery/host-of.ts. */
+  /** The host's name in the form `namespace/host`. */
   readonly host: string
   readonly reason: HostWait['reason']
-  /** Wall clock; 0: as soon as another attempt there ends. */
+  /** The wall-clock time of the next try, or 0 if it follows as soon as another attempt ends. */
   readonly nextTryMs: number
   readonly waiting: number
-  /** Wall clock: since when the circuit breaker is open; 0 or absent: it is closed. */
+  /** The wall-clock time at which the circuit breaker opened. It is 0 or absent if it is closed. */
   readonly sinceMs?: number
 }
 
-/** Hosts that one answer names. */
+/** The maximum number of hosts in one response. */
 export const hostDelaysMax = 20
 
-/** One entry per host with its earliest probe time, the host with the most tasks first. */
+/**
+ * Merges the delays into one per host, with its earliest next try. The host with the most waiting
+ * tasks comes first.
+ */
 export function joinedDelays(delays: readonly HostDelay[]): HostDelay[] {
   const byHost = new Map<string, HostDelay>()
   for (const delay of delays) {

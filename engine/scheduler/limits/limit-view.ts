@@ -1,4 +1,6 @@
-// The configured limits and key weights, decoded once per catalog change.
+// Looks up the rate limits, concurrency limits and fairness weights that users have configured on
+// namespaces, queues, concurrency keys and hosts. They are decoded once after each change to the
+// replicated resource table.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ConnectionSetting } from '#engine/delivery/host-connections'
@@ -6,17 +8,17 @@ import { durationMs } from '#engine/kernel/wire-time'
 import { childKey, joinKey, keyPrefix, siblingKey } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 
-/** The scope of a limit: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
+/** What a limit applies to: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
 export type LimitScope = string
 
 export interface ScopeLimit {
-  /** Starts per second; Infinity: no limit. */
+  /** The maximum number of starts per second, or Infinity. */
   readonly ratePerSecond: number
-  /** Size of the bucket, at least 1. */
+  /** The size of the token bucket, at least 1. */
   readonly burst: number
-  /** Attempts in flight; Infinity: no limit. */
+  /** The maximum number of attempts in flight, or Infinity. */
   readonly concurrentMax: number
-  /** The rate grows from a tenth to all of it over this time. */
+  /** After an idle period, the rate ramps up from a tenth to its full value over this time. */
   readonly slowStartMs: number
 }
 
@@ -42,7 +44,7 @@ export class LimitView {
     this.table = source.table
   }
 
-  /** The limited scopes of a task, the narrowest first. */
+  /** Returns the scopes whose limits apply to a task, the narrowest first. */
   scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
     this.refresh()
     if (this.queues.size === 0 && this.keys.size === 0) return none
@@ -58,13 +60,16 @@ export class LimitView {
     return scopes
   }
 
-  /** The scopes of the limited hosts; the same object until the set changes. */
+  /**
+   * Returns the scopes of the hosts that have a limit. The object stays the same until the set
+   * changes, so callers can compare it by identity.
+   */
   limitedHosts(): ReadonlySet<LimitScope> {
     this.refresh()
     return this.hosts
   }
 
-  /** The connections that each node may have to `namespace/host`; undefined: its default. */
+  /** Returns the per-node connection limit for `namespace/host`, or undefined for the default. */
   connectionsOf(host: string): ConnectionSetting | undefined {
     this.refresh()
     return this.connections.get(host)
@@ -72,14 +77,17 @@ export class LimitView {
 
   limitOf(scope: LimitScope): ScopeLimit | undefined {
     this.refresh()
-    // A key may have slashes; namespaces and queues have none.
+    // The key begins after the second slash. It may contain slashes, but namespace and queue
+    // cannot.
     const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
     if (keyAt === -1) return this.queues.get(scope)?.own
     if (this.keys.has(scope)) return this.keys.get(scope)
     return this.queues.get(scope.slice(0, keyAt))?.ofKeys
   }
 
-  /** The weight that an operator gave to a key within `namespace/queue`; 0: none. */
+  /**
+   * Returns the weight that an operator gave to a key in `namespace/queue`, or 0 if none is set.
+   */
   weightOf(queue: LimitScope, key: string): number {
     this.refresh()
     return this.weights.size === 0 ? 0 : (this.weights.get(childKey(queue, key)) ?? 0)
@@ -97,7 +105,7 @@ export class LimitView {
       const ofKeys = limitFrom(defaultKeyLimit, slowStartMs)
       if (own !== undefined || ofKeys !== undefined) queues.set(key, { own, ofKeys, slowStartMs })
     }
-    // A namespace is stored as a queue with the empty name, which no real queue has.
+    // A namespace's limit is kept as that of a queue with an empty name, which no real queue has.
     for (const { key, value } of table.list('namespace')) {
       const { quotas } = apiCodec('Namespace').decode(value)
       const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
@@ -147,7 +155,7 @@ function limitFrom(limit: RateLimit | null, slowStartMs: number): ScopeLimit | u
   }
 }
 
-/** `host`: `namespace/host`, the name of its circuit breaker. */
+/** Converts a circuit breaker's name, `namespace/host`, to the host's limit scope. */
 export function scopeOfHost(host: string): LimitScope {
   return host.replace('/', '//')
 }

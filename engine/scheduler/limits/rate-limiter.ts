@@ -1,6 +1,10 @@
-// Distributed rate limiter: divides each scope's token bucket and concurrency limit among shards.
-// It runs on the leader of the scope's home shard and is not replicated.
-//   LIMIT-1. The tokens issued in any interval are at most the rate over it plus one bucket.
+// The server side of the distributed rate limiter. A limit applies to a "scope": a namespace,
+// queue, concurrency key or host. Each scope has a "home" shard, whose leader runs this code and
+// divides the limit among all shards. A shard's "allowance" consists of tokens from the scope's
+// token bucket and a share of its concurrency limit. After an idle period the rate ramps up
+// gradually ("slow start"). The limiter's state is not replicated.
+//   LIMIT-1. The tokens issued in any interval are at most the rate times the interval, plus one
+//       full bucket.
 //   LIMIT-2. Valid shares add up to at most `concurrentMax`, except for attempts that were in
 //       flight before the limit was lowered or the home's leader changed.
 //   LIMIT-3. A new limiter issues no share while shares of its predecessor may still be valid.
@@ -18,11 +22,11 @@ export const allowanceLimits = {
   forgetMs: 60_000,
   /** After this time a scope may be evicted even if its bucket is not full. */
   forgetMsMax: 3_600_000,
-  /** Scopes cached before eviction begins. */
+  /** The number of scopes that are cached before eviction begins. */
   scopesCached: 1_000,
-  /** A slow start follows this much time without demand. */
+  /** A scope without demand for this long begins a new slow start. */
   idleMs: 10_000,
-  /** Scopes in one request. */
+  /** The maximum number of scopes in one request. */
   scopesMax: 500,
   /** An unanswered request is retried after this time. */
   timeoutMs: 1_000,
@@ -36,30 +40,30 @@ export const allowanceLimits = {
   reportMs: 500,
 } as const
 
-/** Sent between nodes. */
+/** A shard's request for an allowance in the scope `place`. It is sent between nodes. */
 export interface AllowanceDemand {
   readonly place: LimitScope
-  /** Waiting tasks. */
+  /** The number of the shard's tasks that wait for the scope. */
   readonly wanted: number
-  /** Attempts in flight. */
+  /** The number of the shard's attempts in flight in the scope. */
   readonly used: number
   /** The shard's current share. */
   readonly share: number
-  /** Time since the slow start began; 0 or absent: unknown (LIMIT-14). */
+  /** The time since the slow start began, or 0 or absent if the shard does not know (LIMIT-14). */
   readonly growsForMs?: number
 }
 
 export interface Allowance {
   readonly tokens: number
-  /** Attempts that the shard may have in flight; -1: there is no limit. */
+  /** The number of attempts that the shard may have in flight, or -1 if there is no limit. */
   readonly share: number
-  /** Time since the slow start began; 0: no recent demand, or no rate limit. */
+  /** The time since the slow start began, or 0 if there is no recent demand or no rate limit. */
   readonly growsForMs?: number
 }
 
 interface ShareOfShard {
   wanted: number
-  /** Waiting tasks that fit into the shard's share. */
+  /** The number of waiting tasks that fit into the shard's concurrency share. */
   mayStart: number
   used: number
   /** The largest share that the shard may believe it holds. */
@@ -73,7 +77,7 @@ interface Bucket {
   rampFromMs: number
   wantedMs: number
   usedMs: number
-  /** When the bucket is full. Evicting the scope earlier would refill it too soon. */
+  /** When the bucket will be full again. Evicting the scope earlier would refill it too soon. */
   fullAtMs: number
   readonly shards: Map<number, ShareOfShard>
 }
@@ -91,7 +95,7 @@ export class DistributedRateLimiter {
     return this.buckets.size
   }
 
-  /** `nowMs` by a monotonic clock. */
+  /** Records a shard's demand and returns its allowance. `nowMs` is on a monotonic clock. */
   give(shard: number, request: AllowanceDemand, limit: ScopeLimit, nowMs: number): Allowance {
     const bucket = this.bucketOf(request.place, nowMs)
     this.resumeSlowStart(bucket, request.growsForMs ?? 0, nowMs)
@@ -109,7 +113,10 @@ export class DistributedRateLimiter {
     return { tokens, share, growsForMs: isIdle ? 0 : nowMs - bucket.rampFromMs }
   }
 
-  /** Adopts the previous limiter's slow start, unless the scope may have gone idle (LIMIT-14). */
+  /**
+   * Continues the previous leader's slow start from the progress that a shard reports (LIMIT-14).
+   * This applies only shortly after the failover, since the scope may later have gone idle.
+   */
   private resumeSlowStart(bucket: Bucket, growsForMs: number, nowMs: number): void {
     if (growsForMs === 0 || nowMs - this.createdMs >= allowanceLimits.idleMs) return
     if (bucket.wantedMs === never) {
@@ -127,7 +134,8 @@ export class DistributedRateLimiter {
       return known
     }
     if (this.buckets.size >= this.evictAt) this.evict(nowMs)
-    // This limiter has issued nothing for the scope, or evicted it with a full bucket.
+    // The bucket may count as filling since the limiter was created: either nothing was issued for
+    // the scope, or it was evicted with a full bucket.
     const since = { filledMs: this.createdMs, rampFromMs: this.createdMs, fullAtMs: nowMs }
     const bucket: Bucket = {
       ...since,
@@ -140,7 +148,7 @@ export class DistributedRateLimiter {
     return bucket
   }
 
-  /** Runs whenever the number of scopes has doubled, which amortizes the scan. */
+  /** Evicts idle scopes. It runs whenever their number has doubled, which amortizes the scan. */
   private evict(nowMs: number): void {
     const { forgetMs, forgetMsMax, scopesCached } = allowanceLimits
     for (const [name, { usedMs, fullAtMs }] of this.buckets) {
@@ -151,7 +159,11 @@ export class DistributedRateLimiter {
     this.evictAt = Math.max(scopesCached, 2 * this.buckets.size)
   }
 
-  /** LIMIT-2, LIMIT-3. */
+  /**
+   * Computes a shard's share of the concurrency limit from what the other shards leave (LIMIT-2). A
+   * new limiter confirms only the attempts in flight until its predecessor's shares have expired
+   * (LIMIT-3).
+   */
   private shareFor(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
     if (limit.concurrentMax === Number.POSITIVE_INFINITY) return -1
     const requester = bucket.shards.get(shard) as ShareOfShard
@@ -166,14 +178,14 @@ export class DistributedRateLimiter {
     const own = requester.used + requester.wanted
     const isEnough = demand <= limit.concurrentMax
     const wanted = isEnough ? own : Math.min(own, fairShare(bucket, shard, limit, nowMs))
-    // May be less than the shard has in flight: attempts that end are then not replaced.
+    // The share may be less than the shard has in flight. Attempts that end are then not replaced.
     const share = Math.max(0, Math.min(wanted, limit.concurrentMax - others))
-    // The answer may be lost, and the shard then keeps its previous share.
+    // Remember the larger share, because the shard keeps its previous one if the response is lost.
     requester.share = Math.max(requester.share, share)
     return share
   }
 
-  /** LIMIT-1. */
+  /** Refills the bucket and takes the shard's part of the tokens out of it (LIMIT-1). */
   private tokensFor(bucket: Bucket, mayStart: number, limit: ScopeLimit, nowMs: number): number {
     if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
     bucket.tokens = Math.min(capacityOf(limit), bucket.tokens + filled(bucket, limit, nowMs))
@@ -184,7 +196,8 @@ export class DistributedRateLimiter {
     }
     let demand = 0
     for (const shard of bucket.shards.values()) demand += shard.mayStart
-    // Proportional to each shard's demand; the first requester gets a leftover token.
+    // Tokens are divided in proportion to demand. Rounding up gives a leftover token to the shard
+    // that asks first.
     const part = Math.ceil((bucket.tokens * mayStart) / Math.max(1, demand))
     const tokens = Math.min(mayStart, part, Math.floor(bucket.tokens))
     bucket.tokens -= tokens
@@ -196,21 +209,24 @@ export class DistributedRateLimiter {
 
 const never = Number.NEGATIVE_INFINITY
 
-/** Tokens that accrued during an idle period must not be spent all at once. */
+/** Restarts the ramp, and drops most tokens from the idle period so that they cause no burst. */
 function beginSlowStart(bucket: Bucket, { burst, slowStartMs }: ScopeLimit, nowMs: number): void {
   if (slowStartMs === 0) return
   bucket.rampFromMs = nowMs
   bucket.tokens = Math.min(bucket.tokens, Math.max(1, burst / 10))
 }
 
-/** At least the tokens that accrue between two requests, or a shard could not reach the rate. */
+/**
+ * Returns the bucket's size. It must hold at least the tokens that accrue between two requests, or
+ * a shard could never reach the rate.
+ */
 function capacityOf({ burst, ratePerSecond }: ScopeLimit): number {
   return Math.max(burst, (ratePerSecond * allowanceLimits.bucketMsMin) / 1_000)
 }
 
 /**
- * Proportional to a shard's running and waiting tasks. The remainder rotates, so that a limit below
- * the number of shards does not always go to the same ones.
+ * Computes a shard's share in proportion to its running and waiting tasks. The remainder rotates,
+ * so that a limit below the number of shards does not always go to the same shards.
  */
 function fairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
   const demands = [...bucket.shards]
@@ -227,7 +243,7 @@ function fairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: numb
   return partOf(demands[at]?.demand ?? 0) + (rank < rest ? 1 : 0)
 }
 
-/** Tokens accrued since the last refill, at a reduced rate during a slow start. */
+/** Returns the tokens accrued since the last refill. The rate is reduced during a slow start. */
 function filled(bucket: Bucket, limit: ScopeLimit, nowMs: number): number {
   const { ratePerSecond, slowStartMs } = limit
   const sinceMs = nowMs - bucket.filledMs
@@ -261,14 +277,15 @@ export class RateLimiterHome {
   }
 
   /**
-   * Called when the leadership changes: another leader may have issued unknown allowances. The
-   * wait for their end (LIMIT-3) begins now, so that it does not delay a task days later.
+   * Starts a new limiter when the leadership changes, because another leader may have issued
+   * allowances. The wait for those to expire (LIMIT-3) begins now and not at the first request,
+   * which could come days later and would be delayed for nothing.
    */
   reset(): void {
     this.limiter = new DistributedRateLimiter(this.clock.monotonicMs())
   }
 
-  /** Only while this replica leads. */
+  /** Returns one allowance per demand. It may be called only while this replica is the leader. */
   answer({ shard, asks }: AllowanceRequest): Allowance[] {
     const nowMs = this.clock.monotonicMs()
     this.limiter ??= new DistributedRateLimiter(nowMs)

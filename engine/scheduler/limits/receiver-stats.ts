@@ -1,5 +1,6 @@
-// How the attempts to each host have fared lately, and which hosts hold tasks back. A shard's
-// leader counts in memory, so after a failover that shard's counts start from zero.
+// Recent statistics for each receiver (a webhook host or a broker connection): its attempts, its
+// failures and the tasks that wait for it. A shard's leader counts in memory, so after a failover
+// that shard's counts start from zero.
 
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import { CounterRing } from '#engine/shard/activity'
@@ -9,7 +10,7 @@ import { keyPrefix } from '#machine'
 export const receiverLimits = {
   /** The window over which attempts are counted. */
   windowMs: 15 * 60_000,
-  /** Hosts tracked per shard; the one that was added first is evicted first. */
+  /** The maximum number of hosts tracked per shard. The one added first is evicted first. */
   hostsMax: 1_000,
 } as const
 
@@ -17,22 +18,22 @@ const stepMs = 30_000
 const columns = { attempts: 0, failures: 1 } as const
 const shape = { stepMs, stepsMax: receiverLimits.windowMs / stepMs, columns: 2 }
 
-/** Sent between nodes. Times are of the wall clock, and 0 if there is none. */
+/** One receiver's statistics, as sent between nodes. Times are on the wall clock, or 0 if unset. */
 export interface ReceiverStats {
-  /** An origin, or `connection` and its name. */
+  /** A webhook's origin, or the word `connection` followed by a broker connection's name. */
   readonly host: string
   readonly attemptCount: number
   readonly failureCount: number
   readonly lastSuccessMs: number
   readonly lastFailureMs: number
   readonly lastError: string
-  /** Due tasks that wait for the host. */
+  /** The number of due tasks that wait for the host. */
   readonly waitingCount: number
-  /** Why the host gets fewer attempts than are due; '': nothing holds them back. */
+  /** Why the host gets fewer attempts than are due, or '' if nothing holds them back. */
   readonly reason: HostWait['reason'] | ''
   readonly openSinceMs: number
   readonly nextProbeMs: number
-  /** The highest limit of connections among the nodes; 0 or absent: unknown. */
+  /** The highest connection limit among the nodes. It is 0 or absent if unknown. */
   readonly connectionsMax?: number
 }
 
@@ -50,7 +51,7 @@ interface Tracked {
 }
 
 export class ReceiverTracker {
-  /** By `namespace/host`. */
+  /** The tracked hosts, keyed by `namespace/host`. */
   private readonly hosts = new Map<string, Tracked>()
 
   note({ queues }: EntrySummary): void {
@@ -72,7 +73,7 @@ export class ReceiverTracker {
     tracked.lastError = lastError
   }
 
-  /** The hosts of a namespace that had an attempt within the window. */
+  /** Returns the statistics of a namespace's hosts that had an attempt within the window. */
   of(namespace: string, nowMs: number): ReceiverStats[] {
     const prefix = keyPrefix(namespace)
     return [...this.hosts].flatMap(([name, { counts, ...last }]) => {
@@ -93,10 +94,13 @@ export class ReceiverTracker {
   }
 }
 
-/** From harmless to grave. */
+/** The reasons in order of increasing severity. */
 const reasonOrder: readonly ReceiverStats['reason'][] = ['', 'BUSY', 'THROTTLED', 'SILENT']
 
-/** One entry per host. Each node has its own breakers: the gravest state among them counts. */
+/**
+ * Merges the statistics into one entry per host. Each node has its own circuit breakers, and the
+ * most severe state among them is reported.
+ */
 export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] {
   const byHost = new Map<string, ReceiverStats>()
   const earliest = (a: number, b: number): number => Math.min(a || b, b || a)

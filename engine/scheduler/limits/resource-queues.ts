@@ -1,8 +1,12 @@
-// Wait lists in front of the circuit breakers of hosts and concurrency keys.
-// Owns: the permits of this shard's attempts, from the planning of a grant to the end of its lease.
+// Holds due tasks back while their host or concurrency key cannot take more attempts. Each such
+// resource has a circuit breaker that hands out permits. A task holds its permit from the planning
+// of its grant to the end of its lease, and a task that gets none is moved to the resource's wait
+// list. A shard's leader has one instance for hosts and one for concurrency keys; the code says
+// "host" for both.
 //   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
 //       task, and is released once, when the host has room for it.
-//   LIMIT-12. An attempt that its receiver has taken over no longer counts against the host.
+//   LIMIT-12. An attempt that its receiver has accepted for asynchronous processing no longer
+//       counts against the host.
 //   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
 //   LIMIT-15. A task with a fairness key never overtakes tasks of its queue that wait for its host.
 
@@ -44,7 +48,7 @@ import type { StartCondition } from './start-conditions.ts'
 /** A resource that attempts occupy, and how an attempt's result reflects its health. */
 export interface LimitedResource {
   readonly type: BreakerWaitList['type']
-  /** The name of the task's circuit breaker; '': the task uses no such resource. */
+  /** Returns the name of the task's circuit breaker, or '' if the task uses no such resource. */
   readonly nameOf: (task: TaskRecord) => string
   readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
 }
@@ -53,7 +57,7 @@ const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf }
 
 /**
  * A concurrency key is limited like a host, except that a missing response counts only against the
- * host. It has no fixed bound here: only throttling responses lower its share.
+ * host. A key has no fixed limit here: only throttling responses reduce its attempts.
  */
 export const concurrencyKeys: LimitedResource = {
   type: 'throttle',
@@ -67,13 +71,16 @@ export const concurrencyKeys: LimitedResource = {
   },
 }
 
-/** Tasks that one scheduler step moves to the wait lists of hosts; each move costs a read. */
+/** One scheduler step's budget for moving tasks to hosts' wait lists. Each move costs a read. */
 export const hostMovesPerStepMax = 32
-/** The cost of a move for a host that will soon have room: the task would just be read twice. */
+/**
+ * The budget charged for a move if the host will probably have room soon. Such moves are
+ * discouraged, because the task would only be read twice.
+ */
 const quickMoveWeight = 8
-/** Each multiple of this many responses in the last second adds one to the cost of a move. */
+/** A move costs one more for every this many responses that its host gave in the last second. */
 const answersPerWeight = 128
-/** The pause after a step that met such a fast host, unless an attempt ends first. */
+/** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
 const quickRestMs = 20
 
 interface Permit {
@@ -86,7 +93,7 @@ export class ResourceQueues {
   private readonly breakers: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
-  /** By task key: grants that are planned or proposed. */
+  /** The permits of grants that are planned or proposed, keyed by task key. */
   private readonly planned = new SlotMap<string, Permit>()
   private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
@@ -99,9 +106,9 @@ export class ResourceQueues {
   constructor(options: {
     readonly breakers: CircuitBreakers
     readonly monotonicMs: () => number
-    /** An attempt has ended: tasks of any shard may have room now. */
+    /** Called when an attempt has ended, so that tasks of any shard may have room now. */
     readonly onRoom: () => void
-    /** Absent: hosts. */
+    /** The kind of resource to limit. The default is hosts. */
     readonly of?: LimitedResource
   }) {
     this.of = options.of ?? hosts
@@ -110,7 +117,7 @@ export class ResourceQueues {
     this.onRoom = options.onRoom
   }
 
-  /** Starts a scheduler step: returns the permits of attempts that have ended, on any node. */
+  /** Starts a scheduler step by releasing the permits of attempts that have ended, on any node. */
   begin(machine: Machine): void {
     this.moved = 0
     this.metQuick = false
@@ -136,7 +143,7 @@ export class ResourceQueues {
     if (this.leased.size < before) this.onRoom()
   }
 
-  /** The leadership has ended; the next leader counts from zero. */
+  /** Releases all permits when the leadership ends. The next leader counts from zero. */
   reset(): void {
     for (const { permit } of [...this.leased.values(), ...this.planned.values()]) {
       this.breakers.leave(permit, 'NONE', this.monotonicMs())
@@ -145,7 +152,7 @@ export class ResourceQueues {
     this.planned.clear()
   }
 
-  /** Whether this step has used up its moves. */
+  /** Whether this step has used up its budget for moving tasks to wait lists. */
   get isOverBudget(): boolean {
     return this.moved >= hostMovesPerStepMax
   }
@@ -155,7 +162,10 @@ export class ResourceQueues {
     return this.metQuick ? quickRestMs : 1
   }
 
-  /** Holds back tasks whose host is full. A task that starts holds a permit during its lease. */
+  /**
+   * Returns the start condition that holds back tasks whose host is full, and takes a permit for
+   * each task that starts.
+   */
   condition(machine: () => Machine): StartCondition {
     return {
       types: [this.of.type],
@@ -165,7 +175,7 @@ export class ResourceQueues {
         if (host === '') return undefined
         const waitList = this.waitListOf(task, host)
         const ready = machine()
-        // Tasks already released from the wait list have first call on the free capacity.
+        // Free capacity is reserved for tasks that were already released from the wait list.
         const reserved = ready.wasReleased(task.key) ? 0 : ready.releasedCount(waitList)
         const nowMs = this.monotonicMs()
         const hasRoom = this.breakers.roomAt(host, nowMs) - reserved >= 1
@@ -184,14 +194,20 @@ export class ResourceQueues {
     }
   }
 
-  /** LIMIT-15. A task that passed the fair queue would give its key more than its share. */
+  /**
+   * Returns whether a task with a fairness key would start ahead of tasks that wait for the same
+   * host. That would give its key more than its fair share (LIMIT-15).
+   */
   private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
     const fairnessKey = dueExtraOf(task)?.fairnessKey ?? ''
     if (fairnessKey === '' || ready.wasReleased(task.key)) return false
     return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
   }
 
-  /** The sooner a host has room, the less it pays to look past its tasks. */
+  /**
+   * Returns the budget that moving one of the host's tasks costs. The sooner a host will have room,
+   * the less is gained by setting its tasks aside to reach those behind them.
+   */
   private weightOfMove(host: string, nowMs: number): number {
     if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight
     return 1 + Math.floor(this.breakers.answersOf(host, nowMs) / answersPerWeight)
@@ -208,7 +224,7 @@ export class ResourceQueues {
     if (permit !== undefined) this.planned.set(task.key, { permit, task: task.number })
   }
 
-  /** Marks tasks that run on other nodes. */
+  /** Marks the permits of these tasks as used by another node, which has stolen the work. */
   moveAway(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
       const planned = this.planned.get(key)
@@ -216,7 +232,10 @@ export class ResourceQueues {
     }
   }
 
-  /** The entry with the grants was applied or failed: tasks without a lease return their permit. */
+  /**
+   * Called when the entry with the grants was applied or has failed. Releases the permits of tasks
+   * that got no lease.
+   */
   settled(machine: Machine): void {
     for (const [key, { permit, task }] of this.planned) {
       const token = machine.leaseTokenOf(task)
@@ -226,17 +245,20 @@ export class ResourceQueues {
     this.planned.clear()
   }
 
-  /** Some tasks wait for their hosts. */
+  /** Returns whether any task waits for a resource of this kind. */
   waits(machine: Machine): boolean {
     return machine.waitLists().some((waitList) => isWaitList(waitList, this.of.type))
   }
 
-  /** Why tasks wait for a host. */
+  /** Returns why tasks wait for a host. */
   reasonAt(host: string): HostWait['reason'] {
     return this.breakers.waitAt(host, this.monotonicMs())?.reason ?? 'BUSY'
   }
 
-  /** Describes a host with an open breaker; '': it is closed; undefined: not a host's wait list. */
+  /**
+   * Describes the host of a wait list if its circuit breaker is open. Returns '' if the breaker is
+   * closed, and undefined if the wait list is not a host's.
+   */
   troubleAt(waitList: string): string | undefined {
     const host = this.parsed(waitList)?.breaker
     if (host === undefined) return undefined
@@ -245,7 +267,7 @@ export class ResourceQueues {
     return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
   }
 
-  /** Hosts that tasks of a queue, `namespace/queue`, wait for. */
+  /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
   delaysOf(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
     const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
@@ -262,7 +284,7 @@ export class ResourceQueues {
     return joinedDelays(delays)
   }
 
-  /** The hosts of a namespace that had attempts lately, or that tasks wait for. */
+  /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
   receiversOf(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
     const nowMs = this.monotonicMs()
     const waitedFor = machine.waitLists().flatMap((waitList) => {
@@ -280,7 +302,10 @@ export class ResourceQueues {
     })
   }
 
-  /** Time until the next probe of a host with waiting tasks; Infinity: no breaker is open. */
+  /**
+   * Returns the time until the next probe of a host with waiting tasks, or Infinity if none of
+   * their circuit breakers is open.
+   */
   nextTryInMs(machine: Machine): number {
     const nowMs = this.monotonicMs()
     let inMs = Number.POSITIVE_INFINITY
@@ -293,7 +318,7 @@ export class ResourceQueues {
     return inMs
   }
 
-  /** Undefined: the wait list is of another type. */
+  /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */
   private parsed(waitList: string): BreakerWaitList | undefined {
     const list = isWaitList(waitList, this.of.type) ? parseWaitList(waitList) : undefined
     return list && 'breaker' in list ? list : undefined
@@ -301,7 +326,8 @@ export class ResourceQueues {
 
   private waitListOf({ key, definition }: TaskRecord, name: string): string {
     const { queue } = definition
-    // The name begins with the namespace. One string for many tasks is hashed only once.
+    // Reuse the last string, so that it is hashed once for many tasks. The namespace need not be
+    // compared, because `name` begins with it.
     if (this.lastList?.name !== name || this.lastList.queue !== queue) {
       const list = { type: this.of.type, queue: siblingKey(key, queue), breaker: name }
       this.lastList = { name, queue, waitList: waitListKey(list) }

@@ -1,5 +1,6 @@
-// Start conditions: the checks that a due task must pass, and the wait list for each failed check.
-// To add a reason to wait, add a type to machine/wait-list.ts, and a condition to the list in
+// Start conditions are the checks that a due task must pass before the leader grants its lease. A
+// task that fails one is held in a named wait list until that condition releases it. To add a
+// reason to wait, add a type to machine/wait-list.ts, and a condition to the list in
 // leader-scheduler.ts.
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
@@ -16,13 +17,13 @@ import {
 import type { GrantLimits } from './grant-limits.ts'
 
 export interface StartCondition {
-  /** The types of its wait lists. */
+  /** The types of the wait lists that this condition releases. */
   readonly types: readonly WaitListType[]
-  /** Where the task must wait; undefined: it may start. Acquires nothing. */
+  /** Returns the task's wait list, or undefined if the task may start. It acquires nothing. */
   readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
   /** Acquires what the task needs to start. */
   readonly acquire?: (task: TaskRecord, asOfMs: number) => void
-  /** How many tasks may be released from one of its wait lists now. */
+  /** Returns how many tasks may be released from one of this condition's wait lists now. */
   readonly roomAt: (waitList: string) => number
 }
 
@@ -37,7 +38,10 @@ export class StartConditions {
       for (const type of condition.types) this.byType.set(type, condition)
   }
 
-  /** Where a task must wait; undefined: it may start, and has acquired what it needs. */
+  /**
+   * Returns the wait list of the first condition that the task fails. If it passes all, acquires
+   * what it needs to start and returns undefined.
+   */
   admit(task: TaskRecord, asOfMs: number): string | undefined {
     for (const condition of this.conditions) {
       const waitList = condition.waitListFor(task, asOfMs)
@@ -47,13 +51,13 @@ export class StartConditions {
     return undefined
   }
 
-  /** How many tasks may be released from a wait list now. */
+  /** Returns how many tasks may be released from a wait list now. */
   roomAt(waitList: string): number {
     return this.byType.get(waitListTypeOf(waitList))?.roomAt(waitList) ?? Number.POSITIVE_INFINITY
   }
 }
 
-/** Namespaces, queues and keys that are paused. */
+/** Creates the condition that holds back the tasks of paused namespaces, queues and keys. */
 export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): StartCondition {
   return {
     types: ['pause'],
@@ -63,14 +67,20 @@ export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): 
   }
 }
 
-/** Wait lists that others release: the worker matcher, and the machine for ordering keys. */
+/**
+ * Keeps the scheduler from releasing wait lists that other code manages: the worker matcher
+ * releases `work` lists, and the state machine releases those of ordering keys.
+ */
 export const externalWaitLists: StartCondition = {
   types: ['work', 'order'],
   waitListFor: () => undefined,
   roomAt: () => 0,
 }
 
-/** Rate and concurrency limits. A task past its start deadline makes no attempt and is exempt. */
+/**
+ * Creates the condition for rate and concurrency limits. A task past its start deadline is exempt,
+ * because it makes no attempt.
+ */
 export function limitCondition(
   limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>,
   machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'wasReleased'>,
@@ -81,7 +91,7 @@ export function limitCondition(
     const host = limits.hostScopeOf(task)
     return host === undefined ? scopes : [host, ...scopes]
   }
-  /** A new task queues behind waiting ones, so that the fair queue decides the order. */
+  /** Returns whether a new task must queue behind waiting ones, so that the order stays fair. */
   const isBehind = ({ key }: TaskRecord, waiting: string): boolean => {
     const shard = machine()
     if (shard.wasReleased(key)) return false

@@ -1,12 +1,13 @@
-// Finds a schedule's latest times before a bound. An evaluator only goes forward, so the search
-// doubles a window backwards, and bisects when the window holds too many times.
+// Finds a schedule's last few times before a given time, as catching up after an outage needs. A
+// schedule can only be evaluated forwards, so the search doubles a window backwards, and bisects
+// when the window holds too many times. A "look" is the evaluation of one time.
 
 import type { Evaluator } from '#engine/schedule/index'
 
-/** Times that one window may hold beyond those wanted. */
+/** The number of times that may be evaluated in one window, beyond four per requested time. */
 const spareLooks = 2_000
 const firstWindowMs = 60_000
-/** Bisection steps between a window with too few times and one with too many. */
+/** The maximum number of times that a window with too many times is shrunk. */
 const halvingsMax = 30
 
 interface Wanted {
@@ -16,7 +17,10 @@ interface Wanted {
   readonly isWanted: (timeMs: number) => boolean
 }
 
-/** Up to `count` wanted times in [fromMs, untilMs), the newest of them, ascending. */
+/**
+ * Returns the newest `count` times in [fromMs, untilMs) that pass `isWanted`, in ascending order,
+ * and the number of times evaluated. There may be fewer than `count`.
+ */
 export function newestTimes(
   evaluator: Pick<Evaluator, 'next'>,
   wanted: Wanted,
@@ -32,7 +36,7 @@ export function newestTimes(
     const found = timesIn(evaluator, { ...wanted, fromMs: untilMs - windowMs }, looksMax)
     looks += found.looks
     if (found.isCut) {
-      // Too many times at the start of the window: shrink it.
+      // The evaluation hit its limit before it reached the end of the window, so shrink the window.
       enough = windowMs
       halvings += 1
     } else {

@@ -1,14 +1,18 @@
-// Steps that a leader plans before they are due, so that the peak evaluates no schedule.
-//   AHEAD-2. A prepared step is used only where planning at that moment would give the same: for
-//       an unchanged record and calendars, from its time on, and while it is neither missed nor
-//       followed by another occurrence.
+// Plans a schedule's next step before it is due, so that the leader need not evaluate schedules
+// during a load peak. A step is the decision which occurrences run and what the next time is.
+//   AHEAD-2. A prepared step is used only if planning at that moment would give the same result.
+//       The record and the calendars must be unchanged, the occurrence must be due but not missed,
+//       and the following occurrence must not be due yet.
 
 import { memoized } from '#engine/kernel/caches'
 import type { ScheduleLife, ScheduleRecord } from '#machine'
 import { type PlannedStep, planStep } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
-/** One run needs two; more are for skips, which are not prepared. */
+/**
+ * The maximum number of times to evaluate. One run needs two. A step that needs many more has
+ * skipped occurrences, and is not prepared.
+ */
 const looksMax = 4
 
 interface Prepared extends PlannedStep {
@@ -17,14 +21,17 @@ interface Prepared extends PlannedStep {
 
 export class PreparedSteps {
   private readonly cache: ScheduleCache
-  /** Every change of a schedule replaces its `life`, and so discards the step. */
+  /**
+   * The steps are keyed by the schedule's `life` (its runtime state). Every change of a schedule
+   * replaces that object, and so discards the step.
+   */
   private readonly steps = new WeakMap<ScheduleLife, Prepared>()
 
   constructor(cache: ScheduleCache) {
     this.cache = cache
   }
 
-  /** Only the usual step is kept: one run, on time. */
+  /** Plans the schedule's next step, and keeps it only in the usual case of one run on time. */
   prepare(schedule: ScheduleRecord): void {
     const { life, nextNominalMs: nowMs } = schedule
     if (life === undefined || life.backlog !== undefined) return
@@ -36,11 +43,11 @@ export class PreparedSteps {
       if (first?.type !== 'run' || first.nominalMs !== nowMs || step.lookAtMs !== 0) return
       this.steps.set(life, { step, looks, generation: times.generation })
     } catch {
-      // The driver meets the same fault when the schedule is due, and reports it (SCHEDULE-8).
+      // The schedule driver gets the same error when the schedule is due, and logs it (SCHEDULE-8).
     }
   }
 
-  /** Undefined: the step has to be planned now. */
+  /** Removes and returns the prepared step. Returns undefined if there is no valid one. */
   take({ life, nextNominalMs }: ScheduleRecord, nowMs: number): PlannedStep | undefined {
     const prepared = life && this.steps.get(life)
     if (life === undefined || prepared === undefined) return undefined
@@ -53,7 +60,7 @@ export class PreparedSteps {
   }
 }
 
-/** The shards of a node have the same cache, and so the same prepared steps. */
+/** Returns the node's prepared steps. Its shards share them, because they share the cache. */
 export const preparedStepsOf: (cache: ScheduleCache) => PreparedSteps = memoized(
   (cache: ScheduleCache) => new PreparedSteps(cache),
 )

@@ -1,7 +1,8 @@
-// Schedule driver: plans the leader's commands for due schedules, which start occurrences
-// (schedule-steps.ts), end timed pauses and remove schedules past their retention.
-//   SCHEDULE-8. A schedule that cannot be evaluated on this node harms no other: it is quarantined
-//       for a while, logged and retried.
+// Plans the leader's commands for due schedules. The usual command is a "step", which starts or
+// skips occurrences and sets the next time (schedule-steps.ts). Others end a timed pause, or remove
+// an ended schedule after its retention.
+//   SCHEDULE-8. A schedule that cannot be evaluated on this node does not affect other schedules.
+//       It is logged, set aside for a while and retried.
 
 import type { Clock } from '#base/clock'
 import type { Holds } from '#engine/catalog/holds'
@@ -13,22 +14,22 @@ import { type PlannedStep, planStep, type StepBounds, stepLimits } from './sched
 import type { ScheduleCache } from './schedule-times.ts'
 
 export const scheduleDriverLimits = {
-  /** Schedules that one entry steps. */
+  /** The maximum number of schedules that one log entry advances. */
   schedulesMax: 64,
-  /** Runs that one entry starts, over all schedules. */
+  /** The maximum number of runs that one log entry starts, over all schedules. */
   runsMax: 256,
-  /** Times evaluated for one entry: about ten milliseconds of work. */
+  /** The maximum number of times evaluated for one entry: about ten milliseconds of work. */
   looksMax: 10_000,
   /** A schedule that cannot be evaluated is retried after this time. */
   poisonedWaitMs: 5_000,
-  /** Such schedules that are remembered, so that each is logged once. */
+  /** How many schedules that failed to evaluate are remembered, so that each is logged once. */
   poisonedLoggedMax: 100,
 } as const
 
 const stepBytes = 96
 const itemBytes = 24
 
-/** A `WorkPlan`. */
+/** The commands for the next log entry, and a callback for the entry's outcome. */
 export interface PlannedSchedules {
   readonly commands: readonly CommandFields[]
   readonly bytes: number
@@ -47,14 +48,17 @@ export interface ScheduleDriverOptions {
 
 export class ScheduleDriver {
   private readonly options: ScheduleDriverOptions
-  /** By key: the version whose failure was logged. */
+  /** For each schedule that failed to evaluate, the version whose failure was logged. */
   private readonly poisoned = new Map<string, number>()
 
   constructor(options: ScheduleDriverOptions) {
     this.options = options
   }
 
-  /** The planned schedules stay out of the due lane until their entry is settled. */
+  /**
+   * Takes the schedules that are due at the shard time `asOfMs`, and plans their commands. If the
+   * entry fails, `settle` puts them back into the queue of due schedules.
+   */
   plan(asOfMs: number, schedulesMax: number = scheduleDriverLimits.schedulesMax): PlannedSchedules {
     const { runsMax, looksMax } = scheduleDriverLimits
     const machine = this.options.machine()
@@ -94,14 +98,18 @@ export class ScheduleDriver {
     return { commands, bytes, settle }
   }
 
-  /** Only the leader knows the pauses, so it tells the machine in the step (SCHEDULE-16). */
+  /**
+   * Returns whether a pause holds back the runs of a schedule with catch-up ALL, whose occurrences
+   * must then queue up (SCHEDULE-16). The state machine does not know the pauses, so the leader
+   * passes this in the step.
+   */
   private isHeld({ key, template, life }: ScheduleRecord): boolean {
     if (life?.policy.catchup !== 'ALL') return false
     const { queue, extra } = template
     return this.options.holds?.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined
   }
 
-  /** SCHEDULE-8. */
+  /** Plans a step. If that throws, sets the schedule aside and returns undefined (SCHEDULE-8). */
   private tryStep(schedule: ScheduleRecord, bounds: StepBounds): PlannedStep | undefined {
     try {
       const { cache } = this.options
@@ -123,14 +131,17 @@ export class ScheduleDriver {
       warn('a schedule can not be evaluated on this node; its occurrences wait', fields)
     }
     setBounded(this.poisoned, key, version, scheduleDriverLimits.poisonedLoggedMax)
-    // The schedule stays out of the due lane meanwhile, or the leader would spin on it.
+    // Put the schedule back only after a delay, or the leader would retry it in a busy loop.
     clock.after(scheduleDriverLimits.poisonedWaitMs, () =>
       this.options.machine().putBackSchedule(key),
     )
   }
 }
 
-/** The commands that need no evaluation: ending a pause and removing an ended schedule. */
+/**
+ * Returns the command that ends a pause or removes an ended schedule. Returns undefined if the
+ * schedule needs a step instead.
+ */
 function plainCommand(schedule: ScheduleRecord): CommandFields | undefined {
   const { key, version: expectedVersion, paused } = schedule
   const { pause, endedAtMs } = lifeOf(schedule)

@@ -1,5 +1,9 @@
-// Plans a schedule's step: which occurrences run or are skipped (catch-up, pauses, calendars), and
-// which is next. The machine applies the overlap policy; engine/schedule computes the times.
+// Plans one step of a schedule on the leader: which due occurrences run, which are skipped (because
+// of the catch-up policy, a pause or a calendar), and what the next time is. engine/schedule
+// computes the times, and the state machine applies the overlap policy afterwards.
+//
+// Occurrences up to `settledMs` have been decided. A "backlog" is a range of occurrences that were
+// missed or have piled up. A "look" is the evaluation of one time, and measures the work done.
 //   SCHEDULE-6. Decisions depend only on the record, the clock and the time zone data, so a new
 //       leader continues from the record. The bounds of a backlog are fixed when it is first seen,
 //       and stored in the record (`Backlog`).
@@ -21,11 +25,14 @@ import { newestTimes } from './newest-times.ts'
 import type { ScheduleTimes } from './schedule-times.ts'
 
 export const stepLimits = {
-  /** Times that one step evaluates. */
+  /** The maximum number of times that one step evaluates. */
   looksMax: 10_000,
-  /** Consecutive skips with one reason that get a record each; a longer series shares one. */
+  /** Up to this many consecutive skips for one reason get a record each. More share one record. */
   singlesMax: 32,
-  /** A search that reached its bounds continues after this delay, since it costs an entry. */
+  /**
+   * A search for the next time that hit its work limit continues after this delay, because each
+   * continuation costs a log entry.
+   */
   searchAgainMs: 60_000,
   /** The shortest such delay, for a search that has not got far ahead of the clock. */
   searchAgainMinMs: 1_000,
@@ -35,7 +42,10 @@ export interface StepBounds {
   readonly nowMs: number
   readonly runsMax: number
   readonly looksMax: number
-  /** Whether all nodes know `isOwed` (SCHEDULE-12). */
+  /**
+   * Whether all nodes support `isOwed`, which makes piled-up runs wait for each other instead of
+   * being subject to the overlap policy (SCHEDULE-12).
+   */
   readonly allowsOwedRuns: boolean
 }
 
@@ -55,9 +65,10 @@ export function planStep(
 }
 
 /**
- * Recomputes the next time of a schedule that is not due, after a calendar change. Undefined: the
- * time stays. It also stays if a calendar moves runs, since it may stand for a day that has passed.
- * A step that does not settle everything until `nowMs` needs a further one.
+ * Recomputes the next time of a schedule that is not due, after a calendar change. Returns
+ * undefined if the time should stay. It always stays if a calendar moves runs to other days, since
+ * the planned run may have been moved from a day that has passed. If the returned step's
+ * `settledMs` is before `nowMs`, the caller must plan another step.
  */
 export function planAgain(
   schedule: ScheduleRecord,
@@ -72,7 +83,7 @@ export function planAgain(
 interface SkipSeries {
   readonly reason: SkipReason
   readonly isMissed: boolean
-  /** The first `singlesMax` of them. */
+  /** The times of the first `singlesMax` occurrences. */
   readonly first: number[]
   lastMs: number
   count: number
@@ -117,7 +128,7 @@ class StepPlanner {
     return this.stepTo(timeMs)
   }
 
-  /** SCHEDULE-11. */
+  /** Plans the step after a calendar change. It starts no run for a past time (SCHEDULE-11). */
   planAgain(): PlannedStep | undefined {
     const { nowMs } = this.bounds
     const { nextNominalMs: plannedMs } = this.schedule
@@ -126,19 +137,23 @@ class StepPlanner {
     if (isDue || isExhausted || this.times.evaluator.moves) return undefined
     const timeMs = this.nextAfter(Math.max(this.settledMs, nowMs))
     if (timeMs === plannedMs || this.mayHaveRun(timeMs)) return undefined
-    // A record from an older build that has never run has no settled time.
+    // An older version stored no settled time for a schedule that has never run.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
       this.lookAtMs = lookAtMs
       return this.stepTo(plannedMs)
     }
     this.settledMs = Math.max(this.settledMs, nowMs)
-    // The exclusion may be reverted, so the schedule does not end before the planned time.
+    // The calendar excludes all remaining times. That change may be reverted, so check again at the
+    // planned time instead of ending the schedule now.
     if (timeMs === 0 && !this.awaitsEnd && this.lookAtMs === 0) this.lookAtMs = plannedMs
     return this.stepTo(timeMs)
   }
 
-  /** If the zone's rules changed since the last run, an earlier time may be that same run. */
+  /**
+   * Returns whether `timeMs` may be the last run again. If the time zone's rules have changed since
+   * that run, the same occurrence can reappear before the planned time.
+   */
   private mayHaveRun(timeMs: number): boolean {
     const { evaluator } = this.times
     const { nextNominalMs, lastNominalMs } = this.schedule
@@ -167,14 +182,14 @@ class StepPlanner {
   }
 
   /**
-   * Re-evaluates a due time, since zone rules or calendars may have changed after it was stored.
-   * The search starts halfway from the previous occurrence, so that one, which ran under the old
-   * rules, does not run again at its new time.
+   * Re-evaluates a due time, since time zone rules or calendars may have changed after it was
+   * stored. The search starts halfway between the previous occurrence and this one. Otherwise the
+   * previous occurrence, which ran under the old rules, could run again at its new time.
    */
   private underCurrentRules(timeMs: number): number {
     const { evaluator } = this.times
     if (evaluator.followsRuns) return timeMs
-    // A record from an older build that has never run has no settled time.
+    // An older version stored no settled time for a schedule that has never run.
     const beforeMs = this.settledMs === 0 ? this.schedule.createdAtMs : this.settledMs
     const middleMs = beforeMs + Math.floor((timeMs - beforeMs) / 2)
     const { timeMs: currentMs, isComplete } = evaluator.search(Math.min(middleMs, timeMs - 1))
@@ -182,7 +197,10 @@ class StepPlanner {
     return (evaluator.moves ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
   }
 
-  /** A change of a calendar that moves runs must neither repeat nor lose one (SCHEDULE-11). */
+  /**
+   * Corrects the next time after a change to a calendar that moves runs off excluded days, so that
+   * no run is repeated or lost (SCHEDULE-11).
+   */
   private keepMovedRun(
     plannedMs: number,
     currentMs: number | undefined,
@@ -190,16 +208,17 @@ class StepPlanner {
   ): number | undefined {
     const { evaluator } = this.times
     let timeMs = currentMs ?? Infinity
-    // A day was closed after its run had taken place, so that run now appears on a later day.
+    // If a day was excluded after its run took place, that run reappears on a later day. Skip it.
     while (timeMs < plannedMs && !evaluator.listsBetween(settledMs, timeMs)) {
       timeMs = evaluator.next(timeMs) ?? Infinity
     }
-    // A day was opened after its run had been moved off it, so that run now appears in the past.
+    // If a day was allowed again after its run had been moved off it, that run now seems to lie in
+    // the past. Keep it at its moved time.
     if (timeMs > plannedMs) timeMs = Math.min(timeMs, evaluator.placeMovedRun(plannedMs) ?? timeMs)
     return timeMs === Infinity ? undefined : timeMs
   }
 
-  /** One occurrence that is due. */
+  /** Decides whether one due occurrence runs or is skipped. */
   private decide(timeMs: number): void {
     this.looks += 1
     if (this.isPaused(timeMs)) {
@@ -228,7 +247,10 @@ class StepPlanner {
     return this.bounds.allowsOwedRuns && catchup === 'ALL' && overlap !== 'ALLOW_ALL'
   }
 
-  /** Whether the time falls in a past pause, or in the current one (settled by an update). */
+  /**
+   * Returns whether the time falls in a past pause or in the current one. The latter happens when
+   * an update of a paused schedule settles its past occurrences.
+   */
   private isPaused(timeMs: number): boolean {
     const { pause, pauses } = this.life
     if (pause !== undefined && timeMs >= pause.atMs) return true
@@ -243,25 +265,26 @@ class StepPlanner {
 
   // ----------------------------------------------------------------------------------- catch-up
 
-  /** The backlog that an occurrence belongs to; undefined: it is on time. */
+  /** Returns the occurrence's backlog, which it starts if needed, or undefined if it is on time. */
   private backlogAt(timeMs: number): Backlog | undefined {
     if (this.backlog !== undefined && timeMs <= this.backlog.untilMs) return this.backlog
     const { nowMs } = this.bounds
     const missedUntilMs = nowMs - this.life.policy.graceMs
     const isMissed = timeMs < missedUntilMs
-    // An outage within the grace misses nothing, but its occurrences pile up all the same.
+    // An outage shorter than the grace period misses no occurrence, but several may be due at once.
     const pilesUp = this.owesRuns && (this.times.evaluator.next(timeMs) ?? Infinity) <= nowMs
     const runFromMs = isMissed ? this.runFrom(timeMs, missedUntilMs) : timeMs
     this.backlog = isMissed || pilesUp ? { untilMs: nowMs, missedUntilMs, runFromMs } : undefined
     return this.backlog
   }
 
-  /** The earliest missed time that still runs. */
+  /** Returns the time from which the catch-up policy lets occurrences run. */
   private runFrom(timeMs: number, missedUntilMs: number): number {
     const { catchup, catchupRunsMax } = this.life.policy
     if (catchup === 'SKIP') return missedUntilMs
     if (catchup === 'ONCE') {
-      // The newest occurrence stands for all, including earlier ones that are merely late.
+      // If an occurrence is still within the grace period, the newest one runs in place of all
+      // earlier ones, even those that are only late and not missed.
       const inTimeMs = this.newest(missedUntilMs, this.bounds.nowMs + 1, 1)
       if (inTimeMs !== undefined) return inTimeMs
     }
@@ -269,14 +292,14 @@ class StepPlanner {
     if (windowFromMs >= missedUntilMs) return missedUntilMs
     const count = catchup === 'ONCE' ? 1 : catchupRunsMax
     if (count >= Number.MAX_SAFE_INTEGER) return windowFromMs
-    // Times that count from the end of a run are not listed: the first in the window runs.
+    // Times that count from the end of a run cannot be listed, so the first in the window runs.
     const otherwiseMs = this.times.evaluator.followsRuns ? windowFromMs : missedUntilMs
     return this.newest(windowFromMs, missedUntilMs, count) ?? otherwiseMs
   }
 
   /**
-   * The start of the catch-up window. The default window always includes the newest missed time: a
-   * monthly schedule should not lose its run because an outage took two days.
+   * Returns the start of the catch-up window. The default window always includes the newest missed
+   * time: a monthly schedule should not lose its run because an outage took two days.
    */
   private windowFrom(timeMs: number, missedUntilMs: number): number {
     const { catchupWindowMs } = this.life.policy
@@ -286,13 +309,13 @@ class StepPlanner {
     return Math.min(fromMs, this.newest(timeMs, missedUntilMs, 1) ?? fromMs)
   }
 
-  /** The first of the newest `count` unpaused occurrences in a range. */
+  /** Returns the earliest of the newest `count` unpaused occurrences in a range. */
   private newest(fromMs: number, untilMs: number, count: number): number | undefined {
     const { evaluator } = this.times
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
     const found = newestTimes(evaluator, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
-    // A time counted from the end of a run is not among the listed times.
+    // The evaluator cannot list a time that counts from the end of a run, so add the stored one.
     const due = this.schedule.nextNominalMs
     const isOwn = evaluator.followsRuns && due >= fromMs && due < untilMs && isWanted(due)
     const first = found.times[0]
@@ -330,7 +353,10 @@ class StepPlanner {
     }
   }
 
-  /** Skips the excluded times before `untilMs`. False: there are more than fit into this step. */
+  /**
+   * Records skips for the excluded times before `untilMs`. Returns false if there are more than fit
+   * into this step.
+   */
   private skipExcluded(untilMs: number): boolean {
     const { evaluator } = this.times
     if (!evaluator.skips) return true
@@ -346,7 +372,7 @@ class StepPlanner {
 
   // ----------------------------------------------------------------------------------- next time
 
-  /** 0: none, or none that is known yet. */
+  /** Returns the next time after `afterMs`, or 0 if there is none or it is not known yet. */
   private nextAfter(afterMs: number): number {
     const { evaluator } = this.times
     const { timeMs: listedMs, isComplete, searchedMs } = evaluator.search(afterMs)
@@ -361,7 +387,10 @@ class StepPlanner {
     return nextMs === Infinity ? 0 : nextMs
   }
 
-  /** The search must continue before the clock reaches `searchedMs`, or its result is late. */
+  /**
+   * Returns when to continue an unfinished search that has got as far as `searchedMs`. If the clock
+   * passed that time first, an occurrence could be found too late.
+   */
   private searchAgainAt(searchedMs: number): number {
     const { nowMs } = this.bounds
     const { searchAgainMs, searchAgainMinMs } = stepLimits

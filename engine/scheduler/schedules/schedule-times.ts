@@ -1,6 +1,7 @@
-// Cache of compiled times. Schedules with equal times share one evaluator, so a million schedules
-// for midnight take one entry.
-// Time zone data and calendars may differ between nodes, so none of this runs inside apply.
+// Compiles schedule definitions into evaluators, which compute their times, and caches them.
+// Schedules with equal times share one evaluator, so a million schedules for midnight take one
+// cache entry. Time zone data and calendars may differ between nodes, so the replicated state
+// machine must never call this code.
 
 import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
@@ -19,16 +20,16 @@ import {
 } from '#engine/shard/codec/schedule-spec'
 import { namespaceOf, type ScheduleRecord } from '#machine'
 
-/** Evaluators in the cache; the oldest is evicted first. */
+/** The maximum number of cached evaluators. The oldest is evicted first. */
 const compiledMax = 10_000
 
 export interface Calendars {
-  /** Grows with every change of any calendar. */
+  /** A counter that increases with every change of any calendar. */
   readonly generation: number
   calendar(namespace: string, id: string): PlainCalendar | undefined
 }
 
-/** The calendars that this node has applied. */
+/** Returns a live view of the calendars in this node's replica of the metadata. */
 export function calendarsOf(view: () => ResourceView): Calendars {
   return {
     get generation() {
@@ -53,7 +54,7 @@ export function sourcesOf(view: () => ResourceView, random: RandomInt): TimeSour
   return { calendars: calendarsOf(view), random }
 }
 
-/** No calendars and no random jitter; for tests. */
+/** Sources without calendars and without random jitter, for tests. */
 export const plainSources: TimeSources = {
   calendars: { generation: 0, calendar: () => undefined },
   random: (from) => from,
@@ -62,9 +63,9 @@ export const plainSources: TimeSources = {
 export interface ScheduleTimes {
   readonly stored: StoredSchedule
   readonly evaluator: Evaluator
-  /** Of the calendars that it was compiled with. Absent: it has none. */
+  /** The generation of the calendars at compilation. It is absent if the schedule uses none. */
   readonly generation?: number | undefined
-  /** The delay between an occurrence's nominal time and its due time. */
+  /** Returns the delay between an occurrence's nominal time and its due time. */
   jitterMs(nominalMs: number): number
 }
 
@@ -76,14 +77,17 @@ interface Compiled extends Pick<ScheduleTimes, 'evaluator' | 'generation'> {
 
 export class ScheduleCache {
   private readonly sources: TimeSources
-  /** By namespace and times; by key and times where that one does not fit. */
+  /**
+   * Evaluators are keyed by namespace and times. A schedule that cannot use the shared evaluator
+   * has its own, keyed by schedule key and times.
+   */
   private readonly compiled = new Map<string, Compiled>()
 
   constructor(sources: TimeSources) {
     this.sources = sources
   }
 
-  /** Throws when the definition can not be evaluated here. */
+  /** Returns the schedule's compiled times. Throws if this node cannot evaluate the definition. */
   timesOf({ key, spec }: Pick<ScheduleRecord, 'key' | 'spec'>): ScheduleTimes {
     const { times, anchorMs, jitter } = splitSchedule(spec)
     const fits = (one: Compiled): boolean =>
@@ -105,7 +109,7 @@ export class ScheduleCache {
   }
 }
 
-/** A step needs the times only, so the rest of the definition is decoded on demand. */
+/** Decodes the full definition only on demand, since planning the next run needs just the times. */
 class LazyTimes implements ScheduleTimes {
   readonly evaluator: Evaluator
   readonly generation: number | undefined
@@ -125,7 +129,7 @@ class LazyTimes implements ScheduleTimes {
   }
 }
 
-/** `key` seeds the cron field `H` and stable jitter. */
+/** Compiles a schedule without the cache. `key` seeds the cron field `H` and stable jitter. */
 export function compiledOf(
   key: string,
   stored: StoredSchedule,

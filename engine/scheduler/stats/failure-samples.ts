@@ -1,5 +1,6 @@
-// The words of each queue's latest failure, of its dead letters and of its retrying tasks. They are
-// read from the indexes, and again only after the queue has changed.
+// Finds example errors for the list of problems: for each queue, the latest failure among its dead
+// letters and among its retrying tasks. Samples are read from the store's indexes, and cached until
+// the queue changes.
 
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { deadQueueHash } from '#engine/shard/dead-letter-index'
@@ -12,22 +13,22 @@ import { hasFailedWaiting, namespaceOf, siblingKey, splitKey, type TaskRecord } 
 import { keys, scanIndex } from '#storage'
 
 export const sampleLimits = {
-  /** Queues whose samples one answer reads anew; those read longest ago come first. */
+  /** The maximum number of queues that one refresh reads. The oldest samples are renewed first. */
   queuesMax: 50,
-  /** Retrying tasks of a namespace among which the samples of its queues are looked for. */
+  /** The maximum number of a namespace's retrying tasks that are searched for samples. */
   retryingMax: 100,
-  /** Characters of an error, and of a response. */
+  /** The maximum length, in characters, of a sample's error and of its response. */
   wordsMax: 300,
 } as const
 
-/** Sent between nodes, like `QueueSamples`. */
+/** One task's failure. It is sent between nodes, and so is `QueueSamples`. */
 export interface FailureSample {
-  /** A host, a connection or a handler. */
+  /** The webhook host, broker connection or worker handler that the task goes to. */
   readonly target: string
-  /** It failed by the tasks that it waited for, so its target is not at fault. */
+  /** True if the task failed because of tasks that it waited for, and not because of its target. */
   readonly isOfWait?: true
   readonly error: string
-  /** The start of the response, which viewers must not see. */
+  /** The start of the receiver's response. Users with only the viewer role must not see it. */
   readonly response: string
   readonly atMs: number
 }
@@ -42,7 +43,7 @@ export interface QueueSamples {
 }
 
 interface Counted {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
   readonly dead: number
   readonly retrying: number
@@ -54,10 +55,10 @@ interface Read extends Counted {
 }
 
 export class FailureSamples {
-  /** The one that was read longest ago comes first. */
+  /** The cached samples by queue, in the order in which they were read. */
   private readonly reads = new Map<string, Read>()
 
-  /** A task of the queue has failed, which may leave its counts as they were. */
+  /** Marks a queue's samples as stale after a failure, which does not always change its counts. */
   invalidate(queue: string): void {
     const read = this.reads.get(queue)
     if (read !== undefined) read.isStale = true
@@ -98,7 +99,7 @@ export class FailureSamples {
   }
 }
 
-/** Undefined: the task has not failed, or waits again without having failed. */
+/** Builds a sample from a task's last failure, or returns undefined if it has not failed. */
 export function sampleOf(task: TaskRecord): FailureSample | undefined {
   const last = lastFailure(task)
   const error = errorOf(task)
@@ -117,7 +118,7 @@ async function deadSamples(source: TaskSource, queue: string): Promise<QueueSamp
   const { namespace, id } = splitKey(queue)
   const range = keys.deadRange(source.group, deadQueueHash(namespace, id))
   const endOf = async (reverse: boolean): Promise<TaskRecord | undefined> => {
-    // A row may be out of date, or belong to another queue with the same hash.
+    // Read several rows, since a row may be out of date or belong to a queue with the same hash.
     for await (const rows of scanIndex(source.store, { ...range, reverse, limitRows: 10 })) {
       for (const row of rows) {
         const task = source.machine.peekTask(keys.decodeLeaseValue(row.value))
@@ -131,7 +132,7 @@ async function deadSamples(source: TaskSource, queue: string): Promise<QueueSamp
   return { dead: newest && sampleOf(newest), firstDeadMs: oldest?.endedAtMs }
 }
 
-/** By `namespace/queue`. */
+/** Returns samples of a namespace's newest retrying tasks, keyed by `namespace/queue`. */
 async function latestRetrying(
   source: TaskSource,
   namespace: string,

@@ -1,6 +1,6 @@
-// Counts the tasks that expired and the runs that were skipped in the last day, on a shard's
-// leader. No index has them by the time of their end, so it reads the newest once and then follows
-// the events.
+// Counts the "misses" of the last day for the list of problems: tasks that expired, and schedule
+// runs that were skipped. It runs on a shard's leader. No index orders such tasks by their end, so
+// the leader reads the newest ones once, and then updates the counts from events.
 
 import { indexTermOf } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
@@ -18,17 +18,20 @@ import {
 const hourMs = 3_600_000
 
 export const missedLimits = {
-  /** A miss is counted this long, and up to an hour longer if others follow it in its hour. */
+  /** How long a miss is counted. Misses expire in hourly buckets, so it can be an hour longer. */
   windowMs: 24 * hourMs,
-  /** Expired tasks of a namespace that a new leader reads, and as many skipped ones. */
+  /** The maximum number of expired tasks, and of skipped ones, that is read per namespace. */
   readsMax: 2_000,
-  /** Counts that a shard keeps apart by schedule; further schedules count under their queue. */
+  /** The maximum number of counters per shard. Further schedules are counted under their queue. */
   schedulesMax: 1_000,
 } as const
 
 const pageSize = 250
 
-/** The other reasons are what the schedule's owner asked for: a pause, a calendar, an end. */
+/**
+ * The skip reasons that count as a miss. The others, such as a pause or a calendar, are what the
+ * schedule's owner asked for.
+ */
 const missReasons = {
   OVERLAP: 'overlap',
   BUFFER_FULL: 'overlap',
@@ -40,17 +43,17 @@ const missReasons = {
 
 export type MissReason = 'expired' | (typeof missReasons)[keyof typeof missReasons]
 
-/** Sent between nodes. */
+/** The misses of one queue or schedule for one reason. It is sent between nodes. */
 export interface Missed {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
-  /** '': tasks without a schedule, or runs beyond `schedulesMax`. */
+  /** The schedule's id. It is '' for tasks without one, and for schedules beyond `schedulesMax`. */
   readonly schedule: string
   readonly reason: MissReason
   readonly count: number
   readonly firstMs: number
   readonly lastMs: number
-  /** Reading stopped at `readsMax`. */
+  /** True if the real count may be higher, because reading stopped at `readsMax`. */
   readonly isLowerBound: boolean
 }
 
@@ -66,9 +69,11 @@ interface Counter extends Pick<Missed, 'queue' | 'schedule' | 'reason'> {
 
 export class MissedTally {
   private readonly counters = new Map<string, Counter>()
-  /** Namespaces with more in the window than was read, and when that stops to matter. */
+  /** For each namespace whose misses were not all read, when the unread ones leave the window. */
   private readonly cutUntilMs = new Map<string, number>()
-  /** Tasks counted from their events while the index is being read, which may have them too. */
+  /**
+   * The tasks counted from events during the index scan, so that the scan does not count them too.
+   */
   private noted: Set<number> | undefined = new Set()
 
   note(task: TaskRecord): void {
@@ -76,7 +81,10 @@ export class MissedTally {
     this.add(task)
   }
 
-  /** Yields after each page. Everything that happened before the first `note` must be stored. */
+  /**
+   * Counts the stored misses, and yields after each page. Everything that happened before the first
+   * call of `note` must have been flushed to the store.
+   */
   async *readStored(source: TaskSource, nowMs: number): AsyncGenerator<void> {
     for (const state of ['EXPIRED', 'SKIPPED'] as const) {
       const holders = source.machine
@@ -127,7 +135,8 @@ export class MissedTally {
         endedMs = task.endedAtMs
         if (endedMs >= fromMs) this.add(task)
       }
-      // The index is in order of creation, which for a skipped run is also its end.
+      // The index is in order of creation. A skipped run ends when it is created, so the scan can
+      // stop at the first one outside the window.
       if (entries.length < pageSize || (state === 'SKIPPED' && endedMs < fromMs)) return
       yield
     }
@@ -146,7 +155,7 @@ export class MissedTally {
     if (!hours.has(at)) forgetBefore(hours, atMs - missedLimits.windowMs)
     const hour = hours.get(at) ?? { count: 0, firstMs: atMs, lastMs: atMs }
     hours.set(at, hour)
-    // One skipped record stands for a whole range of occurrences (SCHEDULE-2).
+    // One SKIPPED record can represent a whole range of occurrences (SCHEDULE-2).
     hour.count += task.state === 'SKIPPED' ? 1 + (origin?.run?.missedCount ?? 0) : 1
     hour.firstMs = Math.min(hour.firstMs, atMs)
     hour.lastMs = Math.max(hour.lastMs, atMs)

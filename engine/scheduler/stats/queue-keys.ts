@@ -1,17 +1,18 @@
-// Task counts per concurrency key of a queue: a bounded scan per shard, merged into one page.
+// Counts a queue's unfinished tasks by concurrency key. Each shard scans a bounded number of tasks,
+// and the shards' results are merged into one page.
 
 import { indexTermOf } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { keyPrefix } from '#machine'
 import { keys, scanIndex } from '#storage'
 
-/** Keyed tasks that one call scans per shard; beyond it the answer is marked incomplete. */
+/** The maximum number of tasks scanned per shard. Beyond it, the result is marked incomplete. */
 export const keyedTasksMax = 50_000
 
 export interface QueueKeysQuery {
   readonly namespace: string
   readonly queue: string
-  /** Keys after this one; '': from the first. */
+  /** The page starts after this key, or at the first key if it is ''. */
   readonly after: string
   readonly prefix: string
   readonly limit: number
@@ -21,18 +22,18 @@ export interface KeyCounts {
   readonly key: string
   ready: number
   inFlight: number
-  /** Not due, or between attempts. */
+  /** The number of tasks that are not due yet or wait for a retry. */
   pending: number
-  /** Wall clock: responses have throttled the key until then; absent or 0: not throttled. */
+  /** The wall-clock time until which responses have throttled the key. Otherwise 0 or absent. */
   throttledUntilMs?: number
 }
 
 export interface QueueKeys {
-  /** In the order of the keys. */
+  /** The counts, sorted by key. */
   readonly found: readonly KeyCounts[]
-  /** More keys follow the last one. */
+  /** True if more keys follow the last one. */
   readonly isCut: boolean
-  /** Not all tasks were scanned. */
+  /** True if not all tasks were scanned, so the counts may be too low. */
   readonly isIncomplete: boolean
 }
 
@@ -52,7 +53,8 @@ export async function queueKeys(
     for (const row of page) {
       const task = machine.readTask(keys.decodeLeaseValue(row.value))
       const key = task?.definition.extra?.concurrencyKey
-      // Another queue may have the same hash, and a row may be older than its task.
+      // Check the record, because an index row may be stale or belong to a queue with the same
+      // hash.
       if (task === undefined || key === undefined || task.endedAtMs !== 0) continue
       if (task.definition.queue !== queue || !task.key.startsWith(keyPrefix(namespace))) continue
       if (key <= query.after || !key.startsWith(query.prefix)) continue

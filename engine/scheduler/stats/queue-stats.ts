@@ -1,4 +1,4 @@
-// Queue statistics: one shard's part, and the sum over all shards.
+// Computes one shard's statistics for a queue, and combines those of all shards.
 
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
@@ -19,16 +19,16 @@ export interface QueueStatsQuery {
   readonly queue: string
 }
 
-/** Sent between nodes. */
+/** One shard's statistics for a queue. They are sent between nodes. */
 export interface ShardQueueStats {
-  /** In the order of `countedStates`. */
+  /** The number of tasks in each state, in the order of `countedStates`. */
   readonly counts: readonly number[]
   readonly duePending: number
   readonly dueRetrying: number
-  /** 0: nothing is due. */
+  /** The due time of the oldest due task, or 0 if nothing is due. */
   readonly oldestDueMs: number
   readonly rates: QueueRates
-  /** Why tasks are held back: pauses, limits, hosts, their order. */
+  /** Why due tasks are held back, such as a pause, a limit, a host or an ordering key. */
   readonly limitedBy: readonly HoldReason[]
   /** Handlers of the due tasks that wait for a worker. */
   readonly handlersWaiting: readonly string[]
@@ -56,7 +56,10 @@ export function shardQueueStats(
   }
 }
 
-/** Omits NO_WORKER: a shard does not know whether workers are connected. */
+/**
+ * Lists the reasons why the queue's due tasks are held back. It omits NO_WORKER, because a shard
+ * does not know whether workers are connected.
+ */
 export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
   const found = new Set<HoldReason>()
   for (const waitList of machine.waitLists()) {
@@ -67,11 +70,11 @@ export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons)
   return [...found]
 }
 
-/** Of the whole queue. */
+/** A queue's statistics over all shards. */
 export interface QueueNumbers {
   readonly byState: Readonly<Record<TaskState, number>>
   readonly ready: number
-  /** Neither due nor under way. */
+  /** The number of tasks whose first attempt is not due yet. */
   readonly pending: number
   readonly retrying: number
   readonly oldestDueMs: number

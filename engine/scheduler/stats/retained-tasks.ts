@@ -1,5 +1,7 @@
-// Retention by count, a shard's part: counts the finished tasks of a queue or schedule and finds
-// the oldest, which api/queues/trimmer.ts removes. Queue counts are exact and need no scan.
+// A shard's part in limiting how many finished tasks are retained. A limit applies to a "scope": a
+// queue's finished tasks, its dead letters, or a schedule's runs. This file finds the scopes that
+// may be over their limit ("crowds") and their oldest tasks, which api/queues/trimmer.ts then
+// removes. The counts of queues are exact and need no scan.
 
 import { type Clock, nextTurn } from '#base/clock'
 import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
@@ -25,15 +27,18 @@ import { apiLimits } from '#proto'
 import { keys, scanIndex } from '#storage'
 
 export const retainedLimits = {
-  /** Queues and schedules that a shard names in one answer. */
+  /** The maximum number of scopes that a shard lists in one response. */
   crowdsMax: 200,
-  /** Index rows read by one search for the oldest tasks. */
+  /** The maximum number of index rows that one search for the oldest tasks reads. */
   rowsMax: 5_000,
-  /** Queues whose position in the index is cached. */
+  /** The maximum number of cached scan positions in the index. */
   rememberedMax: 1_000,
-  /** A schedule is recounted, at one row per run, after this percentage of its limit has ended. */
+  /**
+   * A schedule is recounted only once its newly ended runs reach this percentage of its limit,
+   * because counting reads one row per run.
+   */
   schedulePercent: 1,
-  /** Schedules whose limit is read in one turn of the event loop, and for one answer. */
+  /** How many schedules are checked per turn of the event loop. `schedulesMax` is per request. */
   schedulesPerTurn: 50,
   schedulesMax: 5_000,
 } as const
@@ -52,16 +57,18 @@ export interface RetainedTask {
 
 export interface RetainedTasks {
   readonly crowds: readonly RetentionScope[]
-  /** Finished tasks in the scope. */
+  /** The number of this shard's finished tasks in the scope. */
   readonly count: number
-  /** The limit over all shards; Infinity: there is none. */
+  /** The limit over all shards, or Infinity if there is none. */
   readonly max: number
-  /** Those that may be removed by now, in order of their end times. */
+  /** The oldest tasks that may be removed by now, in order of their end times. */
   readonly oldest: readonly RetainedTask[]
 }
 
 interface Moment extends TaskSource {
-  /** Wall clock: the shard clock stands still while nothing is due. */
+  /**
+   * The wall-clock time. The shard's own clock would not do, since it stops while nothing is due.
+   */
   readonly nowMs: number
   readonly clock: Clock
   readonly isPostponed: boolean
@@ -74,7 +81,7 @@ const retentionOf = memoized((spec: Uint8Array) => decodeSchedule(spec).message.
 export class RetainedScan {
   private readonly bounds: RetentionCounts
   private readonly runs: EndedRuns
-  /** By index term: where the next scan starts, so that unfinished tasks are skipped only once. */
+  /** Where the next scan of each index term starts, so that unfinished tasks are not read again. */
   private readonly cursors = new Map<number, number>()
 
   constructor(bounds: RetentionCounts, runs: EndedRuns) {
@@ -82,7 +89,7 @@ export class RetainedScan {
     this.runs = runs
   }
 
-  /** Only while this replica leads. */
+  /** Answers a request. It may be called only while this replica is the leader. */
   async answer(source: Moment, request: RetainedRequest): Promise<RetainedTasks> {
     if (request.type === 'oldest') {
       return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
@@ -92,7 +99,8 @@ export class RetainedScan {
 
   private async crowds(source: Moment, shardCount: number): Promise<RetentionScope[]> {
     const { machine, clock, isPostponed } = source
-    // Dead letters do not wait for a peak to end, since too many of them may have to stop a queue.
+    // Trimming is postponed during a load peak. Dead letters are checked anyway, since a queue may
+    // have to stop when it has too many.
     const types = isPostponed ? (['dead'] as const) : (['dead', 'queue'] as const)
     const found: RetentionScope[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
@@ -133,7 +141,8 @@ export class RetainedScan {
       this.runs.forget(joinKey(namespace, id))
       const { count, oldest } = await oldestRuns(source, scope, limit)
       const max = this.maxOf(machine, scope)
-      // The others of the excess are too young, and no later run may come to remind of them.
+      // The remaining excess runs are too recent to remove. Keep the schedule marked for another
+      // check, because no later run may end to trigger one.
       this.runs.add(joinKey(namespace, id), count - max - oldest.length)
       return { count, oldest, max }
     }
@@ -179,7 +188,10 @@ export class RetainedScan {
   }
 }
 
-/** A term lists tasks in order of creation. The queue `default` has no term of its own. */
+/**
+ * Returns the index terms that cover a queue's finished tasks. Each term lists its tasks in order
+ * of creation. The queue `default` has no term, so those of the final states are used.
+ */
 function termsOfQueue({ namespace, id }: RetentionScope): number[] {
   if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
   return terminalStates.map((state) => indexTermOf.state(namespace, state))
@@ -202,7 +214,7 @@ async function oldestDead(
   return found
 }
 
-/** In order of nominal time. The count needs only the keys. */
+/** Counts a schedule's finished runs from their keys, and finds the oldest by nominal time. */
 async function oldestRuns(
   source: Moment,
   { namespace, id }: RetentionScope,
@@ -213,7 +225,8 @@ async function oldestRuns(
   await source.written()
   const scheduleKey = joinKey(namespace, id)
   const from = keys.taskKey(group, `${scheduleKey}@`)
-  // A time begins with a digit. The children of the runs lie beyond, and may be millions.
+  // A run's key continues with its time, and ':' sorts after all digits. This excludes the runs'
+  // children, which sort later and may number millions.
   const until = keys.taskKey(group, `${scheduleKey}@:`)
   const oldest: RetainedTask[] = []
   let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
@@ -242,7 +255,10 @@ function finishedOf(
   return task?.definition.queue === scope.id && hasEnded(task) ? task : undefined
 }
 
-/** A task stays long enough for a retried request to find it (idempotency), and by GROUP-4. */
+/**
+ * Returns whether a finished task may be removed. It must stay while another task of its group
+ * still needs it (GROUP-4), and long enough for a retried request to find it.
+ */
 function isRemovable({ nowMs, machine }: Moment, task: TaskRecord): boolean {
   if (keeperOf({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs

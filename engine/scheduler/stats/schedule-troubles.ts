@@ -1,19 +1,22 @@
-// The schedules of a shard that are paused or whose last run failed. No index has them, so the
-// leader reads all schedules once, and then those that an event names.
+// Tracks a shard's schedules that are paused or whose last run failed, for the list of problems. No
+// index has them, so the leader reads all schedules once, and then rereads a schedule whenever an
+// event concerns it.
 
 import { scanSchedules } from '#engine/shard/query/schedule-scan'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { idOf, lifeOf, type Machine, occurrenceKey, siblingKey } from '#machine'
 import { type FailureSample, sampleOf } from './failure-samples.ts'
 
-/** Schedules that an answer names per queue and trouble; the others are counted. */
+/** The maximum number of schedules named per queue and kind of trouble. The rest are counted. */
 export const schedulesNamedMax = 10
-/** Schedules that are read in one turn of the event loop. */
+/** The number of schedules that are read in one turn of the event loop. */
 export const schedulesPerPageMax = 500
 
-/** Sent between nodes, like the two kinds below. */
+/**
+ * A queue's schedules with the same trouble. This and the next three types are sent between nodes.
+ */
 export interface ScheduleGroup<Named> {
-  /** `namespace/queue`. */
+  /** The queue's full name, `namespace/queue`. */
   readonly queue: string
   count: number
   readonly named: Named[]
@@ -22,7 +25,7 @@ export interface ScheduleGroup<Named> {
 export interface PausedSchedule {
   readonly id: string
   readonly reason: string
-  /** Version 0.5.0 sends neither of these two. */
+  /** When the pause began. Version 0.5.0 sends neither this nor `sample`. */
   readonly sinceMs?: number
   readonly sample?: FailureSample | undefined
 }
@@ -30,7 +33,7 @@ export interface PausedSchedule {
 export interface FailingSchedule {
   readonly id: string
   readonly failuresInRow: number
-  /** The earliest of these failures that this leader knows of. */
+  /** The time of the earliest of the consecutive failures that this leader knows of. */
   readonly sinceMs: number
   readonly sample: FailureSample | undefined
 }
@@ -51,7 +54,10 @@ export class ScheduleTroubles {
     return this.troubles.has(key)
   }
 
-  /** Yields after each page. Everything that happened before the first `note` must be stored. */
+  /**
+   * Checks all stored schedules, and yields after each page. Everything that happened before the
+   * first call of `note` must have been flushed to the store.
+   */
   async *readStored(source: TaskSource): AsyncGenerator<void> {
     let afterId: string | undefined = ''
     while (afterId !== undefined) {
@@ -67,7 +73,7 @@ export class ScheduleTroubles {
     }
   }
 
-  /** `failedKey`: a run of the schedule that has just failed. */
+  /** Rechecks a schedule. `failedKey` is the key of its run that has just failed, if any. */
   note(machine: Machine, key: string, failedKey?: string): void {
     const trouble = troubleOf(machine, key, { before: this.troubles.get(key), failedKey })
     if (trouble === undefined) this.troubles.delete(key)
@@ -110,7 +116,7 @@ function troubleOf(
   const schedule = machine.readSchedule(key)
   if (schedule === undefined) return undefined
   const { pause, failuresInRow, lastTaskMs, lastEndMs, endedAtMs } = lifeOf(schedule)
-  // The last run of a schedule that has ended is a dead letter like any other.
+  // An ended schedule is not reported as failing. Its last run is an ordinary dead letter.
   if (!schedule.paused && (failuresInRow === 0 || endedAtMs > 0)) return undefined
   const { before } = known
   const failedKey = known.failedKey ?? before?.failedKey ?? occurrenceKey(key, lastTaskMs)
@@ -121,7 +127,8 @@ function troubleOf(
     const named = { id, reason: pause?.reason ?? '', sinceMs: pause?.atMs ?? 0, sample }
     return { type: pause?.by === 'auto' ? 'automatic' : 'manual', queue, failedKey, named }
   }
-  // A redriven run no longer counts for its schedule (SCHEDULE-3), but the work is done.
+  // The failed run was redriven and has succeeded. That does not reset the schedule's failure count
+  // (SCHEDULE-3), but there is nothing left to report.
   if (run?.state === 'COMPLETED') return undefined
   const sinceMs =
     (before?.type === 'failing' && before.named.sinceMs) || (sample?.atMs ?? lastEndMs)

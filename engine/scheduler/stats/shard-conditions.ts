@@ -1,7 +1,9 @@
-// What one shard knows of problems. One answer covers all namespaces and rules, so a survey costs
-// one call per shard however many queues there are.
-//   PROBLEM-2. An answer comes from counters, from what the leader has followed in memory, and from
-//       a bounded number of reads. It says what it has not seen.
+// Collects, on a shard's leader, the facts from which the list of problems and the notifications
+// are derived: late and failing queues, paused schedules, missed runs and unhealthy receivers. One
+// response covers all namespaces and notification rules, so checking the cluster costs one call per
+// shard however many queues there are.
+//   PROBLEM-2. A response is built from counters, from state that the leader tracks in memory, and
+//       from a bounded number of reads. It says where it is incomplete.
 
 import { type Clock, nextTurn } from '#base/clock'
 import { scheduleKeyOf } from '#engine/shard/ended-runs'
@@ -33,40 +35,46 @@ import {
 import type { HoldReason, WaitReasons } from './task-hold.ts'
 
 export const conditionLimits = {
-  /** Due tasks that one answer reads; a shard with more queues that have due tasks is partial. */
+  /**
+   * The maximum number of due tasks read per response. If more queues than this have due tasks, the
+   * response is incomplete.
+   */
   dueReadsMax: 2_000,
-  /** A new leader reads its schedules and missed runs this long per answer, until it has all. */
+  /** How long each request waits for a new leader's first scan of its schedules and missed runs. */
   catchUpMsMax: 1_000,
-  /** Queues whose open circuit breakers one answer lists, and whose limits. */
+  /** The maximum number of queues for which a response lists open circuit breakers, or limits. */
   blockedQueuesMax: 200,
 } as const
 
-/** Sent between nodes, like the answer. */
+/** The request. Both it and the response are sent between nodes. */
 export interface ConditionsQuery {
-  /** `namespace/` or `namespace/queue`. */
+  /** The namespaces (`namespace/`) and queues (`namespace/queue`) to report on. */
   readonly scopes: readonly string[]
   readonly readsDue: boolean
-  /** Paused and failing schedules, and missed runs. */
+  /** Whether to report paused and failing schedules, and missed runs. */
   readonly readsSchedules: boolean
   readonly readsDetails?: boolean
 }
 
 export interface ShardConditions {
-  /** Only queues that have something to report. */
+  /** One row for each queue that has something to report. */
   readonly queues: readonly QueueRow[]
   readonly paused: readonly PausedGroup[]
-  /** No task that was overlooked has been due for longer than this. */
+  /** An upper bound on the lateness of the due tasks that were not examined. */
   readonly unseenLateMs: number
-  /** False: `paused`, `failing` and `missed` are not whole yet. */
+  /** False while the first scan is running, so `paused`, `failing` and `missed` are incomplete. */
   readonly hasAllPaused: boolean
-  /** Version 0.5.0 sends none of the following. */
+  /** Version 0.5.0 sends neither this field nor the following ones. */
   readonly failing?: readonly ScheduleGroup<FailingSchedule>[]
   readonly missed?: readonly Missed[]
   readonly details?: readonly QueueDetails[]
   readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
 }
 
-/** A tuple, because an answer may have thousands. Attempts are those of the last minute. */
+/**
+ * A queue's counts. It is a tuple, because a response may have thousands. `started` and `failed`
+ * count the attempts of the last minute.
+ */
 export type QueueRow = readonly [
   queue: string,
   dead: number,
@@ -78,13 +86,13 @@ export type QueueRow = readonly [
   blockedHost: string,
 ]
 
-/** Of a queue with due, retrying or dead tasks. */
+/** Further facts about a queue that has due, retrying or dead tasks. */
 export interface QueueDetails extends QueueSamples {
   readonly queue: string
-  /** An estimate beyond `tallyLimits.keysMax`. */
+  /** The number of due tasks. Above `tallyLimits.keysMax` it is an estimate. */
   readonly dueCount: number
   readonly limitedBy: readonly HoldReason[]
-  /** Due tasks that wait for a worker. */
+  /** The number of due tasks that wait for a worker, for each handler. */
   readonly handlers: readonly (readonly [handler: string, count: number])[]
 }
 
@@ -94,7 +102,10 @@ interface ConditionSource extends TaskSource {
   readonly written: () => Promise<void>
 }
 
-/** What a leader follows from the first question on, so that other replicas pay nothing. */
+/**
+ * The state that a leader updates from events. The first request creates it, so that other replicas
+ * do not pay for it.
+ */
 interface Followed {
   readonly schedules: ScheduleTroubles
   readonly missed: MissedTally
@@ -115,7 +126,10 @@ export class ConditionReader {
     this.dueTally = dueTally
   }
 
-  /** A follower may skip entries by a snapshot, so each leadership reads anew. */
+  /**
+   * Drops the tracked state when leadership changes. A follower that installs a snapshot misses
+   * events, so each new leadership must scan again.
+   */
   reset(): void {
     this.followed = undefined
     this.samples = undefined
@@ -143,7 +157,7 @@ export class ConditionReader {
     const nowMs = this.clock.wallMs()
     const due = query.readsDue ? oldestDue(source.machine, isWatched) : undefined
     const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
-    // A queue that retains no finished tasks has attempts, but may have no task.
+    // A queue that retains no finished tasks may have recent attempts but no stored task.
     const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
     const blocked = blockedHosts(source, isWatched)
     const queues = names.flatMap((queue): QueueRow[] => {
@@ -168,7 +182,10 @@ export class ConditionReader {
     }
   }
 
-  /** True: all that was stored has been read. Concurrent calls share the pages. */
+  /**
+   * Continues the first scan for a limited time, and returns whether it is complete. Concurrent
+   * calls advance the same scan.
+   */
   private async catchUp(followed: Followed): Promise<boolean> {
     const untilMs = this.clock.monotonicMs() + conditionLimits.catchUpMsMax
     try {
@@ -177,7 +194,7 @@ export class ConditionReader {
         await nextTurn(this.clock)
       }
     } catch (error) {
-      // A generator that has thrown counts as done.
+      // A generator that has thrown reports `done`, so drop it and let the next call start over.
       if (this.followed === followed) this.followed = undefined
       throw error
     }
@@ -238,7 +255,7 @@ function follow({ schedules, missed }: Followed, machine: Machine, event: Machin
   } else if (event.state === undefined && type.startsWith('SCHEDULE_')) schedules.note(machine, key)
 }
 
-/** By `namespace/queue`. */
+/** Counts the tasks that wait for a worker, by `namespace/queue` and handler. */
 function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
   for (const { key, queue, handler } of workerWaitListsIn(machine.waitLists())) {
@@ -249,7 +266,10 @@ function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
   return found
 }
 
-/** A sample of all due tasks would not do: one queue's backlog would hide the other queues. */
+/**
+ * Finds the oldest due time in each queue. A sample of all due tasks would not do, because one
+ * queue's backlog would hide the other queues.
+ */
 function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
   const { dueReadsMax } = conditionLimits
   const { keys, cutAt } = machine.longestWaiting(isWatched, dueReadsMax)
@@ -266,7 +286,9 @@ function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
   return { byQueue, unseenFromMs: Math.min(...cutsMs) }
 }
 
-/** By `namespace/queue`. */
+/**
+ * Finds, for each `namespace/queue`, a host with an open circuit breaker that its tasks wait for.
+ */
 function blockedHosts(
   { machine, reasons }: ConditionSource,
   isWatched: (queue: string) => boolean,

@@ -1,4 +1,5 @@
-// Explains why a due task has not started, from the wait list in which its leader holds it.
+// Explains why a due task has not started. The shard's leader keeps such tasks in wait lists, one
+// for each pause, limit, host and so on, and the reason (a "hold") is derived from the list's name.
 
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
@@ -25,17 +26,17 @@ export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVER
 
 /** The state of limits and circuit breakers, which only the leader knows. */
 export interface WaitReasons {
-  /** The limit that a scope's wait list waits for. */
+  /** Returns whether the tasks of a limited scope wait for its rate or its concurrency limit. */
   readonly limitKindAt: (scope: LimitScope) => LimitKind | undefined
-  /** Wall clock: until when `namespace/queue/key` is throttled; 0: it is not. */
+  /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
   readonly throttledUntilMs: (key: string) => number
-  /** Why tasks wait for `namespace/host`. */
+  /** Returns why tasks wait for `namespace/host`. */
   readonly hostReasonAt: (host: string) => HostWait['reason']
-  /** This node's connections to `namespace/host`. */
+  /** Returns this node's use of connections to `namespace/host`. */
   readonly connectionsAt?: (host: string) => ConnectionUse | undefined
-  /** Hosts that tasks of `namespace/queue` wait for. */
+  /** Returns the hosts that tasks of `namespace/queue` wait for. */
   readonly hostDelaysOf: (queue: string) => readonly HostDelay[]
-  /** How the hosts of a namespace fare. */
+  /** Returns recent statistics for the hosts of a namespace. */
   readonly receiversOf: (namespace: string) => readonly ReceiverStats[]
 }
 
@@ -81,7 +82,7 @@ export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
   }
 }
 
-/** The number of waiting due tasks by reason. */
+/** Counts the due tasks that are held back, by reason. */
 export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
   const found = new Map<HoldReason, number>()
   for (const waitList of machine.waitLists()) {
@@ -91,7 +92,7 @@ export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldRe
   return found
 }
 
-/** `namespace/`, `namespace/queue`, `namespace/queue/key` or `namespace//host`. */
+/** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
 function scopeOf(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
   const queueAt = scope.indexOf('/') + 1
   if (queueAt === scope.length) return 'NAMESPACE'
@@ -99,14 +100,14 @@ function scopeOf(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
   return scope.includes('/', queueAt) ? 'KEY' : 'QUEUE'
 }
 
-/** Why one due task waits. Sent between nodes. */
+/** The reason why one due task waits. It is sent between nodes. */
 export interface TaskHold {
   readonly reason: HoldReason
-  /** For ORDERING: the task that must finish first. */
+  /** The task that must finish first, if the reason is ORDERING. */
   readonly ahead?: TaskAhead | undefined
   /** The host that the task waits for. */
   readonly host?: HostDelay | undefined
-  /** For HOST_BUSY: the connections that it waits for. */
+  /** The connections that the task waits for, if the reason is HOST_BUSY. */
   readonly connections?: ConnectionUse | undefined
 }
 
@@ -117,7 +118,9 @@ export interface TaskAhead {
   readonly atMs: number
 }
 
-/** Undefined: the task is not due, or waits only for an executor slot. */
+/**
+ * Returns why a task is held back, or undefined if it is not due or only needs an executor slot.
+ */
 export function holdOf(
   machine: Machine,
   task: TaskRecord,
@@ -126,7 +129,8 @@ export function holdOf(
   if (machine.stateOf(task) !== 'READY') return undefined
   const waitList = machine.heldAt(task.key)
   const reason = waitList === undefined ? undefined : reasonAt(waitList, reasons)
-  // Most of a busy host's backlog has not been moved to its wait list yet.
+  // Check the host even for a task in no wait list, because most of a busy host's backlog has not
+  // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {
     const connections = reasons.connectionsAt?.(hostOfTask(task))
     const isCause = connections?.isFull === true || connections?.source === 'SLOTS'
@@ -135,7 +139,7 @@ export function holdOf(
   return reason && { reason }
 }
 
-/** As `holdOf`, with details that cost further reads. */
+/** Returns the result of `holdOf`, with details that cost further reads. */
 export function explainedHold(
   machine: Machine,
   task: TaskRecord,

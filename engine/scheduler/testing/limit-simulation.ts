@@ -1,6 +1,7 @@
-// Shards that start what they may of one limited scope, for tests: one home, answers that come late
-// or never, leaderships that move, attempts that end. Time stands but for its steps.
-// Owns: the world around the limits.  Does not: judge what happened (the tests do).
+// Simulates the distributed rate limiter for tests, on a manual clock. Several shards start as many
+// tasks as a shared limit allows, and request their allowances from the limit's "home" shard.
+// Responses are delayed or lost, leaders change, and attempts end at random times. The simulation
+// only records what happened; the tests check it.
 
 import type { GroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
@@ -18,21 +19,21 @@ import {
 } from '../limits/rate-limiter.ts'
 
 const home = 1 as GroupId
-/** Of the shards, the one that is the home of every scope. */
+/** The index of the simulated shard that is the home of every limit. */
 const homeShard = 0
 const stepMs = 5
 const queue = 'mail'
 const playedKey = 'k'
 const targetUrl = 'https://api.example/hook'
 
-/** Scopes in which every task of a play stands, if they are limited. */
+/** The limit scopes that every simulated task belongs to. */
 export const playScopes = {
   queue: `default/${queue}`,
   key: `default/${queue}/${playedKey}`,
   host: `default//${new URL(targetUrl).origin}`,
 } as const
 
-/** What the limits look at of a task. */
+/** The parts of a task that the limits read. */
 type PlayedTask = Pick<TaskRecord, 'key' | 'definition'>
 
 const spec = encodeSpec({
@@ -55,18 +56,18 @@ export interface LimitWorld {
   readonly shards: number
   readonly tasks: number
   readonly seed: number
-  /** Of a thousand answers. */
+  /** How many of every thousand responses are lost. */
   readonly lost: number
-  /** The home is led anew at this step; 0: never. */
+  /** The time in ms at which the home gets a new leader, or 0 for never. */
   readonly homeChangesAt: number
   readonly runMs: number
-  /** Every shard has another leader this often, one after the other; absent: never. */
+  /** Each shard changes its leader at this interval, one after the other. By default none does. */
   readonly movesEveryMs?: number
-  /** So long nobody leads it then. */
+  /** How long a shard has no leader at each such change. */
   readonly unledMs?: number
 }
 
-/** Every task stands in the scope. */
+/** Returns a configuration in which this one limit applies to every task. */
 export function oneScope(limit: ScopeLimit): LimitWorld['view'] {
   return {
     scopesOf: () => [playScopes.queue],
@@ -83,7 +84,7 @@ interface Call {
   readonly answers: readonly Allowance[] | undefined
 }
 
-/** As a start condition does: nothing is taken where something blocks. */
+/** Starts a task as the scheduler does: it takes tokens only if none of its limits blocks it. */
 export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
   const { key, definition } = task
   const host = limits.hostScopeOf(task)
@@ -100,7 +101,7 @@ export class LimitPlay {
   readonly clock = new StandingClock()
   readonly startedMs: number[] = []
   readonly used: number[]
-  /** By shard. */
+  /** The number of tasks that each shard has started. */
   readonly startedOf: number[]
   peak = 0
   private readonly w: LimitWorld
@@ -108,7 +109,7 @@ export class LimitPlay {
   private readonly waiting: number[]
   private readonly ends: { readonly shard: number; readonly atMs: number }[] = []
   private readonly limits: readonly GrantLimits[]
-  /** Until when nobody leads the shard. */
+  /** The time until which each shard has no leader. */
   private readonly unledUntilMs: number[]
   private calls: Call[] = []
   private readonly limiterHome: RateLimiterHome
@@ -144,7 +145,7 @@ export class LimitPlay {
     const isLost = this.random(0, 1_000) < this.w.lost || !this.isLed(homeShard)
     const arrives = this.isLed(homeShard) && (!isLost || this.random(0, 2) === 0)
     const answers = arrives ? this.limiterHome.answer({ shard, asks }) : undefined
-    // Where nobody leads, the question waits for who does.
+    // While the home has no leader, the request fails only when a new one would be elected.
     const lateMs = this.isLed(homeShard) ? allowanceLimits.timeoutMs : (this.w.unledMs ?? 0)
     const atMs = this.clock.monotonicMs() + (isLost ? lateMs : this.random(0, 20))
     return new Promise((resolve, reject) => {
@@ -165,7 +166,7 @@ export class LimitPlay {
     }
   }
 
-  /** One shard after the other, evenly over the time in which each has its turn. */
+  /** Changes the shards' leaders in turn, spread evenly over `movesEveryMs`. */
   private moveLeaders(ms: number): void {
     const { movesEveryMs = 0, unledMs = 0, shards } = this.w
     if (movesEveryMs === 0 || ms === 0) return
@@ -210,7 +211,7 @@ export class LimitPlay {
     this.waiting[shard] = (this.waiting[shard] ?? 0) - started
     this.used[shard] = (this.used[shard] ?? 0) + started
     this.startedOf[shard] = (this.startedOf[shard] ?? 0) + started
-    // As the machine has them: in flight from the next plan on.
+    // The new attempts now count in `used`, so begin a new plan to avoid counting them twice.
     if (started > 0) limits.begin()
   }
 
