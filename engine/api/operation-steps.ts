@@ -1,4 +1,5 @@
-// The step function of each kind of long-running operation, for the operation runner.
+// Maps each kind of long-running operation to its step function. The operation runner calls that
+// function repeatedly until the operation is done.
 
 import { calendarsOf } from '#engine/scheduler/schedules/schedule-times'
 import { backupStep, type BackupStepContext } from './backup/backup-steps.ts'

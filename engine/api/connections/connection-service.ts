@@ -1,4 +1,5 @@
-// ConnectionService: the message brokers of a namespace. engine/delivery/brokers connects to them.
+// Implements ConnectionService. A connection is the stored configuration of a message broker to
+// which a namespace's tasks can publish. The broker clients are in engine/delivery/brokers.
 //   RESOURCE-6. A connection is deleted only when no unfinished task and no schedule names it.
 
 import { brokerKinds, parseAddress } from '#engine/catalog/broker-kinds'
@@ -31,18 +32,21 @@ import {
 import { busy, messageOf } from '../service/errors.ts'
 
 export interface ConnectionContext extends ResourceContext {
-  /** A few of the tasks and schedules that use the connection. */
+  /** Returns the names of a few of the tasks and schedules that use the connection. */
   readonly users: (name: ResourceName, call: CallContext) => Promise<readonly string[]>
-  /** Connects from this node; rejects with the reason if that fails. */
+  /** Connects to the broker from this node, and rejects with the reason if that fails. */
   readonly testConnection: ConnectionRegistry['test']
 }
 
 const codec = apiCodec('Connection')
 const addressesMax = 16
 const optionsMax = 64
-/** Tasks that a refused deletion names. */
+/** The maximum number of tasks that the error lists when a connection is still in use. */
 const namedMax = 5
-/** Rows read from the index of live tasks; few of them belong to tasks that have just ended. */
+/**
+ * The maximum number of rows to scan in a shard's index of unfinished tasks. Only a few of those
+ * rows belong to tasks that have just ended.
+ */
 const scanMax = 1_000
 
 const connections: EditableType<Connection, ConnectionContext> = {
@@ -85,7 +89,10 @@ export const connectionMethods: Methods<'ConnectionService', ConnectionContext> 
   },
 }
 
-/** Live tasks have an index of their own, so this is exact however many tasks have ended. */
+/**
+ * Returns a function that finds the schedules and unfinished tasks that use a connection.
+ * Unfinished tasks have their own index, so a large number of finished tasks cannot hide them.
+ */
 export function connectionUsers(context: ShardContext): ConnectionContext['users'] {
   return async ({ namespace, id }, call) => {
     const isUser = (schedule: ScheduleRecord): boolean => {

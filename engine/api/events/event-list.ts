@@ -1,7 +1,8 @@
 // Merges the retained events of all shards into pages, newest first.
-//   EVENTLIST-1. Consecutive pages list each matching event that stayed retained exactly once.
-// A shard's events keep their log order whatever its leaders' clocks said, so the lists are merged
-// by their heads and never sorted.
+//   EVENTLIST-1. Consecutive pages list each matching event exactly once, provided that the event
+//       is retained throughout. A shard's events keep their log order even if its leaders' clocks
+//       disagreed. The merge therefore compares only the first event of each shard's list, and
+//       never sorts by time.
 
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, EventSieve, ShardEvent } from '#engine/shard/event-log'
@@ -12,9 +13,15 @@ import { PageBudget } from '../request/paging.ts'
 import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
 
 export const eventListLimits = {
-  /** Reads of one shard for one page; after that the page is short, but not the last. */
+  /**
+   * The maximum number of reads from one shard for one page. At this limit the caller gets a short
+   * page, with a token for the next page.
+   */
   readsPerPageMax: 20,
-  /** Bound on clock skew between leaders: an event before a range may follow one inside it. */
+  /**
+   * The assumed maximum clock skew between leaders. Skew can put timestamps out of order, so a scan
+   * continues this far past the start of the requested time range.
+   */
   clockSlackMs: 10_000,
 } as const
 
@@ -25,19 +32,19 @@ interface Found {
   readonly wire: WireEvent
 }
 
-/** One shard's candidates for a page. */
+/** The matching events that were read from one shard for a page. */
 interface Part {
   readonly shard: number
   readonly found: readonly Found[]
   /** The shard was scanned up to this position. */
   readonly reached: EventPosition
-  /** Time of the last scanned event; undefined if no events remain. */
+  /** The time of the last scanned event, or undefined if there is nothing left to scan. */
   readonly openMs: number | undefined
 }
 
 export interface EventPage {
   readonly events: readonly WireEvent[]
-  /** Undefined: this is the last page. */
+  /** The positions at which the next page starts, or undefined if this is the last page. */
   readonly next: Positions | undefined
 }
 
@@ -58,7 +65,8 @@ export async function listEvents(read: EventReader, query: EventQuery): Promise<
     const newest = newestOf(parts, taken)
     if (newest === undefined) return { events, next: undefined }
     const { part, event } = newest
-    // This shard's unscanned events may be newer than the other shards' candidates.
+    // End the page here: this shard's unscanned events may be newer than the events that were read
+    // from the other shards.
     if (event === undefined) break
     if (!budget.take(event.wire)) break
     events.push(event.wire)
@@ -75,10 +83,12 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
   const { from, wanted, pageSize } = query
   const found: Found[] = []
   let before = from.get(shard)
-  // The few events of the metadata group have keys of other forms.
+  // Source 0 is the metadata group. It has few events and their keys have other formats, so they
+  // are not filtered at the source.
   const sieve = shard === 0 ? {} : { sieve: sieveOf(wanted) }
   for (let reads = 1; ; reads += 1) {
-    // Without a filter, the first read fills the page; each event read costs a read of its task.
+    // Keep the first read small, because the shard reads a task for each event. If there is no
+    // filter, that read is enough to fill the page.
     const limit =
       reads === 1 ? Math.min(pageSize + 1, apiLimits.pageSizeMax) : apiLimits.pageSizeMax
     const answer = await read(shard, { after: before, backwards: true, limit, waitMs: 0, ...sieve })
@@ -93,10 +103,13 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
   }
 }
 
-/** Spares the shard reading and sending the tasks of events that cannot match. */
+/**
+ * Builds a coarse filter for the shard to apply, so that it does not read and send the tasks of
+ * events that cannot match.
+ */
 function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Wanted): EventSieve {
   return {
-    // The id of a run begins with that of its schedule.
+    // The task id of a schedule's run starts with the schedule's id, so a prefix matches both.
     keyPrefix: namespace === '-' ? '' : joinKey(namespace, taskId || scheduleId || ''),
     types: types.map((type) => type.replace('EVENT_TYPE_', '')),
     stopBeforeMs: fromMs - eventListLimits.clockSlackMs,
@@ -105,14 +118,17 @@ function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Want
 }
 
 function openMsOf(answer: EventsAnswer, limit: number, { fromMs }: Wanted): number | undefined {
-  // Between nodes, undefined may turn into null.
+  // Serialization between nodes may turn undefined into null.
   if (answer.sieved !== undefined) return answer.sieved.openMs ?? undefined
   const lastMs = answer.events.at(-1)?.atMs ?? 0
   const isOver = answer.events.length < limit || lastMs < fromMs - eventListLimits.clockSlackMs
   return isOver ? undefined : lastMs
 }
 
-/** The part with the newest head. `event` is undefined if that head is not scanned yet. */
+/**
+ * Finds the shard whose next event is the newest. `event` is undefined if that shard's next event
+ * has not been scanned yet.
+ */
 function newestOf(
   parts: readonly Part[],
   taken: ReadonlyMap<number, number>,

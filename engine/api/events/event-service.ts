@@ -1,4 +1,5 @@
-// EventService: events as a resumable stream (event-watch.ts) and as pages (event-list.ts).
+// Implements EventService, which serves events as a resumable stream (event-watch.ts) and in pages
+// (event-list.ts).
 
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -67,7 +68,7 @@ export class EventService {
   }
 }
 
-/** A watcher of a type that this version never emits would wait forever. */
+/** Rejects event types that this version never emits, since a watcher would wait forever. */
 function checkTypes(v: Violations, types: readonly string[]): void {
   for (const [i, type] of types.entries()) {
     const name = type.replace('EVENT_TYPE_', '')

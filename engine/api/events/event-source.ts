@@ -1,4 +1,4 @@
-// The sources of events: every shard, and the metadata group as source 0.
+// Reads events from their sources. Every shard is a source, and the metadata group is source 0.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -11,7 +11,7 @@ export interface EventContext {
   readonly router: Router
   readonly clock: Clock
   readonly shardCount: () => number
-  /** Absent: there is no metadata group, and so there are no cluster events. */
+  /** Reads cluster events. It is absent if there is no metadata group. */
   readonly metadata?: Pick<MetadataReader, 'events'>
 }
 

@@ -1,6 +1,6 @@
-// One event stream to one reader, with its resume token. The stream buffers nothing: it reads the
-// shards' event logs at the reader's pace. A reader that falls behind by an hour, or by 100,000
-// events of a shard, gets EVENTS_GONE and must start again.
+// Streams events to one client and maintains its resume token. The stream buffers nothing: it reads
+// the shards' event logs only as fast as the client consumes them. A client that falls behind by an
+// hour, or by 100,000 events of one shard, gets EVENTS_GONE and must start again.
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import type { Timer } from '#base/clock'
@@ -13,13 +13,13 @@ import { type EventContext, eventSources, readEvents } from './event-source.ts'
 import { type Positions, type Wanted, wireOf, writeToken } from './event-wire.ts'
 
 export const eventLimits = {
-  /** Streams that one node serves at the same time. */
+  /** The maximum number of streams that one node serves at the same time. */
   watchersMax: 256,
-  /** Events of one shard in one message. */
+  /** The maximum number of events in one message. They all come from the same shard. */
   eventsPerMessageMax: 200,
 } as const
 
-/** Length of one long poll of a shard. */
+/** How long a long poll of a shard waits for new events. */
 const waitMs = 2_000
 const readTimeoutMs = 5_000
 const heartbeatMs = 10_000
@@ -32,7 +32,7 @@ export type WatchCall = Pick<
   'write' | 'end' | 'once' | 'cancelled'
 > & { readonly request: WatchRequest }
 
-/** One read loop per shard, and a single writer. */
+/** Serves one WatchEvents call, with one read loop per shard and a single writer. */
 export class EventWatch {
   private readonly context: EventContext
   private readonly call: WatchCall
@@ -79,7 +79,7 @@ export class EventWatch {
     }
   }
 
-  /** Until the time is up or the reader has gone; no timer stays behind. */
+  /** Waits for the delay or for the end of the stream, and then cancels the timer. */
   private async pause(delayMs: number): Promise<void> {
     let timer: Timer | undefined
     const up = new Promise<void>((resolve) => {
@@ -106,15 +106,15 @@ export class EventWatch {
         const request = { after, backwards: false, limit, waitMs }
         answer = await readEvents(this.context, shard, request, deadlineMs)
       } catch {
-        // The shard is changing its leader; its events are retained.
+        // The shard is probably changing its leader. It retains its events, so try again.
         await this.pause(afterFailureMs)
         continue
       }
       if (!answer.reaches) {
         this.failure = new SchedulerError(
           'EVENTS_GONE',
-          `events of shard ${shard} behind the resume token are not kept any more: start again ` +
-            'without it, and look at the tasks themselves for what was missed',
+          `events of shard ${shard} after the resume token are no longer kept: start again ` +
+            'without the token, and list the tasks to find the changes that you missed',
         )
         return
       }
@@ -129,8 +129,8 @@ export class EventWatch {
   }
 
   /**
-   * Serializes writes, and waits under backpressure. A token covers its own message and earlier
-   * ones, never one that is still queued.
+   * Sends a message after all earlier ones, and waits if there is backpressure. A message's resume
+   * token covers that message and earlier ones, but never a message that is still queued.
    */
   private send(
     events: readonly Output<'Event'>[],
@@ -142,7 +142,7 @@ export class EventWatch {
       if (events.length === 0 && upTo !== undefined) return
       const hasRoom = this.call.write({ events, resumeToken: writeToken(this.positions) })
       if (hasRoom) return
-      // A disconnected reader never drains.
+      // Also wait for the end of the stream, because 'drain' never fires after a disconnect.
       const drained = new Promise<void>((resolve) => this.call.once('drain', resolve))
       await Promise.race([drained, this.over.promise])
     })

@@ -1,4 +1,4 @@
-// Events as API messages, their filter, and the format of resume and page tokens.
+// Filters events, converts them to API messages, and encodes resume tokens and page tokens.
 
 import type { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -11,11 +11,11 @@ import type { MessageOutputs } from '#proto'
 
 export type WireEvent = MessageOutputs['Event']
 
-/** The position at which to continue, by shard. */
+/** Maps each shard to the position in its event log at which reading continues. */
 export type Positions = Map<number, EventPosition>
 
 interface EventFilter {
-  /** '-': all. */
+  /** The namespace to match, or '-' for all namespaces. */
   readonly namespace: string
   readonly types: readonly string[]
   readonly filter: TaskFilter
@@ -40,7 +40,7 @@ export function wantedOf(request: EventFilter): Wanted {
   }
 }
 
-/** Undefined if the event does not match the filter. */
+/** Converts an event to its API message. Returns undefined if it does not match the filter. */
 export function wireOf(
   shard: number,
   event: ShardEvent,
@@ -62,7 +62,7 @@ export function wireOf(
   if (wanted.scheduleId && scheduleId !== wanted.scheduleId) return undefined
   if (event.atMs < wanted.fromMs || event.atMs >= wanted.untilMs) return undefined
   if (wanted.matches !== undefined) {
-    // A deleted task cannot be shown to match.
+    // The task has been deleted, so the task filter cannot be evaluated. Omit the event.
     if (task === undefined) return undefined
     const state = visibleState(task, answer.clockMs)
     if (!wanted.matches(task, { state, nowMs: answer.clockMs })) return undefined

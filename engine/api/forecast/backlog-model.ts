@@ -1,28 +1,30 @@
-// A fluid model of one limit: tasks arrive at the start of their slot, and leave in order at the
-// limit's rate. A queue, its namespace and the cluster are three such limits in a row. No I/O.
+// Predicts the backlog behind one rate limit with a fluid model. Time is divided into slots of
+// `slotMs`. Tasks arrive at the start of their slot, and leave in order at the limit's rate. The
+// forecast applies the model three times in a row: for a queue, its namespace and the cluster. This
+// file does no I/O.
 
 import { slotMs } from '#engine/scheduler/forecast/slot-counts'
 
 const slotsPerMinute = 60_000 / slotMs
-/** A slow start begins at this share of the rate (scheduler/limits/rate-limiter.ts). */
+/** A slow start begins at this fraction of the full rate (scheduler/limits/rate-limiter.ts). */
 const slowStartShare = 0.1
 
-/** Times count from the start of slot 0. */
+/** A limit, modelled as the server of a queueing system. Times are relative to slot 0. */
 export interface Server {
-  /** Starts per second; Infinity: no limit is known. */
+  /** The number of tasks that can start per second, or Infinity if no limit is known. */
   readonly rate: number
   /** After an idle slot or a pause, the rate grows to its full value over this time. */
   readonly slowStartMs: number
-  /** Nothing starts before this; Infinity: a pause without an end. */
+  /** The end of a pause, before which no task starts. It is Infinity for an indefinite pause. */
   readonly resumesMs: number
 }
 
 export interface Arrivals {
-  /** By slot. */
+  /** The number of tasks that arrive in each slot. */
   readonly counts: Float64Array
-  /** The slot that contains the present. It includes the tasks that are due already. */
+  /** The slot that contains the current time. Its count includes all overdue tasks. */
   readonly nowSlot: number
-  /** How long those have waited, on average. */
+  /** The average time that the overdue tasks have already waited. */
   readonly waitedMs: number
 }
 
@@ -31,17 +33,20 @@ export interface Backlog {
   untilMs: number
   delayMs: number
   taskCount: number
-  /** The minute in which most of its tasks arrive, and how many. */
+  /** The start of the minute in which the most tasks arrive. `peakCount` is their number. */
   peakMs: number
   peakCount: number
 }
 
 export interface Served {
-  /** By slot. */
+  /** The number of tasks that start in each slot. */
   readonly starts: Float64Array
-  /** By slot: the delay of the last task that arrives in it. */
+  /** For each slot, the delay of the last task that arrives in it. */
   readonly delaysMs: Float64Array
-  /** Each lasts from an arrival until nothing waits. Only those with a delay above `lateMs`. */
+  /**
+   * The backlogs whose delay exceeds `lateMs`. A backlog lasts from an arrival until no task is
+   * waiting.
+   */
   readonly backlogs: readonly Backlog[]
 }
 
@@ -94,7 +99,7 @@ function grow(
   backlog.peakMs = (by.slot - (by.slot % slotsPerMinute)) * slotMs
 }
 
-/** Starts within `ms` of the beginning of a slow start: the integral of its rate. */
+/** Computes how many tasks can start in the first `ms` of a slow start, by integrating the rate. */
 function startsWithin({ rate, slowStartMs }: Server, ms: number): number {
   if (ms <= 0) return 0
   const rampMs = Math.min(ms, slowStartMs)
@@ -102,7 +107,7 @@ function startsWithin({ rate, slowStartMs }: Server, ms: number): number {
   return (rate * (rampMs * (slowStartShare + growth / 2) + ms - rampMs)) / 1_000
 }
 
-/** The inverse of `startsWithin`. */
+/** Computes how long it takes to start `count` tasks. This is the inverse of `startsWithin`. */
 function timeToStart(server: Server, count: number): number {
   const { rate, slowStartMs } = server
   const afterRamp = count - startsWithin(server, slowStartMs)

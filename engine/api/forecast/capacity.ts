@@ -1,5 +1,6 @@
-// How fast the tasks of a queue, a namespace and the cluster can start: the lowest of what is
-// configured and what the shards have measured.
+// Estimates, for the forecast, how many tasks per second a queue, a namespace and the cluster can
+// start. The capacity is the lower of the configured limits and the rate that the shards measured
+// while they drained a backlog.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
@@ -17,33 +18,41 @@ import { type LimitView, type ScopeLimit, scopeOfHost } from '#engine/scheduler/
 import { idOf, keyPrefix, namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {
-  /** A smaller backlog or burst is no measurement. */
+  /** A backlog or burst needs at least this many starts to count as a measurement. */
   startsMin: 100,
-  /** A backlog that drained more slowly than this per second was held up by its receivers. */
+  /**
+   * A measured cluster rate below this many starts per second is ignored. Such a backlog was held
+   * up by its receivers and not by the cluster.
+   */
   clusterRateMin: 500,
-  /** A measured rate replaces a configured one only below this share of it. */
+  /** A measured rate is used only if it is below this fraction of the configured rate. */
   measuredShareMax: 0.8,
-  /** Fewer samples do not show which hosts a queue calls. */
+  /** The minimum number of samples needed to estimate which hosts a queue calls. */
   hostSamplesMin: 32,
-  /** Connections that allow a node more than this per second are not what holds it back. */
+  /**
+   * A host's connection limit is not the bottleneck if it allows a node more than this many calls
+   * per second.
+   */
   hostRateMax: 10_000,
 } as const
 
 export interface Capacity {
-  /** '' for the cluster, `namespace/` or `namespace/queue`. */
+  /** What the capacity applies to: '' for the cluster, `namespace/` or `namespace/queue`. */
   readonly scope: string
-  /** Starts per second; Infinity: unknown. */
+  /** The number of tasks that can start per second, or Infinity if that is unknown. */
   readonly rate: number
   readonly basis: 'NOT_MEASURED' | 'RATE_LIMIT' | 'CONCURRENCY_LIMIT' | 'MEASURED'
   readonly measuredMs: number
-  /** The host whose connections are the concurrency limit. */
+  /** The webhook host whose connection limit is the bottleneck, if there is one. */
   readonly host?: string
   readonly slowStartMs: number
-  /** 0: not paused. Infinity: paused without an end. */
+  /** The end of the pause. It is 0 if there is no pause, and Infinity for an indefinite pause. */
   readonly pausedUntilMs: number
-  /** The queue's own idea of late. */
+  /** The queue's `overdue_after` setting: the delay after which its tasks count as late. */
   readonly overdueMs: number | undefined
-  /** It has a concurrency limit that the rate does not account for yet. */
+  /**
+   * True if `rate` ignores a concurrency limit because no attempt duration has been measured yet.
+   */
   readonly lacksDuration: boolean
 }
 
@@ -62,9 +71,15 @@ export class Capacities {
   readonly #parts: readonly ShardForecast[]
   readonly #byQueue: ReadonlyMap<string, readonly QueueThroughput[]>
   readonly #nowMs: number
-  /** What each host's connections allow a node, once for each shard that knows. */
+  /**
+   * Maps each host to the rate per node that its connection limit allows, with one entry for each
+   * shard that reported a rate.
+   */
   readonly #hostRates: ReadonlyMap<string, readonly (readonly [string, number])[]>
-  /** Tasks spread evenly over the shards, so the node that leads the most finishes last. */
+  /**
+   * The largest fraction of the shards that one node leads. Tasks are spread evenly over the
+   * shards, so that node finishes last.
+   */
   readonly #busiestShare: number
 
   constructor(context: CapacityContext, parts: readonly ShardForecast[], nowMs: number) {
@@ -88,7 +103,8 @@ export class Capacities {
     const { record, message } = this.#context.view.queue(namespace, id) ?? {}
     const measures = this.#byQueue.get(scope) ?? []
     const limited = configured(this.#context.limits.limitOf(scope), measures)
-    // A backlog from before the last change may have drained under other limits.
+    // Ignore measurements from before the last change to the queue or to its hosts' limits, because
+    // different limits may have applied then.
     const changedMs = Math.max(record?.updatedMs ?? 0, this.#hostsChangedMs(measures))
     const measured = this.#measured(measures, changedMs)
     const byHost = this.#byConnections(measures)
@@ -114,7 +130,8 @@ export class Capacities {
   }
 
   ofCluster(): Capacity {
-    // A backlog that waited for a host says nothing once that host's limit has changed.
+    // A backlog that waited for a host is no longer a valid measurement once that host's limit has
+    // changed.
     const isOutdated = ({ drain, queues }: ShardForecast): boolean =>
       drain !== undefined &&
       this.#hostsChangedMs(queues.filter((one) => one.drain?.fromMs === drain.fromMs)) >
@@ -134,7 +151,7 @@ export class Capacities {
     }
   }
 
-  /** The rate of a queue at which the first of its hosts has all connections busy. */
+  /** Computes the lowest rate at which a queue would use all connections to one of its hosts. */
   #byConnections(measures: readonly QueueThroughput[]): Rate {
     const samples = measures.flatMap(({ hosts = [] }) => hosts)
     const total = sum(samples.map(([, count]) => count))
@@ -151,7 +168,9 @@ export class Capacities {
     return lowest
   }
 
-  /** When the limit of one of their hosts was last set; 0: none has one. */
+  /**
+   * Returns when the limit of any of these queues' hosts last changed, or 0 if no host has a limit.
+   */
   #hostsChangedMs(measures: readonly QueueThroughput[]): number {
     return measures
       .flatMap(({ hosts = [] }) => hosts)
@@ -160,7 +179,11 @@ export class Capacities {
       .reduce((latestMs, record) => Math.max(latestMs, record?.updatedMs ?? 0), 0)
   }
 
-  /** Tasks spread evenly over the shards, so one without a measurement counts as the average. */
+  /**
+   * Computes the total rate from the backlogs that the shards drained since `sinceMs`, or from a
+   * later burst if that was faster. Tasks are spread evenly over the shards, so a shard without a
+   * measurement is assumed to have the average rate.
+   */
   #measured(all: readonly Throughput[], sinceMs: number): Rate {
     const drains = all.flatMap(({ drain }) => (drain && drain.fromMs >= sinceMs ? [drain] : []))
     if (sum(drains.map(({ startCount }) => startCount)) < capacityLimits.startsMin) return unknown
@@ -173,7 +196,10 @@ export class Capacities {
   }
 }
 
-/** From the shards' parts of it. It ran on time, so the capacity is at least this. */
+/**
+ * Computes the rate of a burst from each shard's part of it. The burst's tasks started on time, so
+ * its rate is a lower bound for the capacity.
+ */
 function rateOfBurst(parts: readonly Burst[]): Rate[] {
   const count = sum(parts.map((part) => part.count))
   if (count < capacityLimits.startsMin) return []
@@ -182,7 +208,10 @@ function rateOfBurst(parts: readonly Burst[]): Rate[] {
   return [{ rate: (count * 1_000) / spanMs, basis: 'MEASURED', measuredMs: untilMs }]
 }
 
-/** By Little's law, a concurrency limit allows that many attempts per duration of one. */
+/**
+ * Computes the rate that the configured limits allow. By Little's law, a concurrency limit allows a
+ * rate equal to the limit divided by the mean duration of an attempt.
+ */
 function configured(limit: ScopeLimit | undefined, measures: readonly QueueThroughput[]) {
   const { ratePerSecond = Infinity, concurrentMax = Infinity, slowStartMs = 0 } = limit ?? {}
   const durationsMs = measures.flatMap(({ attemptMs }) => attemptMs ?? [])

@@ -19,7 +19,7 @@ export const forecastLimits = {
   horizonMsDefault: 86_400_000,
   horizonMsMax: 7 * 86_400_000,
   stepMsMax: 86_400_000,
-  /** Late periods, limits and sources in a response. */
+  /** The maximum length of the lists of late periods, limits and sources in a response. */
   listedMax: 100,
   lanesMax: 12,
 } as const

@@ -1,4 +1,5 @@
-// The forecasts of single queues within a forecast, to draw each against its own limit.
+// Computes the lanes of a forecast. A lane is the forecast for a single queue, which lets a chart
+// show that queue's load against its own limit.
 
 import type { Clock } from '#base/clock'
 import { compareText } from '#base/order'
@@ -30,7 +31,7 @@ export async function lanesOf(
   return { lanes, queueCount: queues.length }
 }
 
-/** The late ones, the worst first, then the busiest. */
+/** Lists the queues that will be late, longest delay first, and then the rest, busiest first. */
 function rankedQueues(parts: readonly ShardForecast[], { latePeriods }: Prediction): string[] {
   const due = new Map<string, number>()
   for (const { queue, counts } of parts.flatMap((part) => [...part.taskSlots, ...part.runSlots])) {

@@ -1,4 +1,4 @@
-// Says in sentences what a forecast does not know.
+// Writes the notes of a forecast, which explain its assumptions and gaps to the user.
 
 import { countLimits } from '#engine/scheduler/forecast/queue-plan'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
@@ -7,7 +7,7 @@ import { idOf, namespaceOf } from '#machine'
 import type { ForecastRequest } from './forecast-input.ts'
 import type { Prediction } from './prediction.ts'
 
-/** Schedules that were read longer ago than this get a note. */
+/** A note is added if a shard last read its schedules longer ago than this. */
 const planAgeNotedMs = 5_000
 const namesMax = 5
 
@@ -57,8 +57,8 @@ export function notesOf(
   const sampled = [...new Set(parts.flatMap((part) => part.sampledQueues ?? []))].sort()
   if (sampled.length > 0) {
     notes.push(
-      `The tasks of the large queues (${listOf(sampled.map(idOf))}) are told apart by a sample ` +
-        `of 1 in ${countLimits.sampleEvery}. Their sum is exact; 100,000 tasks of one may be ` +
+      `The tasks of the large queues (${listOf(sampled.map(idOf))}) are counted from a sample ` +
+        `of 1 in ${countLimits.sampleEvery}. Their sum is exact; a queue's count of 100,000 may be ` +
         'off by 5 %, and 10,000 by 16 %.',
     )
   }

@@ -1,4 +1,4 @@
-// A prediction as API messages.
+// Converts a prediction to the API messages of a GetForecast response.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -87,7 +87,10 @@ export function sourcesToWire(sources: readonly RunSource[]): Output<'ForecastSo
     }))
 }
 
-/** What is no cron expression stays as it is, and so does `H`, which differs for each schedule. */
+/**
+ * Describes a schedule's intervals and cron expressions in words. Other text is left unchanged. So
+ * is an expression with `H`, a hashed value that differs for each schedule.
+ */
 function timesWords(times: string): string {
   const wordsOf = (part: string): string => {
     const seconds = /^every ([\d.]+)s$/.exec(part)?.[1]
@@ -102,13 +105,19 @@ function namesOf(scope: string): { namespace: string; queue: string } {
   return { namespace, queue }
 }
 
-/** A configured rate is exact. A measured one has three digits at best. */
+/**
+ * Returns a configured rate limit exactly, and rounds an estimated rate to three significant
+ * digits. An unknown rate becomes 0.
+ */
 export function rateToWire({ rate, basis }: Capacity): number {
   if (rate === Infinity) return 0
   return basis === 'RATE_LIMIT' ? rate : Number(rate.toPrecision(3))
 }
 
-/** Millions of tasks at the lowest rate would end later than a Timestamp can say. */
+/**
+ * Rounds to whole seconds, with a cap of 200 years. Without the cap, millions of tasks at the
+ * lowest rate would end later than a Timestamp can represent.
+ */
 function wholeSeconds(ms: number): number {
   return Math.round(Math.min(ms, 200 * 365 * 86_400_000) / 1_000) * 1_000
 }

@@ -1,4 +1,6 @@
-// GetForecast: asks every shard what falls due, predicts the delays, and finds who makes the peak.
+// Implements GetForecast. It asks every shard which tasks will fall due, predicts their delays, and
+// finds the schedules and queues that cause the peak load. A request may include a "what-if": a
+// hypothetical change to schedules, whose effect the forecast then shows.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -70,7 +72,10 @@ function askShards(context: ShardContext, query: ForecastQuery, call: CallContex
   )
 }
 
-/** An older node would try the change on more schedules than were meant. */
+/**
+ * Rejects a what-if that selects schedules by time zone or jitter unless all shard leaders support
+ * that. An older node would ignore the selection and simulate the change on too many schedules.
+ */
 function checkNarrowed({ whatIf }: ForecastRequest, parts: readonly ShardForecast[]): void {
   const isNarrow = whatIf && (whatIf.timeZone !== '' || whatIf.currentJitterMs !== undefined)
   if (isNarrow !== true || parts.every((part) => part.narrowsWhatIf)) return
@@ -78,7 +83,10 @@ function checkNarrowed({ whatIf }: ForecastRequest, parts: readonly ShardForecas
   throw new SchedulerError('UNIMPLEMENTED', message)
 }
 
-/** A misspelt name must not look like a quiet night. The refresh also brings the newest limits. */
+/**
+ * Throws if the namespace or queue does not exist, so that a misspelt name does not produce an
+ * empty forecast. Refreshing the metadata also loads the latest limits.
+ */
 async function checkNames(
   context: ServiceContext,
   { namespace, queue }: ForecastRequest,
@@ -124,7 +132,7 @@ function peakSpan(
   }
   const { taskCounts, runCounts } = stepsToWire(prediction, minuteMs)
   const due = taskCounts.map((count, minute) => count + (runCounts[minute] ?? 0))
-  // A backlog of tasks that are due already has no peak ahead.
+  // Skip a backlog that consists only of overdue tasks, because it has no future peak.
   const worst = prediction.latePeriods.find(
     (period) => !period.isPaused && (due[(period.peakMs - fromMs) / minuteMs] ?? 0) > 0,
   )
@@ -138,7 +146,7 @@ function runSources(parts: readonly ShardForecast[]): RunSource[] {
   return mergedSources(parts.flatMap(({ sources }) => sources))
 }
 
-/** The stored tasks that fall due in the span, as one source per queue. */
+/** Counts the stored tasks that fall due in the span, and returns one source per queue. */
 function taskSources(
   parts: readonly ShardForecast[],
   request: ForecastRequest,

@@ -1,5 +1,7 @@
-// Forecasts the next 24 hours of all namespaces on the metadata leader, for an event and a metric.
-//   FORECAST-3. The event is raised once per queue until it fits. A new leader may repeat it.
+// A background job on the metadata leader that forecasts the next 24 hours for all namespaces. It
+// reports predicted delays through the FORECAST_LATE event and a metric.
+//   FORECAST-3. The event is emitted once per queue, and not again until the queue has been
+//       predicted to be on time. A new leader may repeat it.
 
 import { metadataEvent } from '#engine/cluster/metadata/journal'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
@@ -17,7 +19,7 @@ import { predict } from './forecast-service.ts'
 import type { LatePeriod } from './prediction.ts'
 
 export const forecastWatchLimits = {
-  /** Between two rounds, and from the start of the node to the first. */
+  /** The time between two forecasts, which is also the delay before a node's first forecast. */
   intervalMs: 30_000,
   timeoutMs: 10_000,
 } as const
@@ -29,7 +31,7 @@ export interface ForecastWatchOptions
     ShardContext,
     Omit<CapacityContext, 'limits'> {
   readonly emit: (event: LoggedEvent) => void
-  /** Whether every node understands the event. */
+  /** Returns whether every node's version supports the FORECAST_LATE event. */
   readonly mayEmit: () => boolean
 }
 
@@ -58,7 +60,8 @@ export class ForecastWatch {
         everyMs: forecastWatchLimits.intervalMs,
         // A node that has just started has more urgent things to read.
         firstAfterMs: forecastWatchLimits.intervalMs,
-        // A round makes every shard leader flush and read its schedules.
+        // A forecast makes every shard leader flush and read its schedules, so it is postponed
+        // during peak load.
         waitsForPeak: true,
         failure,
         run: () => this.round().catch(ignoreOlderNodes),
@@ -77,18 +80,19 @@ export class ForecastWatch {
     const late = new Map<string, LatePeriod>()
     for (const period of prediction.latePeriods) {
       const { scope } = period.capacity
-      // A pause is somebody's decision, and has an event of its own.
+      // Delays caused by a pause are not reported: a pause is deliberate and has its own event.
       if (period.isPaused || late.has(scope) || late.size >= forecastLimits.listedMax) continue
       late.set(scope, period)
       if (this.#late.has(scope) || !mayEmit()) continue
       emit(metadataEvent('FORECAST_LATE', nowMs, { key: scope, message: messageOf(period) }))
     }
-    // While a new shard leader is still counting, what was late may only seem to fit.
+    // While a new shard leader is still counting its tasks, a late queue may appear to be on time.
+    // Keep the earlier findings until the counts are complete.
     this.#late = isLowerBound(span, parts) ? new Map([...this.#late, ...late]) : late
   }
 }
 
-/** During a rolling upgrade some shard leaders do not know the call. */
+/** Swallows the error from shard leaders that lack the forecast call during a rolling upgrade. */
 function ignoreOlderNodes(error: unknown): void {
   if (!(error instanceof SchedulerError && error.code === 'UNIMPLEMENTED')) throw error
 }

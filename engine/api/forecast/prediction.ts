@@ -1,5 +1,5 @@
-// Adds up the shards' parts, and sends what falls due through the limits of its queue, its
-// namespace and the cluster (backlog-model.ts).
+// Predicts task delays. It adds up the tasks that each shard expects to fall due, and passes them
+// through the limits of their queue, their namespace and the cluster (backlog-model.ts).
 
 import { type Clock, nextTurn } from '#base/clock'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
@@ -8,7 +8,7 @@ import { namespaceOf } from '#machine'
 import { type Arrivals, type Backlog, serve } from './backlog-model.ts'
 import type { Capacities, Capacity } from './capacity.ts'
 
-/** A longer delay is late, unless the request or the queue says otherwise. */
+/** The delay above which a task counts as late, unless the request or the queue sets another. */
 export const lateDefaultMs = 60_000
 
 export interface PredictionQuery extends Span {
@@ -16,13 +16,13 @@ export interface PredictionQuery extends Span {
   readonly lateMs: number | undefined
 }
 
-/** Its times are absolute. */
+/** A backlog that makes tasks late. Unlike in `Backlog`, its times are wall-clock times. */
 export interface LatePeriod extends Backlog {
   readonly capacity: Capacity
   readonly isPaused: boolean
 }
 
-/** The arrays have one entry per slot. */
+/** The predicted load and delays. Each Float64Array has one entry per time slot of `slotMs`. */
 export class Prediction {
   readonly tasks: Float64Array
   readonly runs: Float64Array
@@ -30,7 +30,7 @@ export class Prediction {
   starts: Float64Array
   overdueCount = 0
   readonly latePeriods: LatePeriod[] = []
-  /** Those that limit something that is due, the cluster's first. */
+  /** The cluster's capacity, followed by the limits of queues and namespaces with due tasks. */
   readonly limits: Capacity[] = []
   readonly #query: PredictionQuery
   readonly #nowSlot: number
@@ -82,7 +82,8 @@ export class Prediction {
       waitedMs += count * (nowSlot - slot) * slotMs
     })
     forEachSlot(runs, (slot, count) => {
-      // The runs of an older plan that have come due since are tasks by now.
+      // The shard may have computed these schedule runs a while ago. Runs that have fallen due
+      // since then are already counted as tasks.
       if (slot < nowSlot) return
       add(counts, slot, count)
       add(this.runs, slot, count)
@@ -91,7 +92,7 @@ export class Prediction {
     return { counts, nowSlot, waitedMs: overdue === 0 ? 0 : waitedMs / overdue }
   }
 
-  /** Returns the starts that the limit lets through. */
+  /** Applies one limit, records the resulting delays, and returns the starts in each slot. */
   #pass(arrivals: Arrivals, capacity: Capacity): Float64Array {
     const { fromMs, lateMs = capacity.overdueMs ?? lateDefaultMs } = this.#query
     const { rate, scope, lacksDuration, pausedUntilMs } = capacity

@@ -1,4 +1,5 @@
-// Validates a request for history, and chooses the tier that answers it.
+// Validates a GetHistory request and chooses the tier to read. History is stored in several tiers,
+// and a tier with a coarser time step is kept for longer.
 
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
@@ -34,7 +35,8 @@ export function checkHistory(
   }
   v.check()
   const fromMs = Math.floor(startMs / stepMs) * stepMs
-  // A long step may begin earlier than the finest tier reaches.
+  // Rounding the start down to a long step may move it before the oldest data of `finest`. A
+  // coarser tier is needed in that case.
   const reaches = tiers.findIndex(
     (one) => fromMs + one.stepMs > nowMs - one.keptMs && stepMs % one.stepMs === 0,
   )

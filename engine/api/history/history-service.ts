@@ -1,4 +1,5 @@
-// GetHistory: what a namespace did in the last week, in steps, by queue and by receiver.
+// Implements GetHistory, which returns a namespace's task counts for the last week, broken down by
+// time step, by queue and by receiver.
 
 import { compareText } from '#base/order'
 import { defaultNamespace } from '#engine/kernel/default-names'
@@ -23,7 +24,7 @@ import { validated } from '../service/checks.ts'
 import { checkHistory } from './history-input.ts'
 import { historyOf } from './history-view.ts'
 
-/** Queues in a response, and receivers. */
+/** The maximum number of queues, and of receivers, that a response lists individually. */
 const listedMax = 100
 
 export const historyMethods: Methods<'ClusterService', ClusterContext> = {
@@ -32,12 +33,14 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
     const nowMs = node.quorumBoundedClock.wallMs()
     const asked = validated((v) => checkHistory(v, request, nowMs))
     const { namespace, fromMs, stepMs } = asked
-    // The default namespace is never deleted, but gets its record only when it is changed.
+    // History from before the namespace was created is hidden. That does not apply to the default
+    // namespace, which always exists but gets a record only when it is first changed.
     const record = namespace === defaultNamespace ? undefined : view.namespace(namespace)?.record
     const nodes = node.nodeIds().filter((id) => node.isAlive(id))
     const sources = { calls: node.cluster, nodes, shardCount: node.topology.shards, nowMs }
     const found = await historyOf(sources, { ...asked, createdMs: record?.createdMs ?? 0 })
-    // A misspelt name must not look like a quiet night. A deleted queue keeps its history.
+    // Reject an unknown queue, so that a misspelt name does not look like an idle queue. A deleted
+    // queue that still has history is accepted.
     const { queue } = request
     if (queue !== '' && !found.queues.some(([name]) => name === queue)) {
       if (view.queue(namespace, queue) === undefined) await refresh(context, call)
@@ -59,7 +62,10 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
   },
 }
 
-/** Those with the most trouble first, then the busiest. The rest come last, as one. */
+/**
+ * Ranks queues or receivers by their failed attempts and expired or skipped tasks, and then by
+ * volume. Entries beyond `listedMax` are summed into one last row.
+ */
 function totalsToWire(totals: HistoryPart['queues']): Output<'HistoryTotal'>[] {
   const { failedAttempts, expired, skipped, succeeded, created } = columns
   const more = (a: Counts, b: Counts, ...those: number[]): number =>

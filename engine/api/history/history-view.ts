@@ -1,7 +1,9 @@
-// A namespace's history, put together from the nodes' (scheduler/history/).
-//   HISTORY-6. Each step of each shard is taken from one replica: the one that misses least of it.
-//       Among equals it is the one that is furthest ahead, since followers apply entries late in a
-//       peak. If that replica misses anything, or does not answer, the step is incomplete.
+// Assembles a namespace's history (task counts per time step) from the counts that each node keeps
+// for its own replicas. A replica's counts can have gaps, for example while its node was down.
+//   HISTORY-6. Each step of each shard is read from the one replica with the smallest gaps in that
+//       step. Ties go to the replica that is furthest ahead in the log, since followers apply
+//       entries late during peak load. If the chosen replica has any gap in the step, or does not
+//       respond, the step is marked incomplete.
 
 import type { NodeCalls } from '#engine/cluster/node-calls'
 import type { Span } from '#engine/scheduler/forecast/slot-counts'
@@ -15,7 +17,7 @@ import { tiers } from '#engine/scheduler/history/shard-history'
 
 export interface HistorySources {
   readonly calls: Pick<NodeCalls, 'tryCall'>
-  /** Those that may answer. */
+  /** The ids of the nodes to query. */
   readonly nodes: readonly number[]
   readonly shardCount: number
   readonly nowMs: number
@@ -25,7 +27,10 @@ interface Replica extends ShardCoverage {
   readonly node: number
 }
 
-/** A follower of a busy shard is always this little behind, in a step that is still growing. */
+/**
+ * A follower of a busy shard always lags slightly. A lag up to this long does not count as a gap,
+ * since it affects only the step that is still in progress.
+ */
 const lagMaxMs = 2_000
 
 export async function historyOf(
@@ -55,7 +60,10 @@ export async function historyOf(
   return sums.toPart()
 }
 
-/** A node of version 0.5.0 refuses the call. */
+/**
+ * Asks each node which periods its replicas cover. Nodes of version 0.5.0 reject the call and are
+ * left out.
+ */
 async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promise<Replica[]> {
   const answers = nodes.map(async (node) => {
     const { shards = [] } = (await calls.tryCall(node, 'historyCoverage', { tier })) ?? {}
@@ -64,7 +72,10 @@ async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promi
   return (await Promise.all(answers)).flat()
 }
 
-/** The time since a replica's last entry was idle only if the leader has no later one. */
+/**
+ * Sorts the replicas, most advanced first, and adds an open-ended gap to those that lag. The time
+ * since a replica's last entry is known to be idle only if the leader has no later entry.
+ */
 function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[] {
   const leader = replicas
     .filter(({ isCurrent }) => isCurrent)
@@ -82,7 +93,7 @@ function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[]
   )
 }
 
-/** Those in which the namespace existed. */
+/** Lists the tier's time steps in the queried range during which the namespace existed. */
 function tierSteps({ tier, fromMs, untilMs, createdMs }: HistoryQuery, nowMs: number): Span[] {
   const { stepMs } = tiers[tier] ?? tiers[0]
   const all = Array.from({ length: (untilMs - fromMs) / stepMs }, (_, at) => fromMs + at * stepMs)

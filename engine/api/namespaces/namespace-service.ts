@@ -1,5 +1,5 @@
-// NamespaceService: tenants with their quotas and defaults. The namespace `default` always exists,
-// and a namespace that is not empty cannot be deleted.
+// Implements NamespaceService. A namespace is a tenant with its own quotas and defaults. The
+// namespace `default` always exists, and a namespace that is not empty cannot be deleted.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { targetRemovals } from '#engine/catalog/disabled-targets'
@@ -45,7 +45,10 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
   check: checkDefinition,
   encode: (_, namespace) => codec.encode({ ...namespace, ...noRecordFields }),
 
-  /** Finished tasks count too. The first task and schedule of each shard are proof enough. */
+  /**
+   * Throws if the namespace has any schedule or task, including finished tasks. Reading one of each
+   * per shard is enough to decide that.
+   */
   async assertUnused(context, { namespace }, call) {
     const first = { namespace, afterId: '', scanMax: 1, limit: 1, filter: {}, stale: false }
     const list = (kind: 'task' | 'schedule') =>
@@ -115,7 +118,7 @@ export const namespaceMethods: Methods<'NamespaceService'> = {
   },
 }
 
-/** Does not count the implicit default queue. */
+/** Counts the namespace's queues, excluding the implicit default queue. */
 function queueCount(view: ResourceView, namespace: string): number {
   return view.queues(namespace).filter(({ record }) => record !== undefined).length
 }

@@ -1,21 +1,26 @@
-// The life of one alert, as pure functions of what a round has found. Time is an argument.
+// The state machine of an alert, as pure functions that take the time as an argument. The evaluator
+// checks each condition of a notification rule in periodic rounds, and calls these functions with
+// the result. A channel is a destination for messages, such as Slack or email.
 //
-//   (none) ──met for fire_after──▶ firing ──absent for resolve_after──▶ cleared ──told──▶ (none)
-//                                    └──────the rule stops watching───▶ closed ───told──▶ (none)
+//   (none) ──met for fire_after──▶ firing ──absent for resolve_after──▶ cleared ──sent──▶ (none)
+//                                    └──────the rule stops watching───▶ closed ───sent──▶ (none)
 //
-//   NOTIFY-1. Only rounds that read everything count towards resolving an alert.
-//   NOTIFY-2. An ended alert is kept until each of its channels has been told or is deleted, or
-//       until the condition fires again. A channel gets the latest message, not a backlog.
+//   NOTIFY-1. Only rounds with complete data from all shards count towards resolving an alert.
+//   NOTIFY-2. An ended alert is kept until each of its channels has been notified or deleted, or
+//       until the condition fires again. A channel gets only the latest message, not a backlog.
 
 import type { Alert, Condition, Delivery } from '#engine/catalog/notification-records'
 import { type Finding, subjectsNamedMax } from './findings.ts'
 import type { AlertPolicy } from './rule-input.ts'
 
-/** How long a condition has been met, or absent. A new leader starts again, which only delays. */
+/**
+ * How long a condition has been continuously met, or continuously absent. A new leader counts from
+ * zero, which at worst delays firing or resolving.
+ */
 export interface Streak {
   readonly isMet: boolean
   readonly forMs: number
-  /** Monotonic; undefined: the last round could not tell. */
+  /** The monotonic time of the last round, or undefined if that round was inconclusive. */
   readonly seenMs: number | undefined
 }
 
@@ -31,7 +36,7 @@ export interface Step {
   readonly policy: AlertPolicy
   readonly found: Finding
   readonly streak: Streak
-  /** Wall clock. */
+  /** The current wall-clock time. */
   readonly nowMs: number
 }
 
@@ -53,12 +58,15 @@ export function nextAlert(before: Alert | undefined, step: Step): Alert | undefi
   return isDue ? revised({ ...alert, ...contentOf(step) }, nowMs) : alert
 }
 
-/** For an alert that no rule watches any more. */
+/** Closes an alert whose condition is no longer watched by its rule. */
 export function closed(alert: Alert, nowMs: number): Alert {
   return alert.status === 'firing' ? revised({ ...alert, status: 'closed' }, nowMs) : alert
 }
 
-/** Drops what is settled (NOTIFY-2); undefined: nothing is left of the alert. */
+/**
+ * Removes the deliveries that need no further message (NOTIFY-2). Returns undefined if the alert
+ * has ended and has no delivery left.
+ */
 export function pruned(alert: Alert, exists: (channel: string) => boolean): Alert | undefined {
   const isOpen = alert.status === 'firing'
   const deliveries = alert.deliveries.filter(
@@ -92,15 +100,19 @@ function revised(alert: Alert, nowMs: number): Alert {
 
 function hasGrown(alert: Alert, found: Finding): boolean {
   if (found.subjectCount > alert.subjectCount) return true
-  // Old losses keep an alert open, and must not hide a flood of new ones.
+  // Old dead letters or missed runs keep an alert open, which could hide a flood of new ones. So a
+  // doubling of their number also counts as growth.
   const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
   if (isOfLosses && found.weight >= 2 * alert.weight) return true
-  // In a list that was cut, a new name may only have changed its rank.
+  // The list of subjects is truncated, so a name that is new in it may only have moved up in rank.
   if (alert.subjectCount > subjectsNamedMax) return false
   return found.subjects.some(({ id }) => !alert.subjects.some((known) => known.id === id))
 }
 
-/** A channel that joins is told of the alert, and one that leaves is told that it is closed. */
+/**
+ * Updates an alert's deliveries to match the rule's current channels. An added channel will be sent
+ * the alert, and a removed channel will be sent a message that closes it.
+ */
 function deliveriesFor(channels: readonly string[], before: readonly Delivery[]): Delivery[] {
   const known = before.map((delivery) => {
     const isRemoved = !channels.includes(delivery.channel)

@@ -1,4 +1,4 @@
-// Validates notification channels. No message here repeats a value that may be secret.
+// Validates notification channels. The error messages never quote a value that may be secret.
 
 import { X509Certificate } from 'node:crypto'
 import type { ChannelMessage } from '#engine/catalog/secrets/channel-record'
@@ -13,24 +13,27 @@ import { checkResourceId } from '../service/checks.ts'
 
 const channelKinds = ['webhook', 'slack', 'email', 'pagerduty'] as const
 
-/** Recipients of one mail channel. */
+/** The maximum number of recipients of an email channel. */
 const recipientsMax = 20
-/** The longest address that SMTP carries. */
+/** The maximum length of an email address that SMTP allows. */
 const addressCharsMax = 254
-/** Characters of a user name, a password or a routing key. */
+/** The maximum length of a user name, a password or a routing key. */
 const loginCharsMax = 1_024
-/** Characters of a relay's CA certificates. */
+/** The maximum length of an SMTP relay's CA certificates. */
 const caCharsMax = 16 << 10
 
-/** One bare address: nothing that could start another recipient, a display name or a header. */
+/**
+ * Matches one bare address, without any character that could start another recipient, a display
+ * name or a header.
+ */
 const mailAddress = /^[\w!#$%&'*+/=?^`{|}~-]+(\.[\w!#$%&'*+/=?^`{|}~-]+)*@[a-z\d-]+(\.[a-z\d-]+)*$/i
 const relayForm = /^(?:\[[\da-f:]+\]|[\w.-]{1,253}):\d+$/i
 
 const kindOf = (channel: ChannelMessage) => channelKinds.find((kind) => channel[kind])
-/** Uncached, so that no secret URL stays in memory. */
+/** Parses a URL with a throwaway cache, so that no secret URL stays in memory. */
 const parseUrl = (url: string) => createDestinations()(url)
 
-/** Of a channel that uses HTTP, with its secrets. */
+/** Returns the full URL of an HTTP-based channel. The URL may contain secrets. */
 export function urlOf({ webhook, slack, pagerduty }: ChannelMessage): string {
   return pagerduty ? pagerduty.url || pagerDutyUrl : (webhook?.url ?? slack?.url ?? '')
 }
@@ -40,8 +43,9 @@ export function destinationOf(channel: ChannelMessage): string {
 }
 
 /**
- * A stored secret does not follow its channel to another server, or whoever may edit a channel
- * could read it there. The check that follows asks for the secret again.
+ * Fills in the channel's destination, and drops its stored secret if an update points it at another
+ * server. Otherwise anyone who may edit a channel could have the secret sent to their own server.
+ * `checkChannel` then requires the caller to supply the secret again.
  */
 export function completeChannel(
   merged: ChannelMessage,

@@ -1,6 +1,7 @@
 // Sends one notification through one channel, under the same restrictions as a task's webhook.
-//   NOTIFY-5. A notification goes only to a host that its namespace allows, at an address that the
-//       guard allows or that the operator has listed as an SMTP relay or a proxied host.
+//   NOTIFY-5. A notification is sent only to a host that its namespace allows. The host's IP
+//       address must also pass the network guard (see `webhook.allowNetworks`), unless the operator
+//       has listed the host as an SMTP relay or a proxied host.
 
 import type { Clock } from '#base/clock'
 import type { ResourceStore } from '#engine/catalog/resource-store'
@@ -27,7 +28,7 @@ import { joinKey } from '#machine'
 import { disallowedHost } from '../access/allowed-hosts.ts'
 import { urlOf } from './channel-input.ts'
 
-/** Characters of an error that is stored and shown. */
+/** The maximum length of an error message that is stored and shown. */
 const errorCharsMax = 300
 
 export interface ChannelSenderOptions {
@@ -48,9 +49,9 @@ export interface ChannelSenderOptions {
 
 export interface SendOptions {
   readonly timeoutMs: number
-  /** Instead of `timeoutMs`, for a mail. */
+  /** The timeout for email channels. It defaults to `timeoutMs`. */
   readonly mailTimeoutMs?: number
-  /** Recipients who have the mail from an earlier try. */
+  /** The recipients who already received this email in an earlier attempt. */
   readonly reached?: readonly string[]
 }
 
@@ -75,7 +76,10 @@ export class ChannelSender {
     this.toListedRelay = createConnector({ guard: { refuses: () => false }, resolve, route })
   }
 
-  /** `channel` is an id in the notification's namespace. A failure is a result, not an error. */
+  /**
+   * Sends the notification through the channel with this id in the notification's namespace. A
+   * failed delivery is returned, not thrown.
+   */
   async send(
     channel: string,
     notification: Notification,
@@ -118,12 +122,13 @@ export class ChannelSender {
     }
     const post = this.postOf(channel, notification)
     if (typeof post === 'string') return failed(post)
-    // A proxy resolves names itself, out of the guard's sight. So only listed hosts go through it.
+    // A proxy resolves host names itself, so the network guard cannot check the address. Only hosts
+    // that the operator has listed may therefore use the proxy.
     const isProxied = proxy !== undefined && proxiedHosts.includes(post.url.hostname)
     return await postJson(isProxied ? proxy : this.guarded, post, signal)
   }
 
-  /** A string is the reason why nothing can be sent. */
+  /** Builds the HTTP request for a channel, or returns a string that says why it cannot be sent. */
   private postOf(channel: ChannelMessage, notification: Notification): JsonPost | string {
     const { webhook, pagerduty } = channel
     const url = new URL(urlOf(channel))
@@ -133,7 +138,8 @@ export class ChannelSender {
       return { url, body: bytesOf(pagerDutyBody(notification, routingKey)), explain }
     }
     if (!webhook) {
-      // Slack answers with a code such as `no_service`. An error page might quote the URL.
+      // Report the response only if it is a Slack error code such as `no_service`. An error page
+      // might quote the secret URL.
       const explain = (text: string): string =>
         /^[a-z_]{1,64}$/.test(text) && !url.href.includes(text) ? text : ''
       return { url, body: bytesOf(slackBody(notification)), explain }

@@ -1,4 +1,5 @@
-// The channels of NotificationService. Their secrets are stored encrypted and never returned.
+// Implements the methods of NotificationService that manage channels, the destinations of alerts. A
+// channel's secrets are stored encrypted and are never returned.
 
 import { ruleOf, stateOf } from '#engine/catalog/notification-records'
 import type { ResourceReader } from '#engine/catalog/resource-store'
@@ -38,9 +39,12 @@ export interface ChannelContext extends SecretContext {
   readonly sender: ChannelSender
 }
 
-/** A test gives up this long before the deadline of its call, so that the caller learns why. */
+/**
+ * A channel test times out this long before the call's deadline, so that the caller receives the
+ * reason for the failure.
+ */
 const answerMarginMs = 500
-/** Rules that a refused deletion names. */
+/** The maximum number of rules that the error lists when a channel is still in use. */
 const namedMax = 5
 
 const channels: EditableType<ChannelMessage, ChannelContext> = {
@@ -71,7 +75,7 @@ export const channelMethods: Methods<'NotificationService', ChannelContext> = {
   }),
   DeleteNotificationChannel: (...args) => deleteResource(channels, ...args),
 
-  /** A refused sample is the result of the test, not a failure of the call. */
+  /** Sends a sample notification. A failed delivery is reported in the response, not thrown. */
   async TestNotificationChannel(context, request, call) {
     const { clock, sender } = context
     const startedMs = clock.monotonicMs()
@@ -82,7 +86,7 @@ export const channelMethods: Methods<'NotificationService', ChannelContext> = {
       sender.send(channel.channelId, message, { timeoutMs: budgetMs - tookMs() })
     const sample = sampleOf(context, channel)
     let { error } = await send(sample)
-    // Otherwise the sample would stay an open incident.
+    // Resolve the sample at once, or it would remain an open incident in PagerDuty.
     if (error === '' && channel.pagerduty)
       ({ error } = await send({ ...sample, status: 'resolved' }))
     const status = statusObject(richStatusOf(new SchedulerError('CONNECTION_FAILED', error)))
@@ -112,7 +116,10 @@ function sampleOf(
   }
 }
 
-/** A channel that fails may go with a message still owed: it might never work again. */
+/**
+ * Throws if a rule uses the channel, or if the channel still has to be notified of an alert's end.
+ * A failing channel may be deleted despite a pending message, since it might never work again.
+ */
 function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceName): void {
   const rules = table.list('rule', keyPrefix(namespace))
   const users = rules.filter((record) => ruleOf(record).channels.includes(id)).slice(0, namedMax)
@@ -130,6 +137,6 @@ function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceNam
       }),
     )
   if (!isOwed) return
-  const problem = `channel ${key} has yet to be told that an alert has ended`
+  const problem = `channel ${key} has yet to be notified that an alert has ended`
   throw busy('channel', key, `${problem}; try again in a few seconds`)
 }

@@ -1,8 +1,9 @@
-// Delivers the messages that committed alerts owe their channels, on the metadata leader.
+// Sends the pending messages of alerts to their channels, such as Slack or email. It runs on the
+// metadata leader, and reads the alerts that evaluator.ts has committed.
 //   NOTIFY-3. A message is committed before it is sent, and marked as sent afterwards. A leader
 //       that dies in between causes a repeat with the same id, never a loss.
-//   NOTIFY-4. A channel has one message in flight, so a resolve does not overtake its alert, and a
-//       channel that is down is tried at the pace of its backoff however many alerts wait.
+//   NOTIFY-4. A channel has at most one message in flight. So a "resolved" message cannot overtake
+//       its alert, and a channel that is down is tried once per backoff however many alerts wait.
 
 import {
   type Alert,
@@ -19,11 +20,17 @@ import { MessageWaits } from './message-waits.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
 
 export const dispatchLimits = {
-  /** Messages in flight, over all channels. A mail counts only for `sendTimeoutMs`. */
+  /**
+   * The maximum number of messages in flight over all channels. A slow email stops counting after
+   * `sendTimeoutMs`.
+   */
   sendsMax: 32,
-  /** One try, from resolving the name to the answer. */
+  /** The timeout of one attempt, from the DNS lookup to the response. */
   sendTimeoutMs: 15_000,
-  /** Relays delay their greeting and scan a mail. One that is given up then arrives twice. */
+  /**
+   * The timeout of an email. It is long because relays delay their greeting and scan the message,
+   * and an email that timed out during the scan would arrive twice.
+   */
   mailTimeoutMs: 300_000,
   /** The wait after a channel's first failure; it doubles with each further one. */
   backoffMsMin: 1_000,
@@ -39,11 +46,11 @@ export interface DispatcherOptions extends StateWriterOptions {
 }
 
 interface Owed {
-  /** Of the rule. */
+  /** The key of the rule that raised the alert. */
   readonly key: string
   readonly alert: Alert
   readonly delivery: Delivery
-  /** Of this revision of the alert, for this channel. */
+  /** Identifies the message: this revision of the alert, for this channel. */
   readonly name: string
 }
 
@@ -55,13 +62,13 @@ interface Sending {
 interface Backoff {
   readonly failures: number
   readonly untilMs: number
-  /** Of the channel's record: a corrected channel is tried at once. */
+  /** The version of the channel that failed. Editing the channel ends the backoff at once. */
   readonly version: number | undefined
 }
 
 export class Dispatcher {
   private readonly options: DispatcherOptions
-  /** These three are by the key of the channel. */
+  /** The unsent messages. This map and the next two are indexed by the channel's key. */
   private owed = new Map<string, Owed[]>()
   private readonly sending = new Map<string, Sending>()
   private readonly backoffs = new Map<string, Backoff>()
@@ -79,7 +86,8 @@ export class Dispatcher {
     if (store.table.countOf('ruleState') === 0 || !leads()) return
     const nowMs = clock.monotonicMs()
     const { sendsMax, sendTimeoutMs } = dispatchLimits
-    // Slow relays must not keep all other channels waiting for minutes.
+    // Only recent sends count against the limit, so that slow SMTP relays cannot block all other
+    // channels for minutes.
     const recent = [...this.sending.values()].filter((one) => nowMs - one.startedMs < sendTimeoutMs)
     let room = sendsMax - recent.length
     for (const channel of this.owedNow().keys()) {
@@ -92,7 +100,7 @@ export class Dispatcher {
     }
   }
 
-  /** Resolves when the messages now in flight have been settled. */
+  /** Resolves when the messages that are now in flight have been delivered or have failed. */
   async settled(): Promise<void> {
     await Promise.all([...this.sending.values()].map(({ ended }) => ended))
   }
@@ -108,7 +116,7 @@ export class Dispatcher {
     if (this.read?.table === table && this.read.generation === table.generation) return this.owed
     this.read = { table, generation: table.generation }
     const all = table.list('ruleState').flatMap((record) => owedBy(record.key, stateOf(record)))
-    // Channels that work go first: those that hang must not take every slot.
+    // Working channels come first, so that hanging channels cannot take all `sendsMax` slots.
     all.sort((a, b) => a.delivery.failingSinceMs - b.delivery.failingSinceMs)
     this.owed = Map.groupBy(all, ({ key, delivery }) => siblingKey(key, delivery.channel))
     for (const channel of this.backoffs.keys()) {
@@ -133,7 +141,7 @@ export class Dispatcher {
     return this.options.store.table.get('channel', channel)?.version
   }
 
-  /** Never rejects. */
+  /** Sends one of the channel's pending messages and records the result. It never rejects. */
   private async sendNext(channel: string): Promise<void> {
     const { store, sender, clock, leads, warn } = this.options
     const { sendTimeoutMs, mailTimeoutMs, backoffMsMin, backoffMsMax, retryAfterMsMax } =
@@ -146,10 +154,12 @@ export class Dispatcher {
       this.backoffs.set(channel, { failures: failures + 1, untilMs, version })
     }
     try {
-      // A deposed leader must not send what its successor has already superseded.
+      // Refresh first, so that a deposed leader does not send a message that its successor has
+      // already superseded.
       await store.refresh(sendTimeoutMs)
       const waiting = this.dueAt(channel)
-      // In rotation, so that a message that is always refused does not block the others.
+      // Move to the next message after each failure, so that a message that is always refused does
+      // not block the others.
       const owed = waiting[failures % waiting.length]
       if (owed === undefined || !leads()) return
       const { name } = owed
@@ -161,7 +171,7 @@ export class Dispatcher {
       const sent = await sender.send(owed.delivery.channel, this.messageOf(owed), options)
       if (this.isStopped) return
       const result = this.waits.note({ name, version, nowMs: clock.monotonicMs() }, sent)
-      // A relay that puts off one recipient works for the others.
+      // Do not back off if the relay only deferred some recipients: it works for the others.
       if (result.isDelivered || result.reached !== undefined) this.backoffs.delete(channel)
       else backOff(result.retryAfterMs)
       if (result.error !== '' && result.error !== owed.delivery.error) {
@@ -219,7 +229,10 @@ function owedBy(key: string, { alerts }: RuleState): Owed[] {
   )
 }
 
-/** If the alert has moved on meanwhile, its newer message is still owed. */
+/**
+ * Records the result of a send in the rule's state. If the alert was revised during the send, the
+ * delivery stays unsent so that the newer message goes out too.
+ */
 function withResult(state: RuleState, sent: Owed, result: SendResult, nowMs: number): RuleState {
   const alerts = state.alerts.map((alert) => {
     if (alert.condition !== sent.alert.condition) return alert

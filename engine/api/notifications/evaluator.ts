@@ -1,5 +1,5 @@
-// Evaluates all notification rules on the metadata leader: asks each shard once per round, and
-// commits the alerts that follow. It sends nothing; dispatcher.ts does.
+// Evaluates all notification rules on the metadata leader. Each periodic round queries every shard
+// once and commits the resulting alerts. dispatcher.ts then sends them.
 
 import {
   type Alert,
@@ -22,11 +22,14 @@ import { policyOf } from './rule-input.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
 
 export const evaluatorLimits = {
-  /** Between two rounds. */
+  /** The time between two rounds. */
   intervalMs: 5_000,
-  /** A shard answers within this time, or counts as unread. */
+  /** A round continues without a shard that does not respond within this time. */
   timeoutMs: 5_000,
-  /** Rounds in a row with an unread shard before rules warn of it; an election takes fewer. */
+  /**
+   * The number of consecutive rounds that must miss a shard before rules show a warning. A normal
+   * election is over sooner.
+   */
   partialRoundsMin: 2,
 } as const
 
@@ -36,7 +39,7 @@ export interface EvaluatorOptions extends StateWriterOptions, SurveyContext {
   readonly writer: StateWriter
 }
 
-/** What the rounds of this leadership have seen of one condition. */
+/** What this node has observed of one condition since it became leader. */
 interface Memory {
   readonly streak: Streak
   readonly ids: ReadonlySet<string> | undefined
@@ -44,7 +47,7 @@ interface Memory {
 
 export class Evaluator {
   private readonly options: EvaluatorOptions
-  /** By the rule's record, so that a changed rule starts afresh. */
+  /** The observations are keyed by the rule's record, so a changed rule starts without any. */
   private memories = new WeakMap<ResourceRecord, Map<Condition, Memory>>()
   private partialRounds = 0
 
@@ -57,7 +60,8 @@ export class Evaluator {
     const hasRules = () => store.table.countOf('rule') + store.table.countOf('ruleState') > 0
     return [
       {
-        // Another leader may see the opposite meanwhile, so a streak ends with the leadership.
+        // A streak is the time for which a condition has been continuously met or absent. Drop the
+        // streaks on losing leadership, since the next leader may observe the opposite.
         name: 'forget the streaks of rules',
         isEnabled: () => hasRules() && !leads(),
         run: () => {
@@ -84,7 +88,8 @@ export class Evaluator {
     const keys = new Set([...records, ...store.table.list('ruleState')].map(({ key }) => key))
     await writer.update([...keys], (state, key) => {
       const record = store.table.get('rule', key)
-      // The shards were not asked about a rule that has changed since.
+      // Skip a rule that changed during this round, because the shards were queried for its old
+      // definition.
       if (record !== undefined && !records.has(record)) return state
       return this.nextState(state, record, observation)
     })
@@ -92,7 +97,8 @@ export class Evaluator {
 
   private async observe(rules: readonly RuleMessage[]): Promise<Observation> {
     const { store, view, clock } = this.options
-    // An acknowledgement is judged by the list's problem, for which everything has to be read.
+    // Users acknowledge problems as the full problem list shows them. So if there are any
+    // acknowledgements, all the data for that list has to be read.
     const readsAll = store.table.countOf('acknowledgement') > 0
     const query = {
       scopes: [
@@ -150,7 +156,7 @@ export class Evaluator {
     const wasFound = (id: string): boolean => known?.ids?.has(id) ?? mayBeSubject(before, id)
     const found = findingOf(observation, rule, condition, wasFound)
     const streak = nextStreak(known?.streak, found, clock.monotonicMs())
-    // A partial round may add queues, but cannot tell that one has recovered.
+    // A round with incomplete data may add queues, but cannot show that a queue has recovered.
     const ids = found.isComplete ? found.ids : known?.ids && new Set([...known.ids, ...found.ids])
     memories.set(condition, { streak, ids })
     const policy = policyOf(rule)
@@ -162,7 +168,10 @@ const hasAllShards = ({ scene }: Observation): boolean => scene.survey.unreadSha
 
 const isEnabled = (rule: RuleMessage): boolean => !rule.disabled
 
-/** All that a new leader knows of earlier rounds. */
+/**
+ * Returns whether the stored alert may be firing for `id`. A new leader uses this in place of the
+ * previous round's result. If the alert's list is truncated, any id may be affected.
+ */
 function mayBeSubject(alert: Alert | undefined, id: string): boolean {
   if (alert?.status !== 'firing') return false
   const { subjects, subjectCount } = alert

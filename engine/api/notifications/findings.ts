@@ -1,5 +1,6 @@
-// The problems that meet a condition of a rule: each condition is one finder of the list of
-// problems, with the rule's thresholds as its criteria.
+// Finds the problems that meet a condition of a notification rule. Each condition reuses one of the
+// functions behind the problem list (../problems), with the rule's thresholds. The queue or
+// schedule that has a problem is called its subject.
 //   NOTIFY-6. An acknowledged problem neither fires nor updates an alert, and does not resolve one.
 
 import { compareText } from '#base/order'
@@ -13,20 +14,23 @@ import { missedRuns, pausedSchedules } from '../problems/schedule-problems.ts'
 import type { QueueTotals } from '../problems/survey.ts'
 import { ruleLimits } from './rule-input.ts'
 
-/** Queues or schedules that one message names; the others are counted. */
+/** The maximum number of subjects that a message names. Further subjects are only counted. */
 export const subjectsNamedMax = 10
-/** Characters of what a message says about one of them. */
+/** The maximum length of a subject's description in a message. */
 const detailCharsMax = 200
 
-/** What a round has found for one condition of one rule. */
+/** The result of evaluating one condition of one rule once. */
 export interface Finding {
-  /** The worst of them. */
+  /** The worst affected subjects, at most `subjectsNamedMax`. */
   readonly subjects: readonly Subject[]
   readonly subjectCount: number
   readonly weight: number
-  /** Of all queues with failing receivers, the one condition that depends on the round before. */
+  /**
+   * The ids of all queues with failing receivers. The set is empty for other conditions, since only
+   * this one depends on the previous evaluation.
+   */
   readonly ids: ReadonlySet<string>
-  /** False: there may be more, so finding none proves nothing. */
+  /** False if problems may have been left out. An empty result then does not prove recovery. */
   readonly isComplete: boolean
 }
 
@@ -51,7 +55,10 @@ export interface Observation {
   readonly isAcknowledged: (problem: Problem) => boolean
 }
 
-/** `wasFound`: whether the queue met the condition in the round before. */
+/**
+ * Evaluates one condition of a rule. `wasFound` returns whether a queue met the condition in the
+ * previous evaluation.
+ */
 export function findingOf(
   { scene, isAcknowledged }: Observation,
   rule: RuleMessage,
@@ -64,7 +71,7 @@ export function findingOf(
   const found = queues.flatMap((queue) => finders[condition](queue, own))
   const open = found.filter((problem) => !isAcknowledged(problem))
   const named = open.filter(({ unnamedCount }) => unnamedCount === undefined)
-  // A schedule may have both expired and skipped runs.
+  // Group by subject, since a schedule may have one problem for expired and one for skipped runs.
   const subjects = [...Map.groupBy(named, (one) => `${one.subjectKind} ${one.subject}`).values()]
   return {
     subjects: worstOf(subjects, condition),
@@ -98,7 +105,10 @@ function hasSeenAll({ survey, criteria }: Scene, condition: Condition): boolean 
 const weightOf = (problems: readonly Problem[]): number =>
   problems.reduce((sum, { count, weight = count }) => sum + weight, 0)
 
-/** Selects instead of sorting: there may be thousands of subjects, for each of many rules. */
+/**
+ * Returns the subjects with the highest weight. It avoids a full sort, because there may be
+ * thousands of subjects for each of many rules.
+ */
 function worstOf(subjects: readonly (readonly Problem[])[], condition: Condition): Subject[] {
   const matches = subjects.map((all) => ({ all, id: all[0]?.subject ?? '', weight: weightOf(all) }))
   type Match = (typeof matches)[number]

@@ -1,14 +1,16 @@
-// Messages that wait longer than their channel does: those that were refused for a lasting cause,
-// and mails that some recipients put off. Kept in memory, so a new leader tries them all at once.
+// Tracks the backoff of individual notification messages, which can be longer than the backoff of
+// their channel. It applies to messages that were refused with a permanent error, and to emails
+// that were deferred for some recipients. The state is in memory, so a new leader retries all of
+// these messages at once.
 
 import type { SendResult } from '#engine/delivery/notifications/notification'
 
 export const messageWaitLimits = {
-  /** After the first try; it doubles with each further one. */
+  /** The wait after the first attempt. It doubles with each further attempt. */
   waitMsMin: 1_000,
-  /** A wrong password that is tried often can lock an account. */
+  /** The longest wait. Trying a wrong password too often could lock the account. */
   waitMsMax: 3_600_000,
-  /** Recipients who put a mail off for this long are given up. Greylisting lasts minutes. */
+  /** Retries stop once a recipient has been deferred this long. Greylisting lasts only minutes. */
   deferralMsMax: 4 * 3_600_000,
 } as const
 
@@ -16,12 +18,12 @@ interface Wait {
   readonly tryCount: number
   readonly sinceMs: number
   readonly untilMs: number
-  /** Of the channel's record: a corrected channel is tried at once. */
+  /** The version of the channel at the last attempt. Editing the channel ends the wait at once. */
   readonly version: number | undefined
   readonly reached: readonly string[]
 }
 
-/** One message for one channel, at a time of the monotonic clock. */
+/** An attempt to send one message to one channel. `nowMs` is monotonic time. */
 interface MessageTry {
   readonly name: string
   readonly version: number | undefined
@@ -36,12 +38,15 @@ export class MessageWaits {
     return wait === undefined || wait.version !== version || nowMs >= wait.untilMs
   }
 
-  /** The recipients who have this mail already. */
+  /** Returns the recipients who have already received this email. */
   reachedBy(name: string): readonly string[] {
     return this.waits.get(name)?.reached ?? []
   }
 
-  /** Returns the result as it is to be recorded. */
+  /**
+   * Updates the message's backoff after an attempt, and returns the result to store. An email that
+   * has been deferred for too long is returned as delivered, which ends its retries.
+   */
   note({ name, version, nowMs }: MessageTry, result: SendResult): SendResult {
     if (result.isLasting !== true && result.reached === undefined) return result
     const { waitMsMin, waitMsMax, deferralMsMax } = messageWaitLimits
@@ -57,7 +62,7 @@ export class MessageWaits {
     return result
   }
 
-  /** Forgets the messages that are no longer owed. */
+  /** Forgets the messages that are no longer pending. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const name of this.waits.keys()) if (!names.has(name)) this.waits.delete(name)
   }

@@ -1,4 +1,5 @@
-// Wires the two jobs of the metadata leader that turn rules into messages.
+// Creates the metadata leader's two notification jobs: one evaluates the rules, and the other sends
+// the resulting messages.
 
 import type { SurveyContext } from '../problems/survey.ts'
 import { ChannelSender, type ChannelSenderOptions } from './channel-sender.ts'

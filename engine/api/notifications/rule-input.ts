@@ -9,29 +9,32 @@ import { checkDuration, checkRange, checkText } from '../request/policy-input.ts
 import { checkResourceId } from '../service/checks.ts'
 
 export const ruleLimits = {
-  /** Channels of one rule. */
+  /** The maximum number of channels of one rule. */
   channelsMax: 5,
-  /** Rules of one namespace that watch all its queues: each looks at every queue in every round. */
+  /**
+   * The maximum number of rules that watch all queues of a namespace. Each such rule checks every
+   * queue at every evaluation.
+   */
   namespaceRulesMax: 10,
   /** How long a condition holds before its alert fires. */
   fireAfterMsDefault: 60_000,
   /** How long a condition is absent before its alert is resolved. */
   resolveAfterMsDefault: 300_000,
-  /** The least time between two messages about an alert that grows. */
+  /** The minimum time between two messages about an alert that is getting worse. */
   groupIntervalMsDefault: 300_000,
-  /** The longest of these three. */
+  /** The maximum of `fire_after`, `resolve_after` and `group_interval`. */
   waitMsMax: 86_400_000,
-  /** The shortest interval of reminders. */
+  /** The minimum time between reminders of an alert that is still firing. */
   repeatIntervalMsMin: 60_000,
   /** How long a task is due before it is late. */
   lateAfterMsDefault: 300_000,
   /** The longest `late_after` and `repeat_interval`. */
   spanMsMax: 30 * 86_400_000,
-  /** Failed attempts of a queue in a minute that mean failing receivers. */
+  /** The number of failed attempts per minute at which a queue's receivers count as failing. */
   failuresDefault: 5,
-  /** Their share of the queue's attempts. */
+  /** The percentage of the queue's attempts that must also have failed. */
   failurePercentDefault: 50,
-  /** How long a run that expired or was skipped meets the condition. */
+  /** How long an expired or skipped run counts towards the `missed_runs` condition. */
   missedWithinMs: 3_600_000,
 } as const
 

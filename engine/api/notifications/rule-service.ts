@@ -1,4 +1,5 @@
-// The rules of NotificationService. evaluator.ts acts on them.
+// Implements the methods of NotificationService that manage rules. A rule says which problems raise
+// an alert and which channels receive it. evaluator.ts evaluates the rules.
 
 import {
   type Alert,
@@ -50,7 +51,10 @@ const rules: EditableType<RuleMessage> = {
     return { ...withRecordFields(resource), alerts: alerts.map(wireAlert), warnings }
   },
 
-  /** A misspelt name would make a rule that stays silent. What an update leaves alone may stay. */
+  /**
+   * Rejects references to resources that do not exist, because a misspelt name would leave the rule
+   * silent. An update may keep a reference that was already broken.
+   */
   admit(context, name, next) {
     assertStorable(context, name, next)
     const { namespace, key } = name
@@ -65,7 +69,10 @@ const rules: EditableType<RuleMessage> = {
   },
 }
 
-/** A file may name a channel that is created later, since no export brings channels along. */
+/**
+ * Rules from an applied configuration file may name a channel that does not exist yet, because
+ * exported files never include channels.
+ */
 const appliedRules: EditableType<RuleMessage> = { ...rules, admit: assertStorable }
 const typeFor = (call: CallContext) => (call.isApplied === true ? appliedRules : rules)
 

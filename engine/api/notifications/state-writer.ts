@@ -1,5 +1,6 @@
-// Writes the states of rules. The evaluator and the dispatcher take turns, so that neither loses a
-// conditional write to the other; a conflict then means that another leader was at work.
+// Writes the alert state of notification rules to the metadata group. It serializes the conditional
+// writes of the evaluator and the dispatcher, so that they cannot conflict with each other. Any
+// remaining conflict means that another leader has written.
 
 import {
   type Alert,
@@ -12,9 +13,9 @@ import { namespaceOf, siblingKey } from '#machine'
 import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { pruned } from './alert-steps.ts'
 
-/** States in one entry of the metadata group. */
+/** The maximum number of rule states in one log entry of the metadata group. */
 const batchMax = 50
-/** The metadata group confirms a write within this time, or the next round decides again. */
+/** The timeout of a write. After a timeout, the next evaluation computes the state again. */
 const writeTimeoutMs = 5_000
 
 export interface StateWriterOptions extends LeaderJobContext {
@@ -29,7 +30,10 @@ export class StateWriter {
     this.options = options
   }
 
-  /** `next` is called once for each key. Rejects if a change was not committed. */
+  /**
+   * Replaces the state of each rule in `keys` with the result of `next`, which is called once per
+   * key. Rejects if a change was not committed.
+   */
   update(keys: readonly string[], next: (state: RuleState, key: string) => RuleState) {
     const done = this.turn.then(() => this.write(keys, next))
     this.turn = done.catch(() => {})
@@ -53,7 +57,7 @@ export class StateWriter {
     while (changes.length > 0) {
       if (!this.options.leads()) throw new Error('this node no longer leads the metadata group')
       const outcome = await tryChange(this.options, changes.slice(0, batchMax), writeTimeoutMs)
-      // One refused state must not hold back the others.
+      // If one state is refused, drop only that state and retry the rest of the batch.
       const [first] = outcome.ok ? changes.splice(0, batchMax) : changes.splice(outcome.position, 1)
       if (!outcome.ok) refusal = `${first?.key}: ${outcome.limit ?? outcome.code}`
     }
