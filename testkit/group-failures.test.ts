@@ -25,7 +25,7 @@ test('failures and problems of a parent name its children, not its receiver', as
   assert.equal((await client.call('ListDeadLetters', { filter })).deadLetters.length, 1)
   const { problems } = await client.call('ListProblems', {})
   const details = problems.map(({ detail }) => detail).join('\n')
-  assert.match(details, /It failed by the tasks that it waited for/)
+  assert.match(details, /It failed because of tasks that it waited for/)
   assert.match(details, /The children that it started failed/)
   assert.doesNotMatch(details, /app\.example\.com/)
 })

@@ -58,8 +58,8 @@ export function notesOf(
   if (sampled.length > 0) {
     notes.push(
       `The tasks of the large queues (${listOf(sampled.map(idOf))}) are counted from a sample ` +
-        `of 1 in ${countLimits.sampleEvery}. Their sum is exact; a queue's count of 100,000 may be ` +
-        'off by 5 %, and 10,000 by 16 %.',
+        `of 1 in ${countLimits.sampleEvery}. Their sum is exact; a queue's count of 100,000 ` +
+        'may be off by 5 %, and a count of 10,000 by 16 %.',
     )
   }
   if (overdueCount > 0) {

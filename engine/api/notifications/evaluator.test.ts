@@ -199,7 +199,7 @@ test('a rule that is changed, disabled or deleted closes its alerts', async (t) 
   const remove = () => f.ask('DeleteNotificationChannel', { channelId: 'hook' })
   await assert.rejects(remove(), /is used by rule r/)
   await f.ask('DeleteNotificationRule', { ruleId: 'r' })
-  await assert.rejects(remove(), /has yet to be told/)
+  await assert.rejects(remove(), /has yet to be notified/)
   f.endpoint.answer = { status: 410 }
   assert.deepEqual(await f.toldAfter(1), ['closed default'])
   await remove()

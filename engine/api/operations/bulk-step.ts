@@ -1,5 +1,6 @@
-// The common part of bulk operations on tasks and schedules: the walk over the shards, one page per
-// step, and the tally of the commands' outcomes.
+// Builds the step function of a bulk operation on tasks or schedules, such as a bulk cancel. The
+// operation runner calls the step repeatedly. Each call changes one page of records in one shard
+// and counts the outcomes, until all shards have been visited.
 
 import type { GroupId } from '#base/brand'
 import type { BegunPage, OperationRequest } from '#engine/catalog/operation-record'
@@ -11,7 +12,7 @@ import { groupRefusal } from '../request/group-refusals.ts'
 import { deadlineOf, writeOf } from '../request/shard-calls.ts'
 import type { OperationStep, PageOptions, PageResult } from './operation-runner.ts'
 
-/** One page of one shard. */
+/** The parameters and outcome counts of one page of records in one shard. */
 export interface BulkPage extends PageOptions {
   readonly request: OperationRequest
   readonly shard: GroupId
@@ -21,8 +22,9 @@ export interface BulkPage extends PageOptions {
 }
 
 /**
- * The command that changes a record; undefined if it needs no change. A page may run twice
- * (OPERATION-2), so the command must be refused or change nothing the second time.
+ * Builds the command that changes a record, or returns undefined if it needs no change. A page may
+ * run twice after a failover (OPERATION-2), so the command must be refused or change nothing the
+ * second time.
  */
 export type CommandFor<R> = (
   record: R,
@@ -35,18 +37,21 @@ export interface BulkKind<R> {
   readonly commandFor: CommandFor<R>
   readonly list: (page: BulkPage) => Promise<Listed<R>>
   readonly read: (page: BulkPage, keys: readonly string[]) => Promise<readonly (R | undefined)[]>
-  /** Adds the outcomes to the page's tally. */
+  /** Changes the records and adds the outcomes to the page's tally. */
   readonly change: (page: BulkPage, records: readonly R[]) => Promise<void>
-  /** Whether a record shows the change; undefined: it is gone. Default: it has a new version. */
+  /**
+   * Returns whether the change has been applied to the record, which is undefined if it has been
+   * deleted. By default a record counts as changed if its version differs from the listed version.
+   */
   readonly isDone?: ((record: R | undefined, listedVersion: number) => boolean) | undefined
 }
 
 export interface Listed<R> {
-  /** They are changed in this order. */
+  /** The selected records, in the order in which to change them. */
   readonly records: readonly R[]
-  /** How many other records were selected, and need no change. */
+  /** The number of further records that matched the filter but need no change. */
   readonly skipped?: number
-  /** Undefined: the shard has no more. */
+  /** The id after which the next page starts, or undefined if the shard has no more records. */
   readonly nextAfterId: string | undefined
 }
 
@@ -58,12 +63,12 @@ interface Versioned {
 type KeyedCommand = Extract<Command, { readonly key: string }>
 
 export const unconditional = { expectedVersion: 0, requestHash: 0 } as const
-/** How long a shard recognises a repeated deletion (OPERATION-2). */
+/** How long a shard remembers a deleted record, in case the page runs twice (OPERATION-2). */
 export const deletionMemory = { memoryMs: 60_000, creationMemoryMs: apiLimits.creationMemoryMs }
 
 const bulkCommandBytes = 256
 
-/** Refusals that mean that the record is gone, or in a state that needs no change. */
+/** These errors mean that the record is gone or needs no change, so they are not failures. */
 const harmless: readonly ErrorCode[] = [
   'TASK_ENDED',
   'TASK_NOT_FOUND',
@@ -91,7 +96,10 @@ export function bulkStep<R extends Versioned>(
   }
 }
 
-/** Returns the id to continue after; null: the shard has no more. */
+/**
+ * Lists and changes one page. Returns the id after which the next page starts, or null if the shard
+ * has no more records.
+ */
 async function visit<R extends Versioned>(
   { clock }: ShardContext,
   kind: BulkKind<R>,
@@ -112,15 +120,16 @@ async function visit<R extends Versioned>(
     return nextAfterId
   } catch (error) {
     if (!(error instanceof SchedulerError) || error.code !== 'OUTCOME_UNKNOWN') throw error
-    // The page's own time has usually run out by now.
+    // Use a new deadline, because the page's deadline has usually passed by now.
     return await finish(kind, { ...page, deadlineMs: clock.monotonicMs() + page.timeoutMs }, begun)
   }
 }
 
 /**
- * Finishes a page whose write has an unknown outcome (OPERATION-4). Listing it again would miss
- * what no longer matches the filter. It is counted from the records afterwards, because the first
- * write may arrive as late as just before the second.
+ * Finishes a page whose write has an unknown outcome, using the keys that were saved before that
+ * write (OPERATION-4). Listing the page again would miss records that were changed and no longer
+ * match the filter. Successes are counted by reading the records after the second write, because
+ * the first write may commit as late as just before the second.
  */
 async function finish<R extends Versioned>(
   kind: BulkKind<R>,
@@ -155,7 +164,10 @@ function hasNewVersion(record: Versioned | undefined, listedVersion: number): bo
 
 export const isDeleted = (record: Versioned | undefined): boolean => record === undefined
 
-/** Changes the records and tallies the outcomes, except version conflicts: returns their keys. */
+/**
+ * Changes the records and tallies the outcomes. Records with a version conflict are not tallied,
+ * and their keys are returned.
+ */
 export async function changeRecords<R>(
   { router, clock }: ShardContext,
   { tally, request, shard, deadlineMs }: BulkPage,
@@ -168,7 +180,7 @@ export async function changeRecords<R>(
   if (commands.length === 0) return []
   const write = writeOf(commands, commands.length * bulkCommandBytes)
   const { outcomes, isResent } = await router.call(shard, 'write', write, deadlineMs)
-  // The outcomes of a second try do not say what the first one changed.
+  // The outcomes of a resent write do not show what the first write changed.
   if (isResent) throw new SchedulerError('OUTCOME_UNKNOWN', 'the first reply to a page was lost')
   const conflicts: string[] = []
   for (const [i, { key }] of commands.entries()) {

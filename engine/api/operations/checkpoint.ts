@@ -1,5 +1,6 @@
-// A runner's hold on the record of one operation: its progress in memory, the conditional writes of
-// that progress (OPERATION-3), and whether it was cancelled.
+// Tracks the progress of one long-running operation for the operation runner, and saves it in the
+// metadata group. Every write is conditional on the record's version, so a runner notices when the
+// operation was cancelled or a new leader has taken it over (OPERATION-3).
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '#base/clock'
@@ -25,13 +26,13 @@ interface Stored {
 }
 
 export class Checkpoint {
-  /** The newest progress, written or not. */
+  /** The latest progress, which may not have been saved yet. */
   record: OperationRecord
-  /** It was cancelled, and the runner has to write the end. */
+  /** True if the operation was cancelled and the runner still has to write its final state. */
   isStopping: boolean
   writtenAtMs: number
   private readonly catalog: Catalog
-  /** Undefined: the record is no longer this runner's. */
+  /** The last saved record, or undefined if this runner no longer owns the operation. */
   private stored: Stored | undefined
 
   private constructor(catalog: Catalog, stored: Stored) {
@@ -42,14 +43,17 @@ export class Checkpoint {
     this.writtenAtMs = catalog.clock.monotonicMs()
   }
 
-  /** Undefined: the operation has ended. */
+  /** Loads an operation's checkpoint. Returns undefined if the operation is gone or has ended. */
   static open(catalog: Catalog, id: string): Checkpoint | undefined {
     const found = catalog.store.table.get('operation', id)
     const checkpoint = found && new Checkpoint(catalog, { ...found, id })
     return checkpoint && !hasEnded(checkpoint.record.operation) ? checkpoint : undefined
   }
 
-  /** False once somebody else has written anything but the request to stop. */
+  /**
+   * Returns whether this runner still owns the operation. Any write by someone else ends the
+   * ownership, except a cancellation request, which sets `isStopping`.
+   */
   isOurs(): boolean {
     const { stored } = this
     if (stored === undefined) return false
@@ -61,7 +65,7 @@ export class Checkpoint {
     return isStop
   }
 
-  /** A cancellation may get in between, once. */
+  /** Saves the record. It tries twice, because a cancellation can make one write conflict. */
   async write(record: OperationRecord): Promise<void> {
     if (!(await this.tryWrite(record))) await this.tryWrite(record)
   }
@@ -73,7 +77,8 @@ export class Checkpoint {
     const refusable = this.stored
     const version = await putOperation(this.catalog, { ...refusable, value })
     if (version === undefined) {
-      // A refusal that no newer version explains, such as a full table, would repeat at once.
+      // If the write was refused although the version is unchanged, for example because the table
+      // is full, a retry would fail in the same way. Give up ownership instead.
       if (this.isOurs() && this.stored === refusable) this.stored = undefined
       return false
     }
@@ -93,7 +98,10 @@ function isStopOf(value: Uint8Array, before: Uint8Array): boolean {
   )
 }
 
-/** Without a value it deletes the record. Returns the new version; undefined: it was refused. */
+/**
+ * Writes an operation's record, or deletes it if there is no `value`. Returns the new version, or
+ * undefined if the write was refused.
+ */
 export async function putOperation(
   { store, clock }: Catalog,
   { id, version, value }: Omit<Stored, 'value'> & { readonly value?: Uint8Array },

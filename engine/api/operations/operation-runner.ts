@@ -1,11 +1,14 @@
-// Runs long-running operations on the leader of the metadata group, page by page: pacing,
-// checkpoints, cancellation and resumption after a failover. Each kind's step defines a page.
-//   OPERATION-1. An accepted operation ends: a new leader resumes it at the recorded cursor.
+// Runs long-running operations, such as a bulk cancel or a backup, on the leader of the metadata
+// group. Each kind of operation has a step function that does one unit of work, called a page. This
+// file handles pacing, checkpoints, cancellation and resumption after a failover.
+//   OPERATION-1. An accepted operation eventually ends: a new leader resumes it at the saved
+//       cursor.
 //   OPERATION-2. A page may run twice, on an old and a new leader or after a crash: steps are
 //       idempotent, and the second run counts as unchanged.
-//   OPERATION-3. Progress is written on condition of the version read: a superseded runner stops.
-//   OPERATION-4. A bulk page is on record before it is written, and none is begun after a
-//       cancellation. So the final counts are true, whichever runner writes them.
+//   OPERATION-3. Progress is written only if the record's version is unchanged, so a runner stops
+//       once another has taken over.
+//   OPERATION-4. The keys of a bulk page are saved before its records are changed, and no page
+//       starts after a cancellation. So the final counts are correct, whichever runner writes them.
 
 import { type Clock, pause } from '#base/clock'
 import {
@@ -26,45 +29,47 @@ import { richStatusOf } from '../request/status.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
 
 export const operationLimits = {
-  /** Operations that run at the same time; the others wait, the oldest first. */
+  /** The maximum number of operations that run at the same time. The others wait. */
   underWayMax: 4,
-  /** Resources that one page looks at or changes at most. */
+  /** The maximum number of resources that one page reads or changes. */
   pageMax: 200,
-  /** Progress is written this often at most. */
+  /** The minimum time between two periodic writes of an operation's progress. */
   recordIntervalMs: 500,
   /** A page has to end within this time. */
   pageTimeoutMs: 10_000,
-  /** Consecutive failed pages after which an operation fails. An outage does not count. */
+  /** An operation fails after this many consecutive failed pages. Retryable errors do not count. */
   pageFailuresMax: 20,
-  /** Failures of single resources that are retained. */
+  /** The maximum number of per-resource failures that an operation's record keeps. */
   failuresKeptMax: 10,
   /** An ended operation is retained this long. */
   keptMs: 7 * 86_400_000,
 } as const
 
-/** Wait after a page that could not be done. */
+/** The delay before a failed page is retried. */
 const failureDelayMs = 500
-/** A paced operation looks for a cancellation this often. */
+/** A rate-limited operation checks for a cancellation this often while it waits. */
 const paceStepMs = 250
 
 export interface PageResult {
-  /** Where the next page starts; undefined: nothing is left. */
+  /** The position at which the next page starts, or undefined if this was the last page. */
   readonly cursor: string | undefined
-  /** Resources that were changed, or would be in a dry run. */
+  /** The number of resources that were changed, or that would be changed if this is a dry run. */
   readonly succeeded: number
   readonly unchanged: number
   readonly failures: OperationMessage['failures']
 }
 
 export interface PageOptions {
-  /** Changes nothing. */
+  /** If true, the step only counts the resources that it would change. */
   readonly onlyCounts: boolean
-  /** Changes at most so many. */
+  /** The maximum number of resources to change. */
   readonly limit: number
   readonly timeoutMs: number
-  /** An earlier try began this page: the step finishes and counts it (OPERATION-4). */
+  /**
+   * The saved page of an interrupted attempt, which the step must finish and count (OPERATION-4).
+   */
   readonly begun?: BegunPage | undefined
-  /** Puts the page on record. Rejects if it must not be written. */
+  /** Saves the page's keys before the step changes them. Rejects if the step must not proceed. */
   readonly begin?: (page: BegunPage) => Promise<void>
 }
 
@@ -86,7 +91,10 @@ interface RunnerOptions {
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-/** Every tick looks at all operations, and up to a thousand ended ones are retained. */
+/**
+ * Decoding is cached, because every tick visits all operations, including up to a thousand that
+ * have ended.
+ */
 const decodeOnce = memoized(decodeOperation)
 
 export class OperationRunner {
@@ -114,7 +122,7 @@ export class OperationRunner {
     this.underWay.add(id)
     this.run(id)
       .catch((error: unknown) =>
-        this.options.warn('an operation was interrupted; it goes on later', {
+        this.options.warn('an operation was interrupted; it will resume later', {
           id,
           error: String(error),
         }),
@@ -127,7 +135,7 @@ export class OperationRunner {
     this.underWay.add(key)
     putOperation(this.options, { id: key, version })
       .catch(() => {
-        // The next round tries again.
+        // The next call of startOperations tries again.
       })
       .finally(() => this.underWay.delete(key))
   }
@@ -135,7 +143,8 @@ export class OperationRunner {
   private async run(id: string): Promise<void> {
     const checkpoint = Checkpoint.open(this.options, id)
     if (checkpoint === undefined) return
-    // A cancellation ends a pending operation itself, so that must have changed nothing.
+    // Save the RUNNING state before changing anything. CancelOperation ends a PENDING operation
+    // without waiting for the runner, on the assumption that nothing has been changed.
     const { operation, request } = checkpoint.record
     if (operation.state === 'OPERATION_STATE_PENDING' && isEndedByRunner(request)) {
       const state = 'OPERATION_STATE_RUNNING'
@@ -191,7 +200,7 @@ export class OperationRunner {
     return afterPage({ ...record, begun: undefined }, page, this.options.clock.wallMs())
   }
 
-  /** The wait that keeps the operation within `max_per_second`. */
+  /** Computes the wait that keeps the operation within `max_per_second`. */
   private paceMs({ request, operation, phase }: OperationRecord, startedMs: number): number {
     if (request.maxPerSecond === 0 || phase === 'count') return 0
     const counted = Number(operation.succeededCount)
@@ -201,7 +210,7 @@ export class OperationRunner {
     return waitMs > this.options.clock.monotonicMs() - startedMs ? waitMs : 0
   }
 
-  /** A cancellation ends the wait. */
+  /** Sleeps for `waitMs`, or until the operation is cancelled or this runner loses it. */
   private async wait(checkpoint: Checkpoint, waitMs: number): Promise<void> {
     const { clock } = this.options
     const untilMs = clock.monotonicMs() + waitMs
@@ -213,10 +222,10 @@ export class OperationRunner {
   }
 }
 
-/** The operation was cancelled, or taken by another runner, while a page was being listed. */
+/** Thrown if the operation was cancelled or taken over while a page was being listed. */
 class PageRefused extends Error {}
 
-/** The record after one more page of its phase. */
+/** Returns the operation's record with a page's result added to its counts and its cursor. */
 function afterPage(record: OperationRecord, page: PageResult, nowMs: number): OperationRecord {
   const { request, phase } = record
   const plus = (count: string | number, more: number): string => String(Number(count) + more)
@@ -237,24 +246,28 @@ function afterPage(record: OperationRecord, page: PageResult, nowMs: number): Op
     failures: [...failures, ...page.failures].slice(0, operationLimits.failuresKeptMax),
   }
   if (page.cursor !== undefined) return { ...record, operation, cursor: page.cursor }
-  return { request, phase, cursor: '', operation: succeeded(operation, nowMs) }
+  return { request, phase, cursor: '', operation: markSucceeded(operation, nowMs) }
 }
 
 /**
- * An error that every node would get. Damaged data or a bug may affect one node alone: that node
- * stops, and another replica still has the data.
+ * Returns whether the error is permanent and would occur on every node. Internal errors are not:
+ * damaged data or a bug may affect only one node, which then stops, while another replica still has
+ * the data.
  */
 function isHopeless(error: unknown): boolean {
   if (!(error instanceof SchedulerError)) return false
   return error.tryAgain === 'no' && error.code !== 'INTERNAL'
 }
 
-/** An outage ends, and the accepted operation must then complete. */
+/** Returns whether the error is temporary. An accepted operation must outlast such errors. */
 function isOutage(error: unknown): boolean {
   return error instanceof SchedulerError && error.tryAgain !== 'no'
 }
 
-/** After the counting phase: a dry run ends, an excess fails, anything else starts to change. */
+/**
+ * Ends the counting phase. A dry run succeeds here, an operation that exceeds `max_affected` fails,
+ * and any other operation proceeds to make its changes.
+ */
 function counted(record: OperationRecord, nowMs: number): OperationRecord {
   const { request, operation } = record
   const { totalCount } = operation
@@ -263,7 +276,7 @@ function counted(record: OperationRecord, nowMs: number): OperationRecord {
     const excess = `; it would be refused: more than max_affected (${request.maxAffected})`
     const detail = operation.detail + (isExcess ? excess : '')
     const dry = { ...operation, detail, succeededCount: totalCount }
-    return { ...record, operation: succeeded(dry, nowMs) }
+    return { ...record, operation: markSucceeded(dry, nowMs) }
   }
   if (isExcess) {
     const error = new SchedulerError(
@@ -276,7 +289,7 @@ function counted(record: OperationRecord, nowMs: number): OperationRecord {
   return { ...record, phase: 'change', cursor: '' }
 }
 
-function succeeded(operation: OperationMessage, nowMs: number): OperationMessage {
+function markSucceeded(operation: OperationMessage, nowMs: number): OperationMessage {
   const endTime = toTimestamp(nowMs)
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
 }

@@ -1,5 +1,5 @@
-// OperationService: get, list, wait for and cancel long-running operations; and how other services
-// start one. operation-runner.ts runs them.
+// Implements OperationService, which gets, lists, waits for and cancels long-running operations.
+// Other services start an operation with `startOperation`, and operation-runner.ts runs it.
 
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
@@ -42,7 +42,7 @@ export interface Started {
   readonly details: Readonly<Record<string, unknown>>
   /** The description that users see. */
   readonly what: string
-  /** Its filter in words. */
+  /** A readable description of the operation's filter. */
   readonly selection?: string
   /** Changes that commit atomically with the operation's record. */
   readonly alongside?: () => readonly ResourceChange[]
@@ -74,7 +74,7 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
     return { operations: page.items, nextPageToken: page.nextPageToken }
   },
 
-  /** Replies when the operation has ended or the time is up; its state says which. */
+  /** Responds when the operation ends or the wait times out. The returned state shows which. */
   async WaitOperation(context, request, call) {
     const id = checkedId(request.operationId)
     const wantedMs = durationMs(request.timeout) ?? apiLimits.waitMsDefault
@@ -84,7 +84,10 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
     return await untilEnded(context, id, untilMs)
   },
 
-  /** Nothing is rolled back, and the page under way completes (OPERATION-4). */
+  /**
+   * Stops an operation without rolling anything back. The batch of changes in progress still
+   * completes, so that the final counts are correct (OPERATION-4).
+   */
   async CancelOperation(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
@@ -110,12 +113,12 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
   },
 }
 
-/** Text that sorts by the time of creation: ids are random. */
+/** Builds a key that sorts operations by creation time, which their random ids do not. */
 function positionOf({ createTime, operationId }: OperationMessage): string {
   return `${String(timestampMs(createTime) ?? 0).padStart(15, '0')} ${operationId}`
 }
 
-/** The operation that an earlier try of this request started, if any. */
+/** Finds the operation that an earlier attempt of this request started, if any. */
 export function operationOfRequest(
   context: ResourceContext,
   requestId: string,
@@ -127,7 +130,7 @@ export function operationOfRequest(
   return found === undefined ? undefined : decodeOperation(found.value).operation
 }
 
-/** A matching operation that has not ended, if any. */
+/** Finds a matching operation that has neither ended nor been cancelled. */
 export function activeOperation(
   context: ResourceContext,
   kind: OperationKind,
@@ -141,7 +144,7 @@ export function activeOperation(
   return undefined
 }
 
-/** Resolves once a majority has accepted the operation: it will then be carried out. */
+/** Stores a new operation. Once that is committed, the operation is guaranteed to be run. */
 export async function startOperation(
   context: ResourceContext,
   started: Started,
@@ -184,7 +187,7 @@ export async function startOperation(
     ...(started.alongside?.() ?? []),
   ])
   if (!request.dryRun) return { operation: readOperation(context, operationId) }
-  // The caller of a dry run gets the count at once, if it is ready in time.
+  // Wait for a dry run, so that the response contains its count if it finishes in time.
   return await untilEnded(context, operationId, context.clock.monotonicMs() + call.timeoutMs / 2)
 }
 
@@ -209,7 +212,10 @@ function readOperation(context: ResourceContext, id: string): OperationMessage {
   const expireTime = toTimestamp(found.updatedMs + operationLimits.keptMs)
   return { ...operation, expireTime }
 }
-/** The changes that cancelling an operation must revert. */
+/**
+ * Returns the changes to commit with a cancellation. Cancelling a queue's deletion takes the queue
+ * out of the DRAINING state.
+ */
 function undoneBy(context: ResourceContext, { kind, ...request }: OperationRequest) {
   if (kind !== 'OPERATION_KIND_DELETE_QUEUE') return []
   const { namespace, details } = request
@@ -237,16 +243,22 @@ function checkedId(id: string): string {
   if (namePatterns.resourceId.test(id)) return id
   const field = 'operation_id'
   throw new SchedulerError('INVALID_ARGUMENT', `${field}: is required`, {
-    violations: [{ field, description: 'must be the id that the call which began it answered' }],
+    violations: [{ field, description: 'must be the id returned when the operation started' }],
   })
 }
 
-/** A redrive goes to targets that failed before, so it is slow by default. */
+/**
+ * Returns the default rate limit, where 0 means unlimited. A redrive is limited because it calls
+ * targets that have failed before.
+ */
 function defaultPace(kind: OperationKind): number {
   return kind === 'OPERATION_KIND_REDRIVE' ? apiLimits.redrivePerSecondDefault : 0
 }
 
-/** A retried request gets the id of the operation that its first try started. */
+/**
+ * Generates an operation id. It is derived from the request id, if there is one, so that a retried
+ * request gets the same operation.
+ */
 function newId({ random }: ResourceContext, requestId: string, call: CallContext): string {
   if (requestId === '') return `op-${drawHex(random, 9)}`
   return `op-${hash53(`operation ${ownId(requestId, call)}`).toString(36)}`

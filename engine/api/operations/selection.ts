@@ -1,10 +1,11 @@
-// The filter of a bulk operation in words, so that two operations of one kind can be told apart.
+// Describes the filter of a bulk operation in words, so that users can distinguish two operations
+// of the same kind.
 
 import { apiCodec, snakeCase, toJson } from '#proto'
 
 const selectionCharsMax = 400
 
-/** Such as `queues mail, sms; end time until 2027-01-05T10:00:00Z`. */
+/** Formats a filter, for example as `queues mail, sms; end time until 2027-01-05T10:00:00Z`. */
 export function selectionOf(name: 'TaskFilter' | 'ScheduleFilter', filter: object | null): string {
   const codec = apiCodec(name)
   const json = toJson(name, codec.decode(codec.encode(filter ?? {})))

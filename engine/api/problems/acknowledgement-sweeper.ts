@@ -1,5 +1,7 @@
-// Removes, on the metadata leader, the acknowledgements that no longer cover a problem (PROBLEM-3).
-// It runs whether or not anybody looks at the list, and costs nothing while there are none.
+// A background job on the metadata leader that deletes a user's acknowledgement once it has
+// expired, or its problem has ended or become worse. Otherwise it would silence the problem's next
+// occurrence (PROBLEM-3). The job runs even if nobody views the problem list, but only while there
+// are acknowledgements.
 
 import { removalsOf, resourceLimits } from '#engine/catalog/resource-table'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
@@ -9,7 +11,9 @@ import { problemLimits, ProblemReader, type ReaderContext } from './problem-read
 
 const intervalMs = 5_000
 const failure = 'acknowledgements could not be checked; the next round tries again'
-/** Only these can depend on the forecast, which is the most costly part. */
+/**
+ * Matches the keys of the only problems that depend on the forecast, which is costly to compute.
+ */
 const ofForecast = /^[^/]*\/(?:forecast-late|queue-paused)/
 
 export class AcknowledgementSweeper {
@@ -34,7 +38,8 @@ export class AcknowledgementSweeper {
   }
 
   async round(): Promise<void> {
-    // Listed first: one that is given meanwhile may be about a problem that the survey has missed.
+    // List the acknowledgements before reading the problems. An acknowledgement that is added in
+    // between may refer to a problem that the read did not see yet, and must not be deleted.
     const records = this.options.store.table.list('acknowledgement')
     const needsForecast = records.some(({ key }) => ofForecast.test(key))
     const { list, wholeAtMs } = await this.reader.read({ needsForecast })
@@ -44,7 +49,7 @@ export class AcknowledgementSweeper {
       return isUncovered || untilMs <= list.scene.nowMs
     })
     if (lapsed.length === 0 || !this.options.leads()) return
-    // If one was renewed meanwhile, the next round sees it.
+    // The write fails if an acknowledgement was renewed meanwhile. The next round checks again.
     const changes = removalsOf(lapsed.slice(0, resourceLimits.changesMax))
     await tryChange(this.options, changes, problemLimits.timeoutMs)
   }

@@ -1,7 +1,8 @@
-// The catalog record of an acknowledgement, and whether it still covers its problem.
-//   PROBLEM-3. An acknowledgement covers one episode of one problem, until its time is up or the
-//       problem gets worse. Readers check that themselves; the sweeper removes what has lapsed, so
-//       that it does not cover the next episode.
+// A user acknowledges a known problem to silence it for a while. This file defines the stored
+// record of an acknowledgement, and decides whether it still applies.
+//   PROBLEM-3. An acknowledgement covers one occurrence of one problem, until it expires or the
+//       problem gets worse. Readers check that themselves. acknowledgement-sweeper.ts deletes
+//       lapsed acknowledgements, so that they do not cover the next occurrence.
 
 import { Packr } from 'msgpackr'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
@@ -14,15 +15,15 @@ export const acknowledgementLimits = {
   spanMsMax: 30 * 86_400_000,
 } as const
 
-/** Its key is that of its problem. The property names are a stored format. */
+/** An acknowledgement is stored under its problem's key. Its property names are stored too. */
 export interface Acknowledgement {
   readonly actor: string
   readonly note: string
   readonly atMs: number
   readonly untilMs: number
-  /** The worst that it covers. */
+  /** The highest severity that the acknowledgement covers. */
   readonly severity: ProblemSeverity
-  /** It ends at this count; 0: at none. */
+  /** The acknowledgement ends when the problem's count reaches this number. 0 means no limit. */
   readonly endCount: number
 }
 
@@ -33,13 +34,18 @@ export const acknowledgementOf = memoized(
   (record: ResourceRecord) => (packr.unpack(record.value) as [number, Acknowledgement])[1],
 )
 
-/** Copied, since the packer's result is a view of a much larger buffer. */
+/** Encodes into a new buffer, since the packer returns a view of a much larger buffer. */
 export const encodeAcknowledgement = (one: Acknowledgement): Uint8Array =>
   Buffer.from(packr.pack([formatVersion, one]))
 
-/** That tasks pile up is what whoever pauses expects. */
+/**
+ * These problems stay acknowledged as they grow, since tasks are expected to pile up in a pause.
+ */
 const pauses: ReadonlySet<ProblemKind> = new Set(['QUEUE_PAUSED', 'NAMESPACE_PAUSED'])
-/** Their `sinceMs` tells one episode from the next; that of the others moves on while they last. */
+/**
+ * For these problems, a later `sinceMs` indicates a new occurrence. For other kinds, `sinceMs` also
+ * advances during one occurrence.
+ */
 const dated: ReadonlySet<ProblemKind> = new Set([
   'QUEUE_PAUSED',
   'SCHEDULE_PAUSED',
@@ -47,7 +53,10 @@ const dated: ReadonlySet<ProblemKind> = new Set([
   'TARGET_DISABLED',
 ])
 
-/** Doubling, as for alerts: one more of hundreds changes nothing, but one more of one does. */
+/**
+ * Computes how much worse a problem may get before its acknowledgement ends. As for alerts, the
+ * count has to double: one more failure matters after one, but not after hundreds.
+ */
 export function boundsFor({
   kind,
   severity,

@@ -1,6 +1,7 @@
-// What could not be checked, and what is wrong with the nodes.
-//   PROBLEM-1. What was not read is a problem, which nobody can acknowledge: the list is empty only
-//       if every shard has answered in full.
+// Finds the cluster-wide entries of the problem list: checks that could not be completed, and
+// unhealthy nodes.
+//   PROBLEM-1. Data that could not be read is itself a problem, which cannot be acknowledged. So
+//       the list is empty only if every shard has responded in full.
 
 import { hash53 } from '#engine/kernel/hash'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -58,7 +59,7 @@ export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[]
   if (olderShards.length > 0) {
     add('version', olderShards.length, {
       title: `an older version leads ${shardNames(olderShards)}`,
-      detail: 'It does not tell of missed runs, failing schedules, receivers and missing workers.',
+      detail: 'It does not report missed runs, failing schedules, receivers and missing workers.',
       remedy: 'Finish the upgrade.',
     })
   } else if (unfinishedShards.length > 0) {
@@ -77,10 +78,13 @@ export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[]
   return problems
 }
 
-/** Warnings that only follow from a node that is down. */
+/** Matches the health warnings that are only consequences of a node being down. */
 const ofAbsence = /^node \d+( \(.*\))? does not answer| has no leader | lacks \d+ of its voting/
 
-/** A node that is down has a warning for each of its shards; here it is one problem. */
+/**
+ * Converts the cluster's health warnings to problems. A node that is down causes a warning for each
+ * of its shards, and all of these become one problem.
+ */
 export function degraded({
   nodes,
   groups,
@@ -89,7 +93,8 @@ export function degraded({
   const common = { ...ofCluster, kind: 'CLUSTER_DEGRADED' } as const
   const command = 'cluster health'
   const others = warnings.filter((warning) => !ofAbsence.test(warning))
-  // The same warning of many shards is one problem, and one whose numbers change stays the same.
+  // Group the warnings by their text without numbers, except node ids. That merges the same warning
+  // from many shards, and keeps a problem's id stable when only its numbers change.
   const byText = Map.groupBy(others, (text) => text.replaceAll(/(?<!node \d*)\d+/g, ''))
   const problems = [...byText].map(([text, [title = '', ...more]]): Problem => {
     const detail = more.length === 0 ? '' : `And ${more.length} more like it.`

@@ -1,4 +1,5 @@
-// Pauses that hold tasks back or will, and the delays that the forecast expects.
+// Finds two kinds of entries for the problem list: pauses that delay tasks now or will do so, and
+// delays that the forecast predicts.
 
 import { clusterPauseInForce, type PauseInfo } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
@@ -62,7 +63,10 @@ export function pausedNamespace(namespace: string, { view, survey }: Scene): Pro
   ]
 }
 
-/** Of all namespaces. A pause that nothing runs into is no problem. */
+/**
+ * Finds paused queues in all namespaces. A pause is a problem only if tasks are waiting for it or
+ * are predicted to.
+ */
 export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[] {
   return view.storedQueues().flatMap(({ message }): Problem[] => {
     if (!isPaused(message, nowMs)) return []
@@ -98,7 +102,10 @@ export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[
   })
 }
 
-/** Of all namespaces and the cluster: the worst period of each that no pause causes. */
+/**
+ * Reports the worst predicted delay of each queue, each namespace and the cluster. Delays that are
+ * caused by a pause are left out.
+ */
 export function lateForecasts(scene: Scene): Problem[] {
   return [...scene.forecast].flatMap(([scope, periods]): Problem[] => {
     const worst = periods.find((period) => !period.isPaused && period.untilMs > scene.nowMs)
@@ -106,7 +113,7 @@ export function lateForecasts(scene: Scene): Problem[] {
     const { namespace, id } = scope === '' ? { namespace: '', id: '' } : splitKey(scope)
     const subjectKind = id !== '' ? 'queue' : namespace !== '' ? 'namespace' : 'cluster'
     const subject = id || namespace
-    // Everybody sees the problems of the cluster, but not how many tasks the others have.
+    // Every tenant can see cluster-wide problems, so these must not reveal others' task counts.
     const count = scope === '' ? 0 : Math.round(worst.taskCount)
     const isNow = hasBegun(worst, scene)
     const words = () => {

@@ -1,6 +1,7 @@
-// The one list of problems: every finder applied to a survey, effects put behind their causes, and
-// acknowledgements attached. The API, and through it schedctl and the dashboard, show it; the
-// notification rules apply the same finders with their own criteria. It does no I/O.
+// Builds the problem list that the API, schedctl and the dashboard show. It runs every problem
+// finder on the statistics collected from the shards, hides problems whose cause is also listed,
+// and attaches users' acknowledgements. Notification rules use the same finders with their own
+// thresholds. This file does no I/O.
 
 import { compareText } from '#base/order'
 import { type Acknowledgement, acknowledgementOf, covers } from './acknowledgements.ts'
@@ -33,7 +34,7 @@ const ofQueue = [
 export interface Listed {
   readonly problem: Problem
   readonly acknowledgement: Acknowledgement | undefined
-  /** Sorts by harm: what is not acknowledged, then the gravest, then the largest. */
+  /** The sort key: unacknowledged problems come first, then the most severe, then the largest. */
   readonly rank: string
 }
 
@@ -41,13 +42,13 @@ const countDigits = 15
 
 export class ProblemList {
   readonly scene: Scene
-  /** By key, also those that another explains. */
+  /** All problems by key, including those that are hidden because their cause is listed. */
   private readonly all: ReadonlyMap<string, Problem>
 
-  /** `ofCluster`: what the caller has found besides. */
-  constructor(scene: Scene, ofCluster: readonly Problem[] = []) {
+  /** `clusterProblems` holds additional cluster-wide problems that the caller has already found. */
+  constructor(scene: Scene, clusterProblems: readonly Problem[] = []) {
     this.scene = scene
-    const found = [...ofCluster, ...ofCatalog.flatMap((find) => find(scene))]
+    const found = [...clusterProblems, ...ofCatalog.flatMap((find) => find(scene))]
     for (const { message } of scene.view.namespaces()) {
       for (const find of ofNamespace) found.push(...find(message.namespace, scene))
       for (const queue of scene.survey.queuesOf(message.namespace).values()) {
@@ -61,7 +62,7 @@ export class ProblemList {
     return this.all.get(key)
   }
 
-  /** In order, without those that another explains. */
+  /** Returns the problems in order of rank, omitting any problem whose cause is also present. */
   listed(): Listed[] {
     return [...this.all.values()]
       .filter(({ causes = [] }) => !causes.some((cause) => this.all.has(cause)))
@@ -78,7 +79,7 @@ export class ProblemList {
       .sort((a, b) => compareText(a.rank, b.rank))
   }
 
-  /** Undefined: there is no such problem, or no acknowledgement that still covers it. */
+  /** Returns the acknowledgement that still covers the problem with this key, if both exist. */
   acknowledgementOf(key: string): Acknowledgement | undefined {
     const { table, nowMs } = this.scene
     const [problem, record] = [this.all.get(key), table.get('acknowledgement', key)]
@@ -87,7 +88,10 @@ export class ProblemList {
     return covers(given, problem, nowMs) ? given : undefined
   }
 
-  /** Whether the problem or a cause of it is acknowledged. It may be one of other criteria. */
+  /**
+   * Returns whether the problem or one of its causes is acknowledged. The problem need not be in
+   * this list, since a notification rule may have found it with other thresholds.
+   */
   isAcknowledged(problem: Problem): boolean {
     if (this.acknowledgementOf(keyOf(problem)) !== undefined) return true
     const { causes = [] } = this.all.get(keyOf(problem)) ?? problem

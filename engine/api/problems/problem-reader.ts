@@ -1,6 +1,8 @@
-// Gathers the answers for the list of problems, once for all callers of a node.
-//   PROBLEM-4. A node has one survey and one forecast under way at most, and rests in proportion to
-//       what each took, so the cost does not grow with the number of open dashboards.
+// Collects the data for the problem list: a survey (the current statistics of all shards) and a
+// forecast. The results are shared by all callers on this node.
+//   PROBLEM-4. A node runs at most one survey and one forecast at a time, and caches each in
+//       proportion to how long it took. So the cost does not grow with the number of open
+//       dashboards.
 
 import type { Clock } from '#base/clock'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
@@ -17,18 +19,18 @@ import { listCriteria } from './problem.ts'
 import { Survey, type SurveyContext, unanswered } from './survey.ts'
 
 export const problemLimits = {
-  /** A shard answers within this time, or is a problem. */
+  /** A shard that does not respond within this time is reported as a problem. */
   timeoutMs: 4_000,
-  /** An answer is reused for this many times as long as it took. */
+  /** A result is cached for this multiple of the time that it took to compute. */
   reusePerRead: 20,
-  /** But a survey of the shards no longer than this. */
+  /** The longest time for which a survey is cached. */
   surveyAgeMsMax: 5_000,
-  /** And a forecast no longer than this. */
+  /** The longest time for which a forecast is cached. */
   forecastAgeMsMax: 60_000,
 } as const
 
 export interface ReaderContext extends SurveyContext, Pick<ResourceContext, 'store' | 'view'> {
-  /** Absent: the nodes are not looked at. */
+  /** Reads the health of the nodes. If it is absent, node problems are not reported. */
   readonly viewCluster?: () => Promise<ClusterView>
 }
 
@@ -40,7 +42,10 @@ interface Forecast {
 
 export interface Reading {
   readonly list: ProblemList
-  /** A problem from before this time that is not in the list has ended. 0: not all was read. */
+  /**
+   * The time as of which the list is complete: an older problem that is not listed has ended. It is
+   * 0 if some data could not be read.
+   */
   readonly wholeAtMs: number
 }
 
@@ -61,7 +66,10 @@ export class ProblemReader {
     )
   }
 
-  /** The catalog is always read as it is now, so a resume or an acknowledgement shows at once. */
+  /**
+   * Builds the problem list. Metadata is never cached, so resuming a queue or acknowledging a
+   * problem has an immediate effect.
+   */
   async read({ needsForecast = true } = {}): Promise<Reading> {
     const { view, store, clock } = this.options
     const [survey, cluster] = await this.surveys.get()
@@ -101,7 +109,7 @@ export class ProblemReader {
   }
 }
 
-/** Single flight, and a cache whose lifetime follows the cost of filling it. */
+/** Shares one load among concurrent callers, and caches it for longer the longer it took. */
 class Reused<Value> {
   private readonly clock: Clock
   private readonly ageMsMax: number

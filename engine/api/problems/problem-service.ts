@@ -1,6 +1,7 @@
-// ListProblems and the acknowledgements of NotificationService.
-//   PROBLEM-5. A caller gets the problems of the namespaces that it may view, the nodes' only if it
-//       may view the cluster, and responses only where it may read those of a task.
+// Implements the methods of NotificationService that list problems and acknowledge them.
+//   PROBLEM-5. A caller sees only the problems of namespaces that it may view, and node problems
+//       only if it may view the cluster. A receiver's response body is included only if the caller
+//       may read the responses of that namespace's tasks.
 
 import { stateOf } from '#engine/catalog/notification-records'
 import { removalsOf } from '#engine/catalog/resource-table'
@@ -74,7 +75,7 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
       const expected = store.table.get('acknowledgement', key)?.version ?? 'absent'
       return [{ kind: 'acknowledgement', key, expected, value: encodeAcknowledgement(given) }]
     })
-    // A repeated request has stored nothing new.
+    // Read the record back, because a retried request keeps the original acknowledgement.
     const record = store.table.get('acknowledgement', key)
     return { problem: toWire(problem, record && acknowledgementOf(record), call) }
   },
@@ -99,7 +100,10 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
 const hasRole = ({ caller }: CallContext, role: Role, namespace: string | undefined): boolean =>
   caller === undefined || may(caller, role, namespace)
 
-/** An empty list would tell a worker's key that everything is fine. */
+/**
+ * Rejects a caller that may view no namespace, such as a worker's API key. An empty list would
+ * wrongly suggest that there are no problems.
+ */
 function assertViewsAny({ caller }: CallContext): void {
   if (
     caller === undefined ||
@@ -131,7 +135,7 @@ function checkProblem(
 function checkEnd(v: Violations, untilMs: number | undefined, nowMs: number): number {
   const { spanMsDefault, spanMsMax } = acknowledgementLimits
   if (untilMs === undefined) return nowMs + spanMsDefault
-  // The caller's clock may be a little ahead.
+  // Allow one extra minute, because the caller's clock may be slightly ahead.
   if (untilMs <= nowMs || untilMs > nowMs + spanMsMax + 60_000) {
     v.add('until', 'must be within the next 30 days; leave it unset for 24 hours')
   }
@@ -188,7 +192,7 @@ function toWire(
   }
 }
 
-/** `visible` is in order of harm, and so are the summaries. */
+/** Builds one summary per namespace. `visible` is sorted worst first, and so is the result. */
 function summariesOf(
   { scene }: ProblemList,
   visible: readonly Listed[],

@@ -1,4 +1,6 @@
-// A problem as the server finds it, the criteria that decide what is one, and common wording.
+// Defines a problem, which is something that needs an operator's attention, such as dead letters or
+// a late queue. This file also has the thresholds for reporting problems, and helpers that format
+// their text.
 
 import { defaultNamespace } from '#engine/kernel/default-names'
 import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
@@ -9,12 +11,12 @@ import { spanWords } from '../service/time-words.ts'
 type Unprefixed<Name> = Name extends `PROBLEM_KIND_${infer Kind}` ? Kind : never
 export type ProblemKind = Exclude<Unprefixed<MessageOutputs['Problem']['kind']>, 'UNSPECIFIED'>
 
-/** The gravest first. */
+/** The severities, from most to least severe. */
 export const severities = ['CRITICAL', 'ERROR', 'WARNING'] as const
 export type ProblemSeverity = (typeof severities)[number]
 
 export interface Problem {
-  /** '': the cluster. */
+  /** The affected namespace, or '' for a cluster-wide problem. */
   readonly namespace: string
   readonly id: string
   readonly kind: ProblemKind
@@ -32,13 +34,15 @@ export interface Problem {
   readonly count: number
   readonly sinceMs?: number | undefined
   readonly sample?: FailureSample | undefined
-  /** Problems that explain this one if they exist, each by its `keyOf`. */
+  /**
+   * The keys of problems that could cause this one. The list hides this one if any of them exists.
+   */
   readonly causes?: readonly string[]
-  /** Ranks it among the subjects of an alert. Default: `count`. */
+  /** Ranks the problem within an alert's message, highest first. It defaults to `count`. */
   readonly weight?: number
-  /** Of a problem that sums up schedules: those that have no problem of their own. */
+  /** If this problem summarizes many schedules, the number that are not reported individually. */
   readonly unnamedCount?: number
-  /** Only the few that are shown need words. */
+  /** Builds the text for users. It is lazy because only a few problems are ever displayed. */
   readonly words: () => Words
 }
 
@@ -46,21 +50,32 @@ export interface Words {
   readonly title: string
   readonly detail?: string
   readonly remedy: string
-  /** Without `schedctl` and the namespace. */
+  /** A suggested command, without the leading `schedctl` and the namespace flag. */
   readonly command: string
-  /** What an alert says after the name of the subject. */
+  /** The short description that follows the subject's name in an alert. */
   readonly brief?: string
 }
 
-/** The list has its own; a notification rule replaces those of its conditions. */
+/**
+ * The thresholds for reporting a problem. The problem list uses `listCriteria`, and each
+ * notification rule supplies its own.
+ */
 export interface Criteria {
   readonly deadLettersMin: number
-  /** Failed attempts of a queue in the last minute, and their share of its attempts. */
+  /**
+   * A queue is failing if its failed attempts in the last minute reach both this number and
+   * `failurePercentMin` of its attempts.
+   */
   readonly failuresMin: number
   readonly failurePercentMin: number
-  /** Whether a queue is known to have failed before that minute. Absent: its retries tell. */
+  /**
+   * Returns whether a queue was already failing before the last minute. If absent, that is inferred
+   * from the queue's retrying tasks.
+   */
   readonly wasFailing?: (queue: string) => boolean
-  /** Absent: the queue's `overdue_after`, or the forecast's default. */
+  /**
+   * The delay at which a task is late. It defaults to the queue's `overdue_after`, or one minute.
+   */
   readonly lateAfterMs?: number
   readonly missedWithinMs: number
   readonly ignoresOverlap: boolean
@@ -88,16 +103,16 @@ export function counted(count: number, one: string, several = `${one}s`): string
   return `${count.toLocaleString('en')} ${count === 1 ? one : several}`
 }
 
-/** Rounded down to the second largest unit: `2 hours 14 minutes`. */
+/** Formats a duration, rounded down to two units, such as `2 hours 14 minutes`. */
 export function roughSpan(ms: number): string {
   const unitMs = ms >= 86_400_000 ? 3_600_000 : ms >= 3_600_000 ? 60_000 : 1_000
   return spanWords(ms - (ms % unitMs))
 }
 
-/** Names that a sentence has room for. */
+/** The maximum number of names that a sentence lists. */
 export const namedMax = 3
 
-/** Such as `a, b, c and 7 more`. */
+/** Formats a list of names, such as `a, b, c and 7 more`. */
 export function namesOf(names: readonly string[], count = names.length): string {
   const named = names.slice(0, namedMax)
   const more = count > named.length ? [`${(count - named.length).toLocaleString('en')} more`] : []

@@ -1,4 +1,5 @@
-// The problems of a queue's tasks: dead letters, failing attempts, a missing worker and delays.
+// Finds the entries of the problem list that concern a queue: dead letters, failing attempts,
+// missing or stuck workers, and late tasks.
 
 import { durationMs } from '#engine/kernel/wire-time'
 import type { HoldReason } from '#engine/scheduler/stats/task-hold'
@@ -10,7 +11,7 @@ import type { Scene } from './scene.ts'
 import { type QueueTotals, targetOfHost } from './survey.ts'
 import { spanWords } from '../service/time-words.ts'
 
-/** A worker that restarts, or polls again, is back within this time. */
+/** A missing worker is reported only after this time, which allows for a restart or a new poll. */
 const workerGraceMs = 5_000
 
 export const ofQueue = ({ namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>, name: string) =>
@@ -19,13 +20,13 @@ export const ofQueue = ({ namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>
 export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] {
   const { id, dead, deadSample: sample } = queue
   if (dead < criteria.deadLettersMin) return []
-  const how = sample?.isOfWait ? 'by the tasks that it waited for' : `at ${sample?.target}`
+  const how = sample?.isOfWait ? 'because of tasks that it waited for' : `at ${sample?.target}`
   const words = () => ({
     title: `${counted(dead, 'dead letter')} in queue ${id}`,
     detail: sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed ${how}.`,
     remedy: sample?.isOfWait
-      ? 'Mend and retry those; "schedctl task explain" names them.'
-      : 'Mend the cause, then retry or delete them.',
+      ? 'Fix and retry those tasks; "schedctl task explain" names them.'
+      : 'Fix the cause, then retry or delete them.',
     command: `dlq list --queue ${id}`,
     brief: `${dead} dead letter${dead === 1 ? '' : 's'}`,
   })
@@ -40,11 +41,12 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
   const { namespace, id, started, failed, retrying, blockedHost } = queue
   const latest = retrying > 0 ? queue.retryingSample : queue.deadSample
   const sample = latest?.isOfWait ? undefined : latest
-  // An attempt that fails now may have started before this minute.
+  // Failures can outnumber starts, since an attempt may have started before the last minute.
   const attempts = Math.max(started, failed)
   const isMostlyFailing = failed * 100 >= attempts * criteria.failurePercentMin
   const isFailing = failed >= criteria.failuresMin && isMostlyFailing
-  // Backoff makes failures rare long before the receiver is well again.
+  // Retry backoff makes failures rare long before the receiver recovers. So a queue that was
+  // failing keeps its problem while tasks wait for a retry and too few attempts succeed.
   const isUnproven =
     retrying > 0 && isMostlyFailing && (criteria.wasFailing?.(id) ?? sample !== undefined)
   if (!isFailing && !isUnproven && blockedHost === '') return []
@@ -58,7 +60,7 @@ export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Proble
           ? `${counted(retrying, 'task')} of queue ${id} failed and will be retried`
           : `the attempts of queue ${id} fail`,
       detail: sentences(lately && `${lately}.`, sample && `The latest failed at ${sample.target}.`),
-      remedy: 'Mend the receiver or the handler before the tasks run out of attempts.',
+      remedy: 'Fix the receiver or the handler before the tasks run out of attempts.',
       command: `task list --queue ${id} --state retrying`,
       brief: [
         blockedHost !== '' && `${blockedHost} does not answer`,
@@ -143,7 +145,7 @@ const holdWords: Readonly<Partial<Record<HoldReason, string>>> = {
   ARCHIVE: 'the continuous backup',
   HOST_CONCURRENCY: "a host's concurrency limit",
   HOST_BUSY: 'a slow receiver',
-  HOST_THROTTLED: 'a receiver that asks for less',
+  HOST_THROTTLED: 'a receiver that asked to slow down',
   CIRCUIT_OPEN: 'a receiver that does not answer',
   NAMESPACE: "the namespace's quota",
   ORDERING: 'earlier tasks with their ordering key',
@@ -171,7 +173,7 @@ export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
         ahead && `By the forecast, tasks will start up to ${roughSpan(ahead.delayMs)} late.`,
       ),
       remedy: stuck
-        ? `Restart worker ${stuck.workerId}: a cancelled handler holds its place until it stops.`
+        ? `Restart worker ${stuck.workerId}: a cancelled handler keeps its slot until it stops.`
         : 'Raise the limit that holds it back, or add capacity.',
       command: `queue stats ${id}`,
       brief: `a task has been due for ${spanWords(lateMs - (lateMs % 1_000))}`,
@@ -202,7 +204,10 @@ const pausesOver = ({ namespace, id }: QueueTotals): string[] => [
   joinKey(namespace, `queue-paused/${id}`),
 ]
 
-/** None while a limit holds tasks back too: those would be late anyway. */
+/**
+ * Lists the keys of problems that could fully explain why the queue is late. The list is empty if a
+ * limit also holds tasks back, because those tasks would be late anyway.
+ */
 function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
   const { namespace, id, blockedHost, limitedBy } = queue
   if ([...limitedBy].some((reason) => reason !== 'CIRCUIT_OPEN')) return []
@@ -216,7 +221,10 @@ function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
   ]
 }
 
-/** A worker that polls does not tell its capacity. */
+/**
+ * Returns whether stuck handlers occupy all of a worker's slots. That is never true of a polling
+ * worker, which does not report its capacity.
+ */
 const isFullyStuck = ({ overdueCount = 0, capacity }: ListedWorker): boolean =>
   capacity > 0 && overdueCount >= capacity
 
@@ -228,8 +236,8 @@ export function stuckWorkers(namespace: string, { survey }: Scene): Problem[] {
       title: `worker ${workerId} has ${counted(count, 'stuck handler')}`,
       detail: sentences(
         count === 1
-          ? 'It goes on although its attempt is over.'
-          : 'They go on although their attempts are over.',
+          ? 'It is still running although its attempt is over.'
+          : 'They are still running although their attempts are over.',
         isFullyStuck(worker) && `No slot is left for ${namesOf(queues)}.`,
       ),
       remedy: 'Restart the worker, and let its handlers stop when they are aborted.',

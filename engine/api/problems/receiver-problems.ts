@@ -1,4 +1,5 @@
-// Hosts and brokers that do not answer, fail or ask for less, and URLs that are disabled.
+// Finds the entries of the problem list that concern receivers: webhook hosts and brokers that are
+// unreachable, failing or throttling requests, and URLs that have been disabled.
 
 import { targetCodec } from '#engine/catalog/disabled-targets'
 import { timestampMs } from '#engine/kernel/wire-time'
@@ -29,7 +30,7 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
       stats.waitingCount,
       retrying.reduce((sum, queue) => sum + queue.retrying, 0),
     )
-    // A stored attempt has the response too.
+    // Prefer a sample from a stored attempt, because it includes the response body.
     const stored = retrying.map(({ retryingSample }) => retryingSample).reduce(later, undefined)
     const seen = { target: host, error: lastError, response: '', atMs: lastFailureMs }
     const words = () => ({
@@ -39,10 +40,10 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
         failureCount > 0 &&
           `${failureCount} of ${counted(attemptCount, 'attempt')} failed in the last ${window}.`,
       ),
-      remedy: 'Mend the receiver; its tasks go on by themselves.',
+      remedy: 'Fix the receiver. Its tasks resume automatically.',
       command: 'target receivers',
     })
-    // If nothing waits for it, its dead letters say it all.
+    // If no task waits for the receiver, show only the dead letters that it caused.
     const dead = count > 0 ? [] : queues.filter(({ deadSample }) => deadSample?.target === host)
     return [
       {
@@ -65,7 +66,7 @@ export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
   })
 }
 
-/** Of all namespaces. */
+/** Finds disabled URLs in all namespaces, and reports one problem per namespace and host. */
 export function disabledTargets({ table }: Scene): Problem[] {
   if (table.countOf('disabledTarget') === 0) return []
   const targets = table.list('disabledTarget').map(({ key, value }) => {

@@ -1,4 +1,5 @@
-// What keeps a notification rule from notifying.
+// Finds notification rules that cannot notify, because a channel is failing or a resource that they
+// need does not exist.
 
 import { readState, type RuleMessage, ruleOf } from '#engine/catalog/notification-records'
 import type { ResourceReader } from '#engine/catalog/resource-store'
@@ -12,7 +13,7 @@ interface Catalog {
   readonly view: ResourceView
 }
 
-/** Of all namespaces. */
+/** Reports one problem for each broken rule, in all namespaces. */
 export function brokenRules(catalog: Catalog): Problem[] {
   const { table } = catalog
   if (table.countOf('rule') === 0) return []
@@ -29,7 +30,7 @@ export function brokenRules(catalog: Catalog): Problem[] {
     const words = () => ({
       title: `alert rule ${id} cannot notify`,
       detail,
-      remedy: 'Mend its channel, or the rule.',
+      remedy: 'Fix the rule or its channel.',
       command: `rule get ${id}`,
     })
     return [
@@ -66,7 +67,10 @@ export function missingOf(
   return [...missing, { field: 'rule.queue', problem }]
 }
 
-/** A leaked secret can be deleted at once, whatever uses it. Its rules must not fail in silence. */
+/**
+ * Describes the rule's channels whose secret or credential is missing. Secrets can be deleted while
+ * in use, in case they leak, and the affected rules must not fail silently.
+ */
 export function brokenChannelsOf(table: ResourceReader, rule: RuleMessage): string[] {
   const find = (kind: 'channel' | 'secret' | 'credential', id: string) =>
     table.get(kind, joinKey(rule.namespace, id))

@@ -1,4 +1,5 @@
-// What every function that finds problems is given.
+// The input of every function that finds entries for the problem list: the shards' statistics, the
+// cluster's metadata, the thresholds and the forecast.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
@@ -11,8 +12,11 @@ export interface Scene {
   readonly view: ResourceView
   readonly table: ResourceReader
   readonly criteria: Criteria
-  /** Wall clock. */
+  /** The current wall-clock time. */
   readonly nowMs: number
-  /** The forecast's late periods by their scope, the worst first. Empty if it was not asked. */
+  /**
+   * The predicted late periods of each queue, each namespace and the cluster, worst first. The map
+   * is empty if no forecast was made.
+   */
   readonly forecast: ReadonlyMap<string, readonly LatePeriod[]>
 }

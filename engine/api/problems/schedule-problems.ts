@@ -1,5 +1,6 @@
-// Runs and tasks that never started, and schedules that fail or have paused themselves. More than a
-// few schedules of one queue with the same trouble are summed up in one problem of that queue.
+// Finds the entries of the problem list for expired or skipped runs and tasks, and for schedules
+// that are failing or paused. If more than a few schedules of a queue have the same problem, they
+// are summarized in one problem of that queue.
 
 import { compareText } from '#base/order'
 import type { Missed, MissReason } from '#engine/scheduler/stats/missed-tally'
@@ -47,7 +48,9 @@ export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
     const bySchedule = Map.groupBy(all, ({ schedule }) => schedule)
     const ofAll = ofQueue(queue, name)
     if (bySchedule.has('') || bySchedule.size > namedMax) return [{ ...ofAll, ...common(all, '') }]
-    // A rule looks less far back than the list, which may sum up what the rule names.
+    // A notification rule covers a shorter period than the problem list. It may therefore report
+    // single schedules where the list shows a summary. Naming the summary as the cause lets its
+    // acknowledgement apply to them.
     const causes = [joinKey(queue.namespace, ofAll.id)]
     return [...bySchedule].map(([id, own]) => ({
       ...ofSchedule(queue, `${name}-runs`, id),
@@ -73,7 +76,7 @@ const reasonWords: Readonly<Record<MissReason, readonly [cause: string, remedy: 
   quota: ['a quota of the namespace was reached', 'Raise the quota, and backfill them.'],
 }
 
-/** `schedule` is '' for all of the queue. */
+/** Describes the missed runs of one schedule, or of the whole queue if `schedule` is ''. */
 function missedWords(
   rows: readonly Missed[],
   of: { readonly queue: string; readonly schedule: string; readonly nowMs: number },
@@ -122,7 +125,7 @@ export function failingSchedules(queue: QueueTotals): Problem[] {
       const words = () => ({
         title: `the last ${count === 1 ? 'run' : counted(count, 'run')} of schedule ${id} failed`,
         detail: sample === undefined ? '' : culpritOf(sample),
-        remedy: 'Mend the cause, then retry the run or trigger a new one.',
+        remedy: 'Fix the cause, then retry the run or trigger a new one.',
         command: `schedule occurrences ${id}`,
       })
       const own = ofSchedule(queue, 'schedule-failing', id)
@@ -131,7 +134,7 @@ export function failingSchedules(queue: QueueTotals): Problem[] {
   const count = sumOf(queue.failing)
   return summedUp(named, { ...ofQueue(queue, 'schedules-failing'), count }, () => ({
     title: `the last runs of ${counted(count, 'schedule')} in queue ${queue.id} failed`,
-    remedy: 'Mend the cause, then retry their runs.',
+    remedy: 'Fix the cause, then retry their runs.',
     command: `dlq list --queue ${queue.id}`,
   }))
 }
@@ -145,7 +148,7 @@ export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Proble
         title: `schedule ${id} ${cause}`,
         detail: reason === '' ? '' : `${reason}.`,
         remedy:
-          'Mend the cause, then resume it. Without --catch-up the runs of the pause are skipped.',
+          'Fix the cause, then resume it. Without --catch-up the runs of the pause are skipped.',
         command: `schedule resume ${id}`,
         brief: reason === '' ? cause : `${cause} (${reason})`,
       })
@@ -166,7 +169,7 @@ export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Proble
   const count = sumOf(groups)
   return summedUp(named, { ...ofQueue(queue, 'schedules-paused'), count }, () => ({
     title: `${counted(count, 'schedule')} in queue ${queue.id} paused themselves`,
-    remedy: 'Mend the cause, then resume them.',
+    remedy: 'Fix the cause, then resume them.',
     command: 'schedule list --state paused',
   }))
 }

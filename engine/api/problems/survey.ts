@@ -1,5 +1,5 @@
-// The totals that problems are found in: the answers of all shards added up by queue and receiver,
-// and the workers that are connected. It judges nothing.
+// A survey is the raw data behind the problem list: the statistics of all shards, summed by queue
+// and by receiver, and the connected workers. Other files decide what counts as a problem.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinReceivers, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
@@ -30,7 +30,7 @@ export class QueueTotals {
   readonly id: string
   dead = 0
   retrying = 0
-  /** Attempts of the last minute. */
+  /** The number of attempts that started in the last minute. `failed` covers the same minute. */
   started = 0
   failed = 0
   lateMs = 0
@@ -41,7 +41,7 @@ export class QueueTotals {
   deadSample: FailureSample | undefined
   retryingSample: FailureSample | undefined
   readonly limitedBy = new Set<HoldReason>()
-  /** Due tasks that wait for a worker, by handler. */
+  /** The number of due tasks that wait for a worker, for each handler name. */
   readonly handlers = new Map<string, number>()
   readonly paused: PausedGroup[] = []
   readonly failing: ScheduleGroup<FailingSchedule>[] = []
@@ -70,17 +70,17 @@ export class Survey {
   readonly unreadShards: readonly number[]
   /** Shards whose leader has yet to read all its schedules and missed runs. */
   readonly unfinishedShards: readonly number[]
-  /** Shards whose leader runs a version that tells only a part. */
+  /** Shards whose leader runs an older version, which reports only some of the statistics. */
   readonly olderShards: readonly number[]
-  /** No due task that was overlooked has waited longer. */
+  /** An upper bound on the delay of any due tasks that the shards did not inspect. */
   readonly unseenLateMs: number
-  /** How long the task that waits longest has been due. */
+  /** The longest time that any inspected task has been overdue. */
   longestLateMs = 0
   private readonly queues = new Map<string, Map<string, QueueTotals>>()
   private readonly receivers = new Map<string, ReceiverStats[]>()
   private readonly workers: ReadonlyMap<string, readonly ListedWorker[]>
 
-  /** In the order of the shards; undefined stands for one that did not answer. */
+  /** `answers` is in shard order, with undefined for a shard that did not respond. */
   constructor(
     answers: readonly (ShardConditions | undefined)[],
     workers: readonly ListedWorker[] = [],
@@ -109,7 +109,7 @@ export class Survey {
     return new Survey(answers, workers)
   }
 
-  /** Those that have something to report. */
+  /** Returns the namespace's queues for which any shard reported data. */
   queuesOf(namespace: string): ReadonlyMap<string, QueueTotals> {
     return this.queues.get(namespace) ?? new Map()
   }
@@ -153,7 +153,10 @@ export class Survey {
   }
 }
 
-/** An origin or `connection NAME`, as filters and failures name it. */
+/**
+ * Reduces a URL origin or `connection NAME` to the bare host or name, which is the form that task
+ * filters and failure records use.
+ */
 export const targetOfHost = (host: string): string =>
   URL.parse(host)?.host ?? host.replace('connection ', '')
 
@@ -169,7 +172,7 @@ export function later(
   return (b?.atMs ?? -1) > (a?.atMs ?? -1) ? b : a
 }
 
-/** Undefined and 0 stand for no time. */
+/** Returns the earlier of two times. Undefined and 0 both mean that there is no time. */
 export function earliest(a: number | undefined, b: number | undefined): number | undefined {
   return a && b ? Math.min(a, b) : a || b
 }

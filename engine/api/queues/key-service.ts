@@ -1,5 +1,6 @@
-// The concurrency keys of a queue: their own limits, weights and pauses, and their task counts.
-// Shard leaders enforce them (catalog/holds.ts, scheduler/limits).
+// Implements the methods of QueueService for concurrency keys. A key, such as a customer id, marks
+// a subset of a queue's tasks that can have its own limits, weight and pause. The shard leaders
+// enforce these settings (catalog/holds.ts, scheduler/limits).
 
 import {
   keyCodec,
@@ -93,7 +94,7 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
       const value = hasSettings ? keyCodec.encode({ ...name, limit, weight, pause }) : undefined
       return [{ kind: 'key', key: recordKey(name), expected: version ?? 'absent', value }]
     })
-    // A key sorts first among the keys that it is a prefix of.
+    // A prefix query with limit 1 finds this key, since it sorts before all longer matches.
     const query = { namespace: queue.namespace, queue: queue.id, after: '', prefix: key, limit: 1 }
     const { found } = await afterWrite(countKeys(context, query, call))
     const counts = found.find((each) => each.key === key)

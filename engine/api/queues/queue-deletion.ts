@@ -59,7 +59,8 @@ export async function deleteQueue(
       throw busy('queue', key, `${problem}; cancel them first, or delete it with force`)
     }
   }
-  // Keys are removed first, so that a later queue of the same id cannot inherit them.
+  // Remove the settings of the queue's concurrency keys first, so that a later queue with the same
+  // id cannot inherit them.
   const keys = (): ResourceChange[] => keyRemovals(context.store.table, { namespace, queueId: id })
   const write = { call, requestId, method: 'DeleteQueue' }
   while (keys().length > 0) await change(context, { ...write, requestId: '' }, keys)
@@ -70,7 +71,7 @@ export async function deleteQueue(
   return { operation: null }
 }
 
-/** The DRAINING state and the operation commit together: neither exists without the other. */
+/** Marks the queue as DRAINING and starts the operation that deletes it, in one atomic write. */
 async function startDeletion(
   context: ResourceContext,
   name: ResourceName,
@@ -99,7 +100,7 @@ export function activeDeletion(
   })
 }
 
-/** The ids of a few schedules that send their tasks to the queue. */
+/** Returns the ids of a few schedules that send their tasks to the queue. */
 export function schedulesOfQueue(
   context: ShardContext,
   { namespace, id }: QualifiedName,

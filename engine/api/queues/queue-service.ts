@@ -1,5 +1,6 @@
-// QueueService: defines, lists, pauses and drains queues. The queue `default` always exists. This
-// only writes records; shard leaders read them and hold tasks back.
+// Implements QueueService, which defines, lists, pauses and drains queues. The queue `default`
+// always exists. This service only writes the queues' records. The shard leaders read them and
+// enforce the limits and pauses.
 
 import { definitionOnly, isPaused, putOf, queueCodec } from '#engine/catalog/queue-record'
 import type { Resource } from '#engine/catalog/resource-view'
@@ -42,10 +43,10 @@ import { queueWarnings } from './queue-warnings.ts'
 
 type Queue = MessageOutputs['Queue']
 const queueOrders = ['queue_id', 'queue_id desc', 'create_time', 'create_time desc']
-/** Queues in a page with statistics: each costs a query to every shard. */
+/** The maximum page size when statistics are requested. Each queue costs a query to every shard. */
 const fullPageMax = 100
 const running = 'QUEUE_STATE_RUNNING'
-/** Ignored on creation: these fields have their own methods. */
+/** CreateQueue resets these fields, because only methods such as PauseQueue may set them. */
 const initialState = { state: 'QUEUE_STATE_UNSPECIFIED', pause: null, drain: null } as const
 
 const queues: EditableType<Queue> = {
@@ -62,7 +63,10 @@ const queues: EditableType<Queue> = {
     if (context.view.queue(namespace, id)?.record === undefined) checkQueueCount(context, namespace)
   },
 
-  /** An expired pause is over even before that is recorded. PAUSED hides DRAINING. */
+  /**
+   * Converts a queue to its API message with its effective state. An expired pause is omitted even
+   * if the record still has it. A queue that is both paused and draining shows as PAUSED.
+   */
   toWire(resource, { clock }) {
     const queue = { ...withRecordFields(resource), version: String(resource.record?.version ?? 0) }
     if (isPaused(queue, clock.wallMs())) return queue
@@ -81,7 +85,7 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
 
   async UpdateQueue(context, request, call) {
     const queue = await updateResource(queues, context, request, call)
-    // A mere check answers with the queue as it is.
+    // With validate_only, `queue` is the unchanged queue, so warnings about it would mislead.
     return { queue, warnings: request.validateOnly ? [] : queueWarnings(queue) }
   },
 

@@ -1,4 +1,5 @@
-// Queue statistics: sums the shards' counts (scheduler/stats), and explains why ready tasks wait.
+// Computes a queue's statistics by summing the shards' counts, and explains why its ready tasks
+// have not started.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
@@ -22,7 +23,7 @@ type QueueStats = MessageOutputs['QueueStats']
 
 /** GetQueue and ListQueues wait this long for statistics, then answer without them. */
 const statsWaitMs = 2_000
-/** Queues whose statistics are read concurrently. */
+/** The maximum number of queues whose statistics are read concurrently. */
 const concurrentReadsMax = 10
 
 export interface QueueContext extends ServiceContext {
@@ -41,12 +42,15 @@ export async function readQueueNumbers(
   return combined(parts)
 }
 
-/** Tasks that have not ended. */
+/** Counts the tasks that have not ended. */
 export function liveCount({ byState }: QueueNumbers): number {
   return byState.PENDING + byState.RETRYING + byState.CLAIMED + byState.RUNNING
 }
 
-/** A queue's definition is known even while a shard has no leader: only `stats` is left out. */
+/**
+ * Adds statistics to the queues. If a shard is unavailable, the queues are still returned, but
+ * without `stats`.
+ */
 export async function withStats(
   context: QueueContext,
   queues: readonly Queue[],
@@ -92,7 +96,7 @@ export async function statsOf(
     failureRate: numbers.failedPerSecond,
     latencyP50: toTimestamp(numbers.delayP50Ms ?? 0),
     latencyP99: toTimestamp(numbers.delayP99Ms ?? 0),
-    blockedBy: numbers.ready > 0 ? blockedBy(context, queue, numbers, free) : [],
+    blockedBy: numbers.ready > 0 ? findBlockReasons(context, queue, numbers, free) : [],
     workerCount: workers.length,
     workerCredits: free.reduce((sum, { credits }) => sum + credits, 0),
     currentRateLimit: queue.rateLimit?.maxDispatchesPerSecond ?? 0,
@@ -106,8 +110,8 @@ export async function statsOf(
   }
 }
 
-/** A pause hides every other reason. */
-function blockedBy(
+/** Lists the reasons why the queue's ready tasks wait. A pause is reported as the only reason. */
+function findBlockReasons(
   { store, view, clock }: ResourceContext,
   queue: Queue,
   { limitedBy, handlersWaiting, hostDelays }: QueueNumbers,

@@ -1,4 +1,5 @@
-// The operation that deletes a queue: cancels its tasks, then removes it (RESOURCE-4).
+// The long-running operation that force-deletes a queue. It cancels the queue's tasks first,
+// because only a queue without unfinished tasks may be removed (RESOURCE-4).
 
 import { pause } from '#base/clock'
 import { removalOf } from '#engine/catalog/queue-record'
@@ -10,9 +11,11 @@ import { tryChange } from '../service/leader-job.ts'
 import { cancelStep } from '../tasks/task-steps.ts'
 import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
-/** The cursor after all tasks are cancelled: check for late arrivals, then remove the queue. */
+/**
+ * The cursor value of the last phase, which checks for newly arrived tasks and removes the queue.
+ */
 const removes = 'remove'
-/** Delay before late arrivals are cancelled. */
+/** The delay before another cancellation pass, if unfinished tasks remain. */
 const againMs = 200
 
 export function deleteQueueStep(context: ServiceContext): OperationStep {
@@ -35,7 +38,7 @@ export function deleteQueueStep(context: ServiceContext): OperationStep {
     const changes = removalOf(context, namespace, queue)
     if (changes.length === 0) return progress(undefined)
     const outcome = await tryChange(context, changes, timeoutMs)
-    // After a concurrent change the runner retries this page.
+    // A concurrent change caused a conflict. This error makes the operation runner retry the step.
     if (!outcome.ok) throw new SchedulerError('PROPOSAL_DROPPED', `it was ${outcome.code}`)
     return progress(removes)
   }

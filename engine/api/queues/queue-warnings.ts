@@ -1,4 +1,4 @@
-// The warnings about options of a queue that defeat each other.
+// Warns about queue options that have no effect because of another option.
 
 import { Violations } from '#engine/kernel/violations'
 import { durationMs } from '#engine/kernel/wire-time'
@@ -9,7 +9,7 @@ import { ageWarnings } from '../tasks/task-warnings.ts'
 
 type Queue = MessageOutputs['Queue']
 
-/** The queue must be valid. */
+/** Returns the warnings for a queue that has already passed validation. */
 export function queueWarnings(queue: Queue): Warning[] {
   const context = { violations: new Violations(), path: 'queue.', nowMs: 0 }
   const retry = retryPolicy(queue.retryPolicy, context)

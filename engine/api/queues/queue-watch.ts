@@ -1,6 +1,8 @@
-// Watches queues on the metadata leader: raises the overdue alarm, and records that a timed pause
-// has expired. The pause itself ends by its time, with or without that record.
-//   QUEUE-1. An alarm is raised once, until no task is overdue. A new leader may raise it again.
+// A background job on the metadata leader that emits TASK_OVERDUE events for late queues, and
+// clears expired pauses from the queues' records. A pause stops having an effect at its end time,
+// whether or not it has been cleared.
+//   QUEUE-1. The overdue event is emitted once, and not again until the queue has had no overdue
+//       task. A new leader may emit it again.
 
 import { putOf } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
@@ -15,11 +17,11 @@ import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/le
 import { readQueueNumbers } from './queue-stats-reader.ts'
 
 export const queueWatchLimits = {
-  /** Between two rounds. */
+  /** The time between two rounds of checks. */
   intervalMs: 5_000,
-  /** Shards answer within this time, or are asked in the next round. */
+  /** The timeout for querying the shards. After a timeout, the next round tries again. */
   timeoutMs: 5_000,
-  /** Expired pauses that one round records. */
+  /** The maximum number of expired pauses that one round clears. */
   endsMax: 100,
 } as const
 
@@ -32,7 +34,7 @@ export interface QueueWatchOptions extends LeaderJobContext, ShardContext {
 
 export class QueueWatch {
   private readonly options: QueueWatchOptions
-  /** Queues whose alarm has been raised. */
+  /** The keys of the late queues for which the overdue event has been emitted. */
   private readonly late = new Set<string>()
   private watched: readonly Resource<QueueMessage>[] = []
   private generation = -1
@@ -64,11 +66,11 @@ export class QueueWatch {
     for (const { message } of this.watched) await this.checkOverdue(message)
   }
 
-  /** The metadata group derives the event from this change. */
+  /** Clears an expired pause. The metadata group emits the resume event when it applies this. */
   private async resume(found: Resource<QueueMessage>): Promise<void> {
     const name = resourceName(found.message.namespace, found.message.queueId)
     const resumed = { ...found.message, state: 'QUEUE_STATE_RUNNING', pause: null } as const
-    // If the queue has changed meanwhile, the next round sees it.
+    // The write fails if the queue has changed meanwhile. The next round then checks it again.
     await tryChange(this.options, [putOf(name, found, resumed)], queueWatchLimits.timeoutMs)
   }
 
@@ -91,7 +93,10 @@ export class QueueWatch {
   }
 }
 
-/** Most queues need no watching, and must cost a round nothing. */
+/**
+ * Returns whether the queue has `overdue_after` or a timed pause. Most queues have neither, and the
+ * rounds skip them.
+ */
 function isOfInterest({ pause, overdueAfter }: QueueMessage): boolean {
   return overdueAfter !== null || timestampMs(pause?.until) !== undefined
 }

@@ -1,9 +1,11 @@
-// Count-based retention: trims the finished tasks of queues and schedules to their limits
-// (catalog/retention-counts.ts), summed over all shards. It runs on the metadata leader and keeps
-// no state. Tasks that finish between two rounds may exceed a limit.
-//   TRIM-1. A deleted task exceeds the limit, is older than every remaining task of its shard, and
-//       ended at least a minute ago, so that a retried request has found it by then.
-//   TRIM-2. An old and a new leader may run the same round: a task is deleted by version, once.
+// Enforces count-based retention. It deletes the oldest finished tasks of a queue or schedule when
+// their number, summed over all shards, exceeds its limit (catalog/retention-counts.ts). It runs in
+// periodic rounds on the metadata leader and keeps no state. The limit may be exceeded between two
+// rounds.
+//   TRIM-1. A task is deleted only if it is beyond the limit, is older than every remaining task of
+//       its shard, and ended at least a minute ago. That minute lets a retried request find it.
+//   TRIM-2. An old and a new leader may run the same round. That is safe, because each deletion is
+//       conditional on the task's version and so happens once.
 
 import type { GroupId } from '#base/brand'
 import { isPaused, putOf } from '#engine/catalog/queue-record'
@@ -23,13 +25,13 @@ import { resourceName } from '../service/crud.ts'
 import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 
 export const trimLimits = {
-  /** Between two rounds. */
+  /** The time between two rounds. */
   intervalMs: 5_000,
-  /** Tasks that one step deletes from a shard. */
+  /** The maximum number of tasks that one step deletes from a shard. */
   stepMax: 500,
-  /** Steps for one queue or schedule in a round; later rounds delete the rest. */
+  /** The maximum number of steps per queue or schedule in a round. Later rounds delete the rest. */
   stepsMax: 20,
-  /** A shard answers within this time, or is asked in the next round. */
+  /** The timeout of a call to a shard. After a timeout, the next round tries again. */
   timeoutMs: 5_000,
 } as const
 
@@ -89,7 +91,8 @@ export class Trimmer {
       if (count >= max && this.bounds.stopsWhenFull(scope)) return await this.stopQueue(scope, max)
       const excess = oldestOf(parts, count - max)
       if (excess.length === 0) return
-      if (step === 0 && scope.type === 'dead') this.emitFull(scope, `the oldest go beyond ${max}`)
+      if (step === 0 && scope.type === 'dead')
+        this.emitFull(scope, `the oldest dead letters are deleted, to keep at most ${max}`)
       const tasksOf = (i: number) => excess.filter(({ part }) => part === i).map(({ task }) => task)
       await Promise.all(shards.map((shard, i) => this.remove(shard, tasksOf(i))))
     }
@@ -107,7 +110,10 @@ export class Trimmer {
     )
   }
 
-  /** An ordinary pause. A queue that is resumed while still full is paused again. */
+  /**
+   * Pauses a queue that has reached its dead-letter limit. Users can resume it like any paused
+   * queue, but it is paused again if it is still at the limit.
+   */
   private async stopQueue({ namespace, id }: RetentionScope, max: number): Promise<void> {
     const { view, clock } = this.options
     const found = view.queue(namespace, id)
@@ -118,7 +124,7 @@ export class Trimmer {
     const pause = { reason, pausedBy: 'auto', pauseTime, until: null }
     const name = resourceName(namespace, id)
     const changes = [putOf(name, found, { ...found.message, state: 'QUEUE_STATE_PAUSED', pause })]
-    // If the queue has changed meanwhile, the next round sees it.
+    // The write fails if the queue has changed meanwhile. The next round then checks it again.
     const outcome = await tryChange(this.options, changes, trimLimits.timeoutMs)
     if (outcome.ok) this.emitFull({ namespace, id }, reason)
   }
@@ -139,13 +145,16 @@ export class Trimmer {
   }
 }
 
-/** All runs of a schedule are in the schedule's shard. */
+/** Lists the shards to query. All runs of a schedule are in the schedule's own shard. */
 function shardsOf({ type, namespace, id }: RetentionScope, shardCount: number): number[] {
   if (type === 'schedule') return [shardOf(namespace, id, shardCount)]
   return Array.from({ length: shardCount }, (_, i) => i + 1)
 }
 
-/** Stops where a shard's truncated list ends: its unlisted tasks may be older (TRIM-1). */
+/**
+ * Selects up to `excess` of the oldest tasks across the shards. If a shard's list is truncated,
+ * nothing newer than its last entry is selected, since its unlisted tasks may be older (TRIM-1).
+ */
 function oldestOf(
   parts: readonly RetainedTasks[],
   excess: number,
@@ -162,7 +171,7 @@ function oldestOf(
   return known.slice(0, excess)
 }
 
-/** Conditional on the version, so a task that was redriven meanwhile stays (TRIM-2). */
+/** Builds a deletion that checks the version, so a task redriven meanwhile is kept (TRIM-2). */
 function deleteCommand({ key, version }: RetainedTask): CommandFields {
   const { creationMemoryMs } = apiLimits
   const how = { force: false, memoryMs: 0, requestHash: 0, creationMemoryMs } as const

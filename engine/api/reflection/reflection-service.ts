@@ -1,13 +1,13 @@
-// gRPC server reflection, v1 and v1alpha: tools such as grpcurl ask it for the API's schema.
-// Owns: the protocol.  Does not: authenticate (the server wraps it), make descriptors (proto/).
-// Nothing is read or parsed before the first call, so a node starts as fast as without it.
+// Implements gRPC server reflection (v1 and v1alpha), through which tools such as grpcurl fetch the
+// API's schema. The server adds authentication around it, and the descriptors come from proto/.
+// Nothing is read or parsed before the first call, so reflection does not slow a node's start.
 
 import { type ServerDuplexStream, type ServiceDefinition, status } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 import { type ApiFiles, readApiFiles } from '#proto'
 import type { StreamHandler } from '../request/status.ts'
 
-/** The name under which roles and logs know it. */
+/** The method's name in access rules and logs. */
 export const reflectionMethod = 'ServerReflection/ServerReflectionInfo'
 
 /** The messages of grpc.reflection.v1; v1alpha has the same. */
@@ -40,7 +40,7 @@ const protocol = `
 
 interface Request {
   readonly host: string
-  /** The name of the one that is set. */
+  /** The name of the field that is set in the `question` oneof. */
   readonly question?: string
   readonly fileByFilename: string
   readonly fileContainingSymbol: string
@@ -83,7 +83,7 @@ export const reflectionDefinition: ServiceDefinition = Object.fromEntries(
   ]),
 )
 
-/** Lists `services`, by their full names. */
+/** Creates the handler. `services` holds the fully qualified names of the services to list. */
 export function reflectionHandler(services: readonly string[]): StreamHandler {
   return async (stream) => {
     const call = stream as unknown as ServerDuplexStream<Request, Answer>
@@ -91,7 +91,7 @@ export function reflectionHandler(services: readonly string[]): StreamHandler {
     const session = { services, files, sent: new Set<string>() }
     const reply = (request: Request): void => {
       const echo = { validHost: request.host, originalRequest: request }
-      // A caller that does not read its answers is not read either.
+      // Apply backpressure: stop reading requests while the caller is not reading responses.
       if (!call.write({ ...echo, ...answer(request, session) })) call.pause()
     }
     call.on('data', reply).on('drain', () => call.resume())
@@ -138,7 +138,10 @@ function named(name: string, session: Session): ApiFile | undefined {
   return session.files.find((file) => file.name === name)
 }
 
-/** The file comes first. The protocol lets a stream send each import only once. */
+/**
+ * Returns the file's descriptor, followed by those of its transitive imports. Imports that this
+ * stream has already sent are skipped, as the protocol allows.
+ */
 function withImports(file: ApiFile, session: Session): Buffer[] {
   session.sent.add(file.name)
   const imported = file.imports.flatMap((name) => {

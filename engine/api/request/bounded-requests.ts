@@ -1,5 +1,6 @@
-// Checks the bounds of gRPC requests before they are decoded (PROTO-9). grpc-js answers an error of
-// a decoder with INTERNAL, so the refusal takes the place of the message, and its reader throws it.
+// Checks gRPC requests against the size limits of their fields before they are decoded (PROTO-9).
+// If a decoder throws, grpc-js responds with INTERNAL. To respond with INVALID_ARGUMENT instead,
+// the decoder returns the error in place of the message, and the handler throws it.
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -23,7 +24,7 @@ export function withBoundedRequests(service: ServiceDefinition): ServiceDefiniti
   return Object.fromEntries(methods)
 }
 
-/** Throws the refusal that stands in for a message beyond the bounds. */
+/** Throws if the decoder returned an error in place of the message. */
 export function assertDecoded(message: unknown): void {
   if (message instanceof SchedulerError) throw message
 }

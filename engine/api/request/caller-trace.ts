@@ -1,15 +1,15 @@
-// A task that is created without a trace context takes that of the request which creates it.
+// Gives a new task the trace context from its request's headers, unless the task has its own.
 
 import type { TaskTracer, TraceHeaders } from '#engine/shard/task-tracer'
 import type { Handlers, RequestOf } from './methods.ts'
 
 /**
- * CreateTask only. The SDK merges the tasks of unrelated callers into one BatchCreateTasks, whose
- * headers describe one of them at most.
+ * Only CreateTask inherits the trace. The SDK merges the tasks of unrelated callers into one
+ * BatchCreateTasks request, whose headers would be right for at most one of them.
  */
 export const tracedMethod = 'TaskService/CreateTask'
 
-/** `header` gives one value or several; several are joined as HTTP does. */
+/** Reads the W3C trace headers. Several values of one header are joined by commas, as in HTTP. */
 export function traceOf(
   header: (name: string) => string | readonly (string | Buffer)[] | undefined,
 ): TraceHeaders | undefined {

@@ -14,7 +14,7 @@ export interface ResourceContext {
   readonly view: ResourceView
   readonly clock: Clock
   readonly random: RandomInt
-  /** `tasks.payloadBytesMax` of this node. Absent: the default. */
+  /** Returns this node's `tasks.payloadBytesMax` setting. If absent, the default limit applies. */
   readonly payloadBytesMax?: () => number
 }
 
@@ -31,23 +31,31 @@ export interface CallContext {
   /** The time that the call had left on arrival. */
   readonly timeoutMs: number
   /**
-   * The deadline on the monotonic clock: no task or schedule is written after it, however long
-   * earlier steps took. Absent: each step gets `timeoutMs`.
+   * The deadline on the monotonic clock. No task or schedule is written after it, however long
+   * earlier steps took. If it is absent, each step gets the full `timeoutMs`.
    */
   readonly untilMs?: number
-  /** The client's address. Absent: an internal call. */
+  /** The client's address. It is absent for internal calls. */
   readonly peer?: string
-  /** Whether the client has closed or cancelled the call. Absent: it cannot. */
+  /**
+   * Returns whether the client has disconnected or cancelled. It is absent if that cannot happen.
+   */
   readonly hasHungUp?: () => boolean
-  /** The request's trace headers, unchecked. */
+  /** The request's trace headers, which have not been validated. */
   readonly trace?: TraceHeaders | undefined
-  /** The caller's name in the audit log. Absent, like the next three, without access control. */
+  /**
+   * The caller's name in the audit log. This field and the next three are absent when access
+   * control is off.
+   */
   readonly actor?: string
   readonly proof?: Proof
   readonly caller?: Caller
   /** Throws if the caller's rights were revoked meanwhile. A long poll checks before it replies. */
   readonly assertStillMay?: () => void
-  /** Part of an ApplyResources call: a credential that it names may be created later. */
+  /**
+   * True if the call is part of ApplyResources, which applies a configuration file. Such a call may
+   * refer to a credential that does not exist yet.
+   */
   readonly isApplied?: boolean
 }
 

@@ -1,5 +1,6 @@
-// Refuses a request that sets a field of a task, a schedule or a queue which is newer than the
-// cluster's feature level (`since` in proto/fields.ts): an older node would drop it (TOPOLOGY-13).
+// Rejects requests that use a field too early in a rolling upgrade. The cluster's feature level
+// says which features all nodes support, and each field declares the level that it needs (`since`
+// in proto/fields.ts). An older node would silently drop a newer field (TOPOLOGY-13).
 
 import protobuf from 'protobufjs'
 import {
@@ -16,7 +17,7 @@ import type { Handler, Handlers } from './methods.ts'
 
 type Message = Readonly<Record<string, unknown>>
 
-/** Feature levels by path, such as `Schedule.taskTemplate.priority`. */
+/** Maps a field's path, such as `Schedule.taskTemplate.priority`, to the level that it needs. */
 export type FieldLevels = ReadonlyMap<string, number>
 
 const definedMessages = ['Task', 'Schedule', 'Queue'] as const
@@ -28,7 +29,7 @@ const levelsOfRows: FieldLevels = new Map(
 )
 
 interface Cluster {
-  /** Whether this build's level is in force. Cheap, unlike `levels`. */
+  /** Returns whether the cluster has reached this build's level. It is cheaper than `levels`. */
   readonly isUpgraded: () => boolean
   readonly levels: () => KnownLevels
   /** Brings this node's metadata up to date. */
@@ -59,7 +60,11 @@ export function withFieldLevels(
 
 const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE_TOO_OLD'])
 
-/** A node that has just started assumes the oldest level, which must not make a client give up. */
+/**
+ * Rethrows a feature-level error only if it still holds with fresh metadata, and otherwise throws a
+ * retryable error. A node that has just started assumes the oldest level, and that assumption must
+ * not make a client give up.
+ */
 async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
   if (!(error instanceof SchedulerError) || !levelErrors.has(error.code)) throw error
   const assumed = clusterLevelOf(cluster.levels())
@@ -67,25 +72,26 @@ async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Pro
   const { state, finalized, heard } = cluster.levels()
   const levelOf = (node: number): number => Math.min(heard(node) ?? finalized, finalized)
   const possible = Math.min(...state.nodes.map(({ id }) => levelOf(id)))
-  // In the middle of an upgrade, too, the level in force may be above the one that was assumed.
+  // The error is final only if the cluster's level can be neither this build's level nor, during an
+  // upgrade, any other level above the assumed one.
   if (possible < commandLevel && possible <= assumed) throw error
   const cause = 'this node has not learned the versions of all others yet'
   throw new SchedulerError('NO_LEADER', `${cause}: try again, and start any that has never run`)
 }
 
 interface Paths {
-  /** As in `FieldLevels`. */
+  /** The path in the form that `FieldLevels` uses. */
   readonly declared: string
-  /** As an error names it: `tasks[3].priority`. */
+  /** The path in the form that error messages use, such as `tasks[3].priority`. */
   readonly given: string
 }
 
-/** The fields that are set, at every depth. */
+/** Yields the paths of all fields that are set in the message, including nested fields. */
 function* setFields(type: protobuf.Type, message: Message, at: Paths): Generator<Paths> {
   const parent = definedMessages.find((name) => name === type.name) ?? at.declared
   for (const { name, partOf, repeated, resolvedType } of type.fieldsArray) {
     const value = message[name]
-    // An `optional` field is set also at zero.
+    // An `optional` field counts as set even if its value is zero.
     if (partOf === null ? !isSet(value) : value === undefined || value === null) continue
     const declared = `${parent}.${name}`
     const given = at.given + snakeCase(name)

@@ -11,22 +11,25 @@ export interface MaskedChange<M extends object> {
   readonly message: MessageName
   readonly current: M
   readonly changes: object
-  /** Empty: everything that is set in `changes`. */
+  /** The paths to update. An empty mask selects every field that is set in `changes`. */
   readonly mask: readonly string[]
 }
 
-/** Beside the mutable fields: a delay sets the time, and a file names a connection's kind. */
+/**
+ * Fields that a mask may name although they are not mutable. A task's `delay` is a way to set its
+ * due time, and a configuration file always states a connection's `kind`.
+ */
 const alsoChangeable: Partial<Record<MessageName, readonly string[]>> = {
   Task: ['delay'],
   Connection: ['kind'],
 }
 
-/** The top-level fields that a mask may name, and that an export holds. */
+/** Lists the top-level fields that a mask may name. A configuration export has the same fields. */
 export function changeableFields(message: MessageName): string[] {
   return [...mutableFields(message), ...(alsoChangeable[message] ?? [])]
 }
 
-/** The message after the change. A path may go into a field of the message. */
+/** Returns the message with the masked changes applied. Paths may name nested fields. */
 export function mergeMasked<M extends object>(v: Violations, change: MaskedChange<M>): M {
   const { message } = change
   const changeable = changeableFields(message).map(snakeCase)
@@ -53,7 +56,10 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
 }
 
 const backoffFields = ['min_backoff', 'max_backoff', 'backoff_multiplier']
-/** Setting one of these fields of a retry policy unsets those others, unless they are named too. */
+/**
+ * A retry policy has either a list of waits or exponential backoff. Setting a key of this table
+ * clears the fields listed for it, unless the mask names them too.
+ */
 const displaced: Readonly<Record<string, readonly string[]>> = {
   waits: [...backoffFields, 'max_attempts', 'max_age', 'jitter'],
   ...Object.fromEntries(backoffFields.map((field) => [field, ['waits']])),

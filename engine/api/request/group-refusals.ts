@@ -1,11 +1,15 @@
-// The machine's refusals about groups, as errors that name the cause and the fix.
+// Converts the state machine's refusals about groups (a parent task and its children) to API errors
+// that explain the cause and the fix.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { type GroupFault, idOf, limits, type Outcome } from '#machine'
 
-/** With a field, the sentence is about that field of a child; otherwise about the task. */
+/**
+ * The message for each refusal. It follows the name of a child's field if `field` is given, and the
+ * name of the task otherwise.
+ */
 const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?: string]>> = {
-  NO_GROUP: ['is no group; create it by CreateGroup, or give the lease_token of its attempt'],
+  NO_GROUP: ['is not a group; create it with CreateGroup, or give the lease_token of its attempt'],
   SEALED: ['is sealed and takes no new children; leave a group open until all are added'],
   ORDERED: ['has an ordering key, which its children would hold up; create a group beside it'],
   CANCELLED_ABOVE: ['belongs to a group that was cancelled; create a new task'],
@@ -14,13 +18,13 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
   ],
   TOO_MANY_CHILDREN: [`would have more than ${limits.childrenMax} children; split the group`],
   STILL_FAILING: [
-    'would fail again at once; it goes on by itself when the failed tasks that it waited for ' +
-      'are redriven, and without them, or without cancelled ones, by RunTask',
+    'would fail again at once; redrive the failed tasks that it waited for and it resumes ' +
+      'automatically, or use RunTask to run it despite failed or cancelled tasks',
   ],
   STILL_NEEDED: ['is still needed'],
   TOO_MANY_EDGES: [
-    `makes more than ${limits.edgesPerParentMax} among these siblings; let a handler start the ` +
-      'tasks that follow it',
+    `makes more than ${limits.edgesPerParentMax} dependencies among these siblings; ` +
+      'let a handler start the tasks that follow it',
     'after',
   ],
   NAME_TAKEN: [
@@ -33,7 +37,7 @@ const sentences: Readonly<Record<GroupFault, readonly [sentence: string, field?:
   AFTER_DEADLINE: ["is not before the group's deadline; raise its timeout", 'task.schedule_time'],
 }
 
-/** Undefined: the refusal is not about groups. */
+/** Builds the error for a refused command, or returns undefined if it is not about groups. */
 export function groupRefusal(
   { fault, position, heldBy }: Extract<Outcome, { ok: false }>,
   key: string,
@@ -51,7 +55,10 @@ export function groupRefusal(
   return new SchedulerError('GROUP_REFUSED', message, { metadata })
 }
 
-/** A leader of version 0.6.0 does not say which task is in the way. */
+/**
+ * Explains why an earlier group's child still exists. `keeper` is the task that prevents its
+ * deletion. Leaders of version 0.6.0 do not report that task.
+ */
 function adviseOnLeftover(keeper: string | undefined): string {
   const task = keeper === undefined ? 'a task of that group' : `task ${idOf(keeper)}`
   return (

@@ -15,7 +15,7 @@ export function withKnownNamespaces(handlers: Handlers, context: ResourceContext
   const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => {
     const checked: Handler = async (request, call) => {
       const { namespace = '' } = request as { readonly namespace?: string }
-      // Another node may have created it a moment ago.
+      // Refresh the metadata, since the namespace may just have been created through another node.
       if (!isKnown(namespace)) await refresh(context, call)
       if (isKnown(namespace)) return handler(request, call)
       const message = `there is no namespace ${JSON.stringify(namespace)}`

@@ -1,5 +1,5 @@
-// Typed method tables: a service implements each RPC under its name, which types the request and
-// the response.
+// Types for implementing a gRPC service as a table of functions. Each function is stored under its
+// RPC's name, from which the types of its request and response are derived.
 
 import type { Output } from '#engine/kernel/wire-types'
 import type { MessageOutputs, ServiceDefinitions, ServiceName } from '#proto'
@@ -10,7 +10,7 @@ export type RequestOf<M> = MessageOutputs[`${M & string}Request` & keyof Message
 
 export type ResponseOf<M> = Output<`${M & string}Response` & keyof MessageOutputs>
 
-/** Some of the unary methods of a service. */
+/** The implementations of some or all unary methods of a service. */
 export type Methods<S extends ServiceName, Context = ServiceContext> = {
   readonly [M in keyof ServiceDefinitions[S] as string extends M ? never : M]?: (
     context: Context,
@@ -22,7 +22,7 @@ export type Methods<S extends ServiceName, Context = ServiceContext> = {
 /** A method bound to its context. */
 export type Handler = (request: never, call: CallContext) => Promise<object>
 
-/** Handlers by `Service/Method`. */
+/** Maps `Service/Method` to its handler. */
 export type Handlers = Readonly<Record<string, Handler>>
 
 export function serve<S extends ServiceName, Context>(

@@ -17,7 +17,7 @@ export function checkPaging(v: Violations, request: Partial<Paging>): Paging {
   return { pageSize, pageToken: request.pageToken ?? '' }
 }
 
-/** The tag and the length that precede an item in a list. */
+/** The bytes reserved for the protobuf tag and length that precede each item of a list. */
 const itemFrameBytes = 5
 
 /** Counts the encoded bytes of a page's items against `pageBytesMax`. */
@@ -29,7 +29,10 @@ export class PageBudget {
     this.message = message
   }
 
-  /** False: the page ends before this item. The first always fits, so that paging advances. */
+  /**
+   * Counts the item and returns whether it fits in the page. The first item always fits, so that
+   * paging makes progress.
+   */
   take(item: unknown): boolean {
     const isFirst = this.bytes === 0
     this.bytes += itemFrameBytes + apiCodec(this.message).encode(item as never).length
@@ -37,7 +40,7 @@ export class PageBudget {
   }
 }
 
-/** The messages of as many leading items as fit into a page. */
+/** Converts items to API messages, and stops at the first item that does not fit in the page. */
 export function messagesThatFit<T, M>(
   message: MessageName,
   items: readonly T[],
@@ -62,7 +65,10 @@ export function encodeToken(fields: readonly unknown[]): string {
   return Buffer.from(JSON.stringify([1, ...fields])).toString('base64url')
 }
 
-/** Undefined: the first page, or a violation. */
+/**
+ * Decodes a page token. Returns undefined if the token is empty, or if it is invalid, in which case
+ * a violation is added to `v`.
+ */
 export function decodeToken<Fields extends readonly unknown[]>(
   v: Violations,
   text: string,
@@ -74,7 +80,7 @@ export function decodeToken<Fields extends readonly unknown[]>(
     const [version, ...fields] = JSON.parse(json) as [unknown, ...Fields]
     if (version === 1 && isValid(fields)) return fields
   } catch {
-    // Reported below: the remedy is the same for every defect.
+    // Fall through: all invalid tokens get the same error.
   }
   v.add('page_token', 'is not a token that this service gave out; start again without it')
   return undefined

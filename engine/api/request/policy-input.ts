@@ -6,7 +6,7 @@ import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
 import { apiLimits, type MessageOutputs } from '#proto'
 
-/** A field of a request. Its path has no trailing dot. */
+/** The path of a request field, without a trailing dot, and the collector of validation errors. */
 export interface FieldPath {
   readonly v: Violations
   readonly field: string
@@ -47,7 +47,7 @@ export function checkText({ v, field }: FieldPath, value: string | undefined, ma
 }
 
 const hostCharsMax = 253
-/** A host, or `*.` and a domain. */
+/** Matches a host name, or a wildcard such as `*.example.com`. */
 const hostPattern = /^(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i
 
 export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], max: number): void {
@@ -121,7 +121,7 @@ function checkWaits(path: FieldPath, policy: WireRetryPolicy): void {
   }
 }
 
-/** Whether it says how its waits grow, instead of listing them. */
+/** Returns whether the policy sets exponential backoff, the alternative to a list of waits. */
 export function hasBackoff(policy: WireRetryPolicy): boolean {
   return Boolean(policy.minBackoff ?? policy.maxBackoff ?? policy.backoffMultiplier)
 }

@@ -1,5 +1,6 @@
-// Optimistic concurrency for the resources of the metadata group: linearizable reads, conditional
-// and idempotent writes, etags, and refusals as errors.
+// Helpers for reading and writing the resources of the metadata group, such as queues, with
+// optimistic concurrency. They provide linearizable reads, conditional and idempotent writes, etags
+// and pagination, and convert refused writes to API errors.
 
 import { compareText } from '#base/order'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
@@ -9,14 +10,14 @@ import type { MessageName } from '#proto'
 import type { CallContext, ResourceContext } from './context.ts'
 import { messagesThatFit, type Paging } from './paging.ts'
 
-/** Tries of a change without etag when someone else writes at the same time. */
+/** The maximum number of attempts at a change that conflicts with concurrent writes. */
 const changeTriesMax = 8
 
 export interface WriteCall {
   readonly call: CallContext
-  /** '' : none. */
+  /** The client's id for making the write idempotent, or '' if there is none. */
   readonly requestId: string
-  /** The method, so that one request id may serve two of them. */
+  /** The method's name. It is hashed with the request id, so different methods can share an id. */
   readonly method: string
 }
 
@@ -25,7 +26,10 @@ export async function refresh({ store }: ResourceContext, call: CallContext): Pr
   await store.refresh(call.timeoutMs)
 }
 
-/** `plan` reads the current resources and returns the changes. It runs again after a conflict. */
+/**
+ * Commits the changes that `plan` computes from the current resources. After a conflict with
+ * another write, `plan` is called again.
+ */
 export async function change(
   context: ResourceContext,
   write: WriteCall,
@@ -54,7 +58,7 @@ export async function change(
     }
     const isOvertaken =
       outcome.code === 'VERSION_MISMATCH' ||
-      // Created concurrently: retry if the plan now updates it instead.
+      // The resource was created concurrently. Retry if the plan would now update it instead.
       (outcome.code === 'EXISTS' && plan()[outcome.position]?.expected !== 'absent')
     if (isOvertaken && tries < changeTriesMax) continue
     throw refusalOf(outcome, changes)
@@ -62,8 +66,8 @@ export async function change(
 }
 
 /**
- * A late retry of a creation does not bring back a resource that was deleted in between. The caller
- * gets that explanation instead of a bare "not found".
+ * Throws if this is a retry of a creation whose resource has since been deleted. The retry does not
+ * recreate the resource, and the error explains that better than a bare "not found".
  */
 function refuseDeleted(
   { store }: ResourceContext,
@@ -84,12 +88,12 @@ function refuseDeleted(
   )
 }
 
-/** Request ids are scoped to the caller, so that one caller can not replay another's request. */
+/** Prefixes a request id with the caller's name, so that no caller can replay another's request. */
 export function ownId(requestId: string, { actor }: CallContext): string {
   return actor === undefined ? requestId : `${actor} ${requestId}`
 }
 
-/** The idempotency hash; 0 without a request id. */
+/** Computes the hash by which a retried write is recognised, or 0 if there is no request id. */
 export function requestHashOf({ method, requestId, call }: WriteCall): number {
   return requestId === '' ? 0 : hash53(`${method} ${ownId(requestId, call)}`)
 }
@@ -150,7 +154,7 @@ export interface Page<T> {
   readonly nextPageToken: string
 }
 
-/** A page in the order of the ids; the token is the last id that was given out. */
+/** Returns one page of the items, sorted by id. The page token is the last id returned. */
 export function pageOf<T>(
   all: readonly T[],
   request: Paging & { readonly descending?: boolean },
@@ -167,7 +171,7 @@ export function pageOf<T>(
   return { items, nextPageToken: isLast ? '' : idOf(last) }
 }
 
-/** Like `pageOf`, but gives messages, and ends before the one that would pass `pageBytesMax`. */
+/** Works like `pageOf`, but returns API messages and also limits the page to `pageBytesMax`. */
 export function pageOfMessages<T, M>(
   all: readonly T[],
   request: Paging & { readonly descending?: boolean },

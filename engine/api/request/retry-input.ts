@@ -1,4 +1,4 @@
-// Turns the retry policy of a request into the machine's, with the defaults filled in.
+// Converts a request's retry policy to the state machine's format, and fills in the defaults.
 
 import { durationMs } from '#engine/kernel/wire-time'
 import type { WireRetryPolicy } from '#engine/kernel/wire-types'
@@ -29,7 +29,7 @@ export function retryPolicy(
     maxBackoffMs,
     multiplierPercent: Math.round(multiplier * 100),
     jitterPercent: Math.round((policy.jitter ?? apiLimits.retryJitterDefault) * 100),
-    // A default age would cut off attempts that were asked for.
+    // A policy with an attempt count has no default age limit, which could cut its attempts short.
     maxAgeMs: durationMs(policy.maxAge) ?? (isCounted ? 0 : apiLimits.retryAgeMsDefault),
   }
 }
@@ -43,7 +43,8 @@ function listedPolicy({
   const waitsMs = waits.map((wait) => durationMs(wait) ?? 0)
   const attempts = maxAttempts || waitsMs.length + 1
   return {
-    // Only for an at-most-once task of which nothing could be sent.
+    // With a list of waits, the backoff fields are used only to retry an at-most-once task whose
+    // request could not be sent at all.
     minBackoffMs: Math.min(...waitsMs),
     maxBackoffMs: Math.max(...waitsMs),
     multiplierPercent: 100,
@@ -55,8 +56,9 @@ function listedPolicy({
 }
 
 /**
- * The default retry age of a run that blocks later ones: until the next run is due (`timesMs`). One
- * failing run must not stall a frequent schedule for three days; a monthly run gets all three.
+ * Caps the retry age at the shortest gap between a schedule's upcoming times, `timesMs`. This is
+ * the default for runs that block later runs. One failing run must not stall a frequent schedule
+ * for the usual three days, while a monthly run can still use all three.
  */
 export function untilNextRun(policy: RetryPolicy, timesMs: readonly number[]): RetryPolicy {
   let maxAgeMs = policy.maxAgeMs

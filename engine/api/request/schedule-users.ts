@@ -7,19 +7,20 @@ import { idOf, type ScheduleRecord } from '#machine'
 import type { CallContext, ShardContext } from './context.ts'
 import { onEveryShard } from './shard-calls.ts'
 
-/** Schedules per page of a shard. */
+/** The number of schedules to read from a shard in one call. */
 const pageMax = 500
 /**
- * Schedules scanned per shard. Beyond it, the scan fails: it can not prove that there is no user.
+ * The maximum number of schedules to scan per shard. The scan fails beyond this limit, because it
+ * cannot prove that the resource is unused.
  */
 const schedulesLookedAtMax = 100_000
-/** Users named in an error. */
+/** The maximum number of schedules that an error message lists. */
 const namedMax = 5
 
 interface Wanted {
   readonly namespace: string
   readonly isUser: (schedule: ScheduleRecord) => boolean
-  /** Find all users, to count them. By default the first few are enough. */
+  /** If true, all matching schedules are returned. The default is the first `namedMax`. */
   readonly isAll?: boolean
 }
 

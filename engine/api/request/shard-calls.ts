@@ -31,7 +31,10 @@ export function onEveryShard<T>(
   return Promise.all(allShards(context).map((shard) => query(shard, deadlineMs)))
 }
 
-/** Refuses a field that an older node would ignore, and so do something else than was asked. */
+/**
+ * Rejects a field until the whole cluster supports its feature. An older node would ignore the
+ * field, and so do something other than what was requested.
+ */
 export function assertInForce(context: ShardContext, feature: ShardFeature, field: string): void {
   if (context.router.allows(feature)) return
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
@@ -63,7 +66,9 @@ export function readShard(
   return context.router.call(shard, 'read', request, deadlineOf(context, call))
 }
 
-/** The approximate size of a command, without the opaque part of a definition. */
+/**
+ * The approximate size of a command, excluding the encoded task definition (such as the payload).
+ */
 export const commandBytes = 128
 
 export function writeOf(
@@ -87,7 +92,10 @@ export function parseEtag(v: Violations, field: string, etag = ''): number | und
   return version
 }
 
-/** The fields that make a command conditional and idempotent. `kind` goes into the stored hash. */
+/**
+ * Builds the fields that make a command conditional and idempotent. `kind` is part of the stored
+ * hash, so its values must not change.
+ */
 export function guardsOf(
   context: ServiceContext,
   v: Violations,
@@ -100,9 +108,9 @@ export function guardsOf(
 }
 
 /**
- * The idempotency hash: the request id in the low 32 bits and the content (`contentBits`) above, so
- * that the machine can tell a retry from a reused id. Without a request id every call gets a random
- * hash, which only the engine's own retries share.
+ * Computes the idempotency hash. The low 32 bits hash the request id and the higher bits hash the
+ * content (`contentBits`), so the state machine can distinguish a retry from a reused id. A call
+ * without a request id gets a random hash, which only the engine's internal retries share.
  */
 export function hashOf(
   { random }: ServiceContext,

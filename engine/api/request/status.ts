@@ -1,5 +1,5 @@
-// The gRPC edge: engine errors as rich statuses, call deadlines, and adapters from promises to
-// grpc-js handlers.
+// Adapts the API's promise-based methods to grpc-js handlers. It computes each call's deadline, and
+// converts engine errors to gRPC statuses with error details.
 
 import {
   type handleServerStreamingCall,
@@ -34,7 +34,7 @@ export type StreamHandler = (
   demand: Demand,
 ) => Promise<void>
 
-/** Domain of our ErrorInfo reasons. */
+/** The `domain` of the google.rpc.ErrorInfo details that this server sends. */
 const errorDomain = 'schedd'
 
 export function richStatusOf(error: unknown): RichStatus {
@@ -76,7 +76,7 @@ export const waitMaxMs: number = apiLimits.waitMsMax + 10_000
 /** A long poll reserves this much of its time for the reply. */
 export const answerMs = 500
 
-/** Fixes the deadline of a call, counted from now. */
+/** Creates a call context whose deadline is `timeoutMs` from now. */
 export function callWithin(
   clock: Clock,
   timeoutMs: number,
@@ -89,7 +89,7 @@ interface CallLimits {
   readonly clock: Clock
   readonly maxMs: number
   readonly readsTrace?: boolean
-  /** Absent without access control. */
+  /** Extracts the caller's credentials. It is absent when access control is off. */
   readonly proofOf?: ((call: ServerUnaryCall<unknown, unknown>) => Proof) | undefined
 }
 
@@ -99,7 +99,7 @@ export function unary<Q, A>(
   onError: (path: string, error: unknown) => void,
 ): handleUnaryCall<Q, A> {
   return (call, done) => {
-    // A request beyond the bounds (bounded-requests.ts).
+    // The decoder replaces an oversized request with an error (see bounded-requests.ts).
     if (call.request instanceof SchedulerError) return done(serviceErrorOf(call.request))
     const proof = limits.proofOf?.(call)
     const from = proof === undefined ? {} : { proof }
@@ -142,8 +142,8 @@ export function serverStream(
 function timeLeftMs(call: ServerUnaryCall<unknown, unknown>, { maxMs }: CallLimits): number {
   const deadline = call.getDeadline()
   const atMs = deadline instanceof Date ? deadline.getTime() : deadline
-  // A long poll has its timeout in the request.
+  // The client set no deadline. A long poll gets the maximum, since its request has a timeout.
   if (!Number.isFinite(atMs)) return maxMs > deadlineMaxMs ? maxMs : defaultDeadlineMs
-  // gRPC made the deadline from the system's clock.
+  // Use the system clock and not the injected clock, because gRPC computed the deadline from it.
   return Math.min(Math.max(1, atMs - systemClock.wallMs()), maxMs)
 }
