@@ -2,7 +2,11 @@
 // each entry; only the leader adds the sums to its metrics.
 
 import type { Term } from '#base/brand'
-import { measureChanged, measureCreated, type Measurement } from '#engine/machine/measurements'
+import {
+  measureChanged,
+  measureCreated,
+  type Measurement,
+} from '#engine/machine/effects/measurements'
 import { TaskCounters } from '#engine/node/metrics-counters'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'

@@ -9,7 +9,7 @@ import type { Connection } from './connection.ts'
 import { answered, SchedulerError } from './errors.ts'
 import { type MethodName, methodOf, type RequestOf, type ResponseOf } from './methods.ts'
 import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
-import { type Budget, leftMs, pause, Retries } from './retries.ts'
+import { type Budget, leftMs, pause, Retries } from './call-retry-state.ts'
 import { warningsOf } from './warnings.ts'
 import { type Span, wireDuration } from './wire-values.ts'
 

@@ -13,7 +13,7 @@ import { SchedulerError } from './errors.ts'
 import { attemptOf, taskOf } from './generated/from-wire.ts'
 import { methodOf } from './methods.ts'
 import type { ClientSettings } from './options.ts'
-import { type Budget, pause, Retries } from './retries.ts'
+import { type Budget, pause, Retries } from './call-retry-state.ts'
 import { dateOf, optionalName, shortName } from './wire-values.ts'
 
 /** The server sends a heartbeat every 10 seconds. */

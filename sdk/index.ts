@@ -24,7 +24,7 @@ export {
 } from './options.ts'
 export type { Warning } from './warnings.ts'
 export type { SecurityOptions, TlsOptions } from './security.ts'
-export { defaultRetryPolicy, type RetryPolicy } from './retry.ts'
+export { defaultRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
 export { ConnectionClient, type ConnectionTest } from './connection-client.ts'
 export {
   ChannelClient,

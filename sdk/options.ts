@@ -1,7 +1,7 @@
 // Options of a client and of a call, with their defaults.
 
 import { invalidArgument } from './errors.ts'
-import { policyOf, type RetryPolicy } from './retry.ts'
+import { policyOf, type RetryPolicy } from './call-retry-policy.ts'
 import type { SecurityOptions } from './security.ts'
 import { elsewhere, shape } from './shape.ts'
 import { createWarningEmitter, type Warning } from './warnings.ts'

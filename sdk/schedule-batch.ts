@@ -13,7 +13,7 @@ import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { errorOfItem, finalError, isQuotaError, SchedulerError, withRequestId } from './errors.ts'
 import { methodOf } from './methods.ts'
-import { type Budget, leftMs } from './retries.ts'
+import { type Budget, leftMs } from './call-retry-state.ts'
 
 export interface NewSchedule {
   readonly schedule: WireSchedule & { readonly namespace: string; readonly scheduleId: string }

@@ -5,7 +5,7 @@ import type { NamespaceOptions } from './client-types.ts'
 import { answered } from './errors.ts'
 import { logLineOf, taskOf } from './generated/from-wire.ts'
 import type { LogLine, Task } from './generated/types.ts'
-import { persistently } from './retries.ts'
+import { persistently } from './call-retry-state.ts'
 import { wireDuration } from './wire-values.ts'
 
 export interface TaskLogOptions extends NamespaceOptions {

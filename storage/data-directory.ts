@@ -11,7 +11,7 @@
 //   <dir>/wal/         the Raft log of all groups
 //   <dir>/state/       LevelDB with the state of all groups
 //   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts); a released name
-//   <dir>/history      counts of the last week, which may be lost (engine/scheduler/history/)
+//   <dir>/history      counts of the last week, which may be lost (engine/shard/history/)
 //   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 
 import * as fs from 'node:fs'

@@ -1,6 +1,6 @@
 // If this fails, work that is known to have succeeded runs again, or a handler runs beside itself.
 // Run: slow
-// Covers: engine/machine/late-success.ts sdk/worker-signal.ts
+// Covers: engine/machine/attempts/late-success.ts sdk/worker-signal.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -3,9 +3,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { exitCodes } from '../exit-codes.ts'
-import { errorMessage, UsageError } from '../failure.ts'
-import { jsonListOf, type MessageKind, type Output } from '../output.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { jsonListOf, type MessageKind, type Output } from '../output/output.ts'
 
 export interface SourceOptions {
   readonly location?: string

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
 import type { restoreBackup } from '#engine'
 import { readTime } from '#proto/read'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../process/failure.ts'
 import { failingAs, openSource, type SourceOptions, withScratch } from './backup-offline.ts'
 
 type Restored = Awaited<ReturnType<typeof restoreBackup>>

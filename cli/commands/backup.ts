@@ -1,12 +1,12 @@
 // `schedctl backup …`. What needs no running cluster is in backup-offline.ts and backup-restore.ts.
 
-import { bytes } from '../cluster-kinds.ts'
-import { command } from '../command.ts'
-import { flags } from '../flags.ts'
-import { text } from '../kinds.ts'
-import { followOperation } from '../operation-wait.ts'
-import type { MessageKind } from '../output.ts'
-import { numberOf } from '../values.ts'
+import { bytes } from '../views/cluster-kinds.ts'
+import { command } from '../session/command.ts'
+import { flags } from '../options/request-options.ts'
+import { text } from '../views/task-kinds.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import type { MessageKind } from '../output/output.ts'
+import { numberOf } from '../input/values.ts'
 import { listOffline, verifyOffline } from './backup-offline.ts'
 import { registerRestore } from './backup-restore.ts'
 

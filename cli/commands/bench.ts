@@ -1,14 +1,14 @@
 // `schedctl bench`: measures a running cluster under a load that leaves nothing behind.
 
 import { randomUUID } from 'node:crypto'
-import { command, type Options } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import type { LoadResult } from '../load-test.ts'
-import type { Json, Kind } from '../output.ts'
-import { clientSecurity, openClient, type Session } from '../session.ts'
-import { durationOf } from '../times.ts'
-import { numberOf } from '../values.ts'
+import { command, type Options } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { UsageError } from '../process/failure.ts'
+import type { LoadResult } from '../tools/load-test.ts'
+import type { Json, Kind } from '../output/output.ts'
+import { clientSecurity, openClient, type Session } from '../session/session.ts'
+import { durationOf } from '../input/times.ts'
+import { numberOf } from '../input/values.ts'
 
 /** Modest, because the cluster may be in use; `npm run bench` is the stress test. */
 const perSecondMax = 5_000
@@ -34,7 +34,7 @@ async function bench(session: Session, options: Options<typeof benchOptions>): P
   const forMs = bounded(durationOf(options.for, '--for'), '--for', forMsMax)
   const payloadBytes = bounded(numberOf(options.size, '--size'), '--size', payloadBytesMax)
   const { endpoints } = session.settings
-  const { LoadTest } = await import('../load-test.ts')
+  const { LoadTest } = await import('../tools/load-test.ts')
   const namespace = `bench-${randomUUID().slice(0, 8)}`
   const seconds = forMs / 1_000
   session.out.note(

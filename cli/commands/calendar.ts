@@ -1,14 +1,14 @@
 // `schedctl calendar …`: create, get, list, update, refresh, delete.
 
 import type { MessageOutputs } from '#proto'
-import { clearOption, withCleared } from '../clear-option.ts'
-import { clearable, command, type Options, repeatable } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags, pathsOf } from '../flags.ts'
-import { calendarKind } from '../resource-kinds.ts'
-import type { Session } from '../session.ts'
-import { inputBytes, listOf, withoutUndefined } from '../values.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { clearable, command, type Options, repeatable } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { calendarKind } from '../views/resource-kinds.ts'
+import type { Session } from '../session/session.ts'
+import { inputBytes, listOf, withoutUndefined } from '../input/values.ts'
 
 const weekdays = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday']
 export const weekdayNames = weekdays.map((day) => day.slice(0, 3))

@@ -1,9 +1,9 @@
 // `schedctl certificate …`: creates a private CA and the certificates that it signs. Works offline.
 
 import { isIP } from 'node:net'
-import { command, repeatable, required } from '../command.ts'
-import { errorMessage, UsageError } from '../failure.ts'
-import { Output } from '../output.ts'
+import { command, repeatable, required } from '../session/command.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { Output } from '../output/output.ts'
 
 const daysMax = 36_500
 const nodeIdMax = 8_191

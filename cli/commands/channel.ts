@@ -1,14 +1,14 @@
 // `schedctl channel …`: where notifications are sent.
 
 import type { MessageInputs } from '#proto'
-import { clearable, command, type Options, repeatable, required } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags } from '../flags.ts'
-import { channelKind, channelKinds } from '../notification-kinds.ts'
-import type { Session } from '../session.ts'
-import { msOf } from '../times.ts'
-import { camelCase, fileBytes, kebabCase, parseName, secretFrom } from '../values.ts'
+import { clearable, command, type Options, repeatable, required } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags } from '../options/request-options.ts'
+import { channelKind, channelKinds } from '../views/notification-kinds.ts'
+import type { Session } from '../session/session.ts'
+import { msOf } from '../input/times.ts'
+import { camelCase, fileBytes, kebabCase, parseName, secretFrom } from '../input/values.ts'
 
 export const smtpSecurities = ['STARTTLS', 'TLS', 'NONE'] as const
 

@@ -3,11 +3,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
-import { command } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { jsonOf } from '../output.ts'
-import type { Session } from '../session.ts'
-import { durationOf, formatDuration, msOf } from '../times.ts'
+import { command } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { jsonOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { durationOf, formatDuration, msOf } from '../input/times.ts'
 import { noteProblems } from './problems.ts'
 
 /** A replica catches up with this many entries in a moment. */

@@ -1,13 +1,13 @@
 // `schedctl cluster …`: status, health, pause, resume, replicas, rebalance, finalize, recover.
 
 import type { MessageOutputs } from '#proto'
-import { command, type Options, required } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { flags, pauseEndOf } from '../flags.ts'
-import { list, nodeColumns, shardColumns, state } from '../kinds.ts'
-import { followOperation } from '../operation-wait.ts'
-import { jsonOf } from '../output.ts'
-import type { Session } from '../session.ts'
+import { command, type Options, required } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags, pauseEndOf } from '../options/request-options.ts'
+import { list, nodeColumns, shardColumns, state } from '../views/task-kinds.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import { jsonOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
 import { groupName, healthCommand, versionsOf } from './cluster-health.ts'
 import { nodeIdOf } from './node.ts'
 

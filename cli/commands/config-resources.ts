@@ -2,13 +2,13 @@
 
 import type { Resource__Output, ResourceChange__Output } from '#proto'
 import type { SchedulerError } from '#sdk'
-import { announce } from '../bulk.ts'
-import { command, type Options, repeatable } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { flags } from '../flags.ts'
-import { jsonListOf, type Kind } from '../output.ts'
-import type { Session } from '../session.ts'
-import { countOf, kebabCase, parseName } from '../values.ts'
+import { announce } from '../options/bulk.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { flags } from '../options/request-options.ts'
+import { jsonListOf, type Kind } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { countOf, kebabCase, parseName } from '../input/values.ts'
 
 export const resourceKinds = [
   'QUEUE',
@@ -79,7 +79,7 @@ async function exportAll(session: Session, options: Options<typeof exportOptions
   const { joinKeySlices } = await import('#sdk')
   const resources: Resource__Output[] = []
   for await (const resource of joinKeySlices(exported())) resources.push(resource)
-  const { textOfResources } = await import('../resource-text.ts')
+  const { textOfResources } = await import('../resource-files/resource-text.ts')
   const format = output === 'json' || output === 'jsonl' ? output : 'yaml'
   session.out.line(await textOfResources(resources, format))
 }
@@ -99,7 +99,7 @@ async function applied(
   session: Session,
   { file, dryRun = false, prune = '', maxDeletions, requestId }: ApplyOptions,
 ): Promise<readonly ResourceChange__Output[]> {
-  const { readResources, problemsError } = await import('../resource-files.ts')
+  const { readResources, problemsError } = await import('../resource-files/resource-files.ts')
   const { applyResources } = await import('#sdk')
   const given = await readResources(file)
   const request = {

@@ -1,13 +1,13 @@
 // `schedctl connection …`: create, update, get, list, delete, test.
 
-import { clearOption, withCleared } from '../clear-option.ts'
-import { clearable, command, type Options, repeatable, required } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { assertChanges, flags, pathsOf } from '../flags.ts'
-import { mapOf } from '../pairs.ts'
-import { connectionKind } from '../resource-kinds.ts'
-import { msOf } from '../times.ts'
-import { kebabCase, parseName, withoutUndefined } from '../values.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { clearable, command, type Options, repeatable, required } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { mapOf } from '../input/name-value-pairs.ts'
+import { connectionKind } from '../views/resource-kinds.ts'
+import { msOf } from '../input/times.ts'
+import { kebabCase, parseName, withoutUndefined } from '../input/values.ts'
 
 export const brokerKinds = ['RABBITMQ', 'NATS', 'REDIS', 'KAFKA', 'SQS'] as const
 

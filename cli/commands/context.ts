@@ -1,15 +1,15 @@
 // `schedctl context …` and `schedctl config view`: named settings and where values come from.
 
 import { resolve } from 'node:path'
-import { command } from '../command.ts'
-import { configPath, readConfiguration, writeConfiguration } from '../config-file.ts'
-import { UsageError } from '../failure.ts'
-import { text } from '../kinds.ts'
-import type { Json, Kind } from '../output.ts'
-import type { Session } from '../session.ts'
-import { contextNamed, type GlobalFlags } from '../settings.ts'
-import { formatPairs } from '../table.ts'
-import { withoutUndefined } from '../values.ts'
+import { command } from '../session/command.ts'
+import { configPath, readConfiguration, writeConfiguration } from '../settings/config-file.ts'
+import { UsageError } from '../process/failure.ts'
+import { text } from '../views/task-kinds.ts'
+import type { Json, Kind } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { contextNamed, type GlobalFlags } from '../settings/settings.ts'
+import { formatPairs } from '../output/table.ts'
+import { withoutUndefined } from '../input/values.ts'
 
 export const contextCommands = [
   command({ usage: 'list', summary: 'list contexts; a star marks the current one', run: list }),

@@ -1,12 +1,12 @@
 // `schedctl credential …`: the credentials that webhooks and broker connections authenticate with.
 
 import type { Credential } from '#proto'
-import { clearOption, withCleared } from '../clear-option.ts'
-import { command, type Options, repeatable } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags, pathsOf } from '../flags.ts'
-import { credentialKind } from '../secret-kinds.ts'
-import { fileBytes, secretFrom, withoutUndefined } from '../values.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { credentialKind } from '../views/secret-kinds.ts'
+import { fileBytes, secretFrom, withoutUndefined } from '../input/values.ts'
 
 const definitionOptions = {
   '--bearer': 'a bearer token',

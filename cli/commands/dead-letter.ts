@@ -1,13 +1,13 @@
 // `schedctl dlq …`: list, get, redrive, purge dead letters, the FAILED tasks of a queue.
 
-import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../bulk.ts'
-import { command, type Options } from '../command.ts'
-import { dueTimestampOf, flags, overridesOf } from '../flags.ts'
-import { deadLetterKind, taskKind } from '../kinds.ts'
-import { followOperation } from '../operation-wait.ts'
-import type { Session } from '../session.ts'
-import { destinationOf } from '../table-options.ts'
-import { failureFilterOptions, taskFilterOf } from '../task-filter.ts'
+import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../options/bulk.ts'
+import { command, type Options } from '../session/command.ts'
+import { dueTimestampOf, flags, overridesOf } from '../options/request-options.ts'
+import { deadLetterKind, taskKind } from '../views/task-kinds.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import type { Session } from '../session/session.ts'
+import { destinationOf } from '../options/table-options.ts'
+import { failureFilterOptions, taskFilterOf } from '../options/task-filter.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
 const filters = { '--queue <queue>': 'filter by queue', ...otherFilters }

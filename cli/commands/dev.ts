@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { errorMessage } from '../failure.ts'
+import { errorMessage } from '../process/failure.ts'
 
 interface DevOptions {
   readonly nodes: string

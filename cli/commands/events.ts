@@ -1,12 +1,12 @@
 // `schedctl events`, `watch` and `audit`: the event log, its live stream, and the audit log.
 
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { flags } from '../flags.ts'
-import type { Json } from '../output.ts'
-import { auditKind, eventKind } from '../resource-kinds.ts'
-import type { Session } from '../session.ts'
-import { countOf, withoutUndefined } from '../values.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags } from '../options/request-options.ts'
+import type { Json } from '../output/output.ts'
+import { auditKind, eventKind } from '../views/resource-kinds.ts'
+import type { Session } from '../session/session.ts'
+import { countOf, withoutUndefined } from '../input/values.ts'
 
 const eventOptions = {
   '--type <types>': 'filter by types, for example task_failed,schedule_paused',

@@ -1,11 +1,11 @@
 // `schedctl forecast`: what is due in the next hours and days, and where it will be late.
 
-import { command, type Options, repeatable } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { comparisonLines, forecastLines, suggestionOf } from '../forecast-text.ts'
-import { jsonOf } from '../output.ts'
-import type { Session } from '../session.ts'
-import { optionalSpan, timestampOf, zoneOf } from '../times.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { comparisonLines, forecastLines, suggestionOf } from '../views/forecast-text.ts'
+import { jsonOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
 
 /** Of a chart that does not go to a terminal. */
 const columnsDefault = 100

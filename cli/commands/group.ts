@@ -2,17 +2,17 @@
 // describe either the parent or its children.
 
 import type { MessageOutputs } from '#proto'
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { flags } from '../flags.ts'
-import { childKind, enumName, groupKind, taskKind } from '../kinds.ts'
-import { jsonListOf } from '../output.ts'
-import type { Session } from '../session.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags } from '../options/request-options.ts'
+import { childKind, enumName, groupKind, taskKind } from '../views/task-kinds.ts'
+import { jsonListOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
 import type { Addition } from '../task-file/children.ts'
-import { liveStates, wireStatesOf } from '../task-filter.ts'
-import { assertTarget, memberOptions, taskOf } from '../task-options.ts'
-import { durationOf, spanOf } from '../times.ts'
-import { countOf, listOf } from '../values.ts'
+import { liveStates, wireStatesOf } from '../options/task-filter.ts'
+import { assertTarget, memberOptions, taskOf } from '../options/task-options.ts'
+import { durationOf, spanOf } from '../input/times.ts'
+import { countOf, listOf } from '../input/values.ts'
 import { assertNoColumns, fileOptions } from './task.ts'
 
 const policyOptions = {

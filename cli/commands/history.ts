@@ -1,10 +1,10 @@
 // `schedctl history`: what happened in the last hours and days, by queue and by receiver.
 
-import { command, type Options } from '../command.ts'
-import { historyLines } from '../history-text.ts'
-import { jsonOf } from '../output.ts'
-import type { Session } from '../session.ts'
-import { optionalSpan, timestampOf, zoneOf } from '../times.ts'
+import { command, type Options } from '../session/command.ts'
+import { historyLines } from '../views/history-text.ts'
+import { jsonOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { optionalSpan, timestampOf, zoneOf } from '../input/times.ts'
 
 /** Of a chart that does not go to a terminal. */
 const columnsDefault = 100

@@ -1,10 +1,10 @@
 // `schedctl import …`: prints the definitions of other schedulers as resources, without a cluster.
 
-import { command, group, required } from '../command.ts'
-import { UsageError } from '../failure.ts'
+import { command, group, required } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
 import { celeryScript } from '../import/celery-script.ts'
 import type { GivenOptions, SourceName } from '../import/import-file.ts'
-import type { Session } from '../session.ts'
+import type { Session } from '../session/session.ts'
 
 const queue = {
   '--queue <queue>': 'an existing queue for the tasks (default: one named for the source)',

@@ -1,12 +1,12 @@
 // `schedctl key …`, `subject …` and `whoami`: access control.
 
-import { apiKeyKind, callerKind, grantOf, subjectKind } from '../access-kinds.ts'
-import { command, type Options, repeatable } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags, pathsOf } from '../flags.ts'
-import { jsonOf } from '../output.ts'
-import { durationOf } from '../times.ts'
-import { withoutUndefined } from '../values.ts'
+import { apiKeyKind, callerKind, grantOf, subjectKind } from '../views/access-kinds.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { jsonOf } from '../output/output.ts'
+import { durationOf } from '../input/times.ts'
+import { withoutUndefined } from '../input/values.ts'
 
 const grantHelp = 'namespace=role, or a role for all namespaces'
 const grantOption = { '--grant <role>': { ...repeatable(grantHelp), default: [] } }

@@ -1,11 +1,11 @@
 // `schedctl ns …`: create, get, list, usage, update, delete.
 
-import { clearOption, withCleared } from '../clear-option.ts'
-import { command } from '../command.ts'
-import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
-import { assertChanges, flags } from '../flags.ts'
-import { jsonOf } from '../output.ts'
-import { namespaceKind, usageKind } from '../resource-kinds.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { command } from '../session/command.ts'
+import { field, fieldsOf, optionPathsOf } from '../options/field-options.ts'
+import { assertChanges, flags } from '../options/request-options.ts'
+import { jsonOf } from '../output/output.ts'
+import { namespaceKind, usageKind } from '../views/resource-kinds.ts'
 
 const quota = (name: string, help: string) => field.quota(`quotas.${name}`, `maximum ${help}`)
 const rate = (name: string, help: string) => field.number(`quotas.${name}`, `maximum ${help}`)

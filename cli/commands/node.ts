@@ -1,13 +1,13 @@
 // `schedctl node …`: list, get, add, update, remove, drain, undrain.
 
-import { nodeKind, shardKind } from '../cluster-kinds.ts'
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags, pathsOf } from '../flags.ts'
-import { followOperation } from '../operation-wait.ts'
-import { jsonListOf, jsonOf } from '../output.ts'
-import type { Session } from '../session.ts'
-import { withoutUndefined } from '../values.ts'
+import { nodeKind, shardKind } from '../views/cluster-kinds.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags, pathsOf } from '../options/request-options.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import { jsonListOf, jsonOf } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { withoutUndefined } from '../input/values.ts'
 
 const nodeOptions = {
   '--name <name>': 'display name',

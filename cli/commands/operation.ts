@@ -1,9 +1,9 @@
 // `schedctl op …`: list, get, wait for and cancel long-running operations.
 
-import { command } from '../command.ts'
-import { flags } from '../flags.ts'
-import { followOperation, stopText } from '../operation-wait.ts'
-import { operationKind } from '../resource-kinds.ts'
+import { command } from '../session/command.ts'
+import { flags } from '../options/request-options.ts'
+import { followOperation, stopText } from '../session/operation-wait.ts'
+import { operationKind } from '../views/resource-kinds.ts'
 
 export const operationCommands = [
   command({

@@ -1,9 +1,9 @@
 // `schedctl outbox …`: the table of the transactional outbox, and its relay.
 
-import { command, group } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { parseDuration } from '../times.ts'
-import { countOf } from '../values.ts'
+import { command, group } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { parseDuration } from '../input/times.ts'
+import { countOf } from '../input/values.ts'
 
 const table = { '--table <name>': { help: 'the table, or schema.table', default: 'schedd_outbox' } }
 
@@ -39,7 +39,7 @@ export const outboxCommands = group(
           throw new UsageError(`--poll: ${options.poll} is out of range`, why, 'use --poll 1s')
         }
         const rowsMax = countOf(options.batchSize, '--batch-size', { min: 1, max: 10_000 }) ?? 0
-        const { runRelay } = await import('../outbox-relay.ts')
+        const { runRelay } = await import('../tools/outbox-relay.ts')
         await runRelay(session, { ...options, pollMs, rowsMax })
       },
     }),

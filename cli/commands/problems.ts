@@ -2,13 +2,13 @@
 // for scripts.
 
 import type { MessageOutputs } from '#proto'
-import { command, type Options } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { flags, pauseEndOf } from '../flags.ts'
-import { enumName, object, text } from '../kinds.ts'
-import { type Json, jsonListOf, type MessageKind, type Show } from '../output.ts'
-import type { Session } from '../session.ts'
-import { nameOf } from '../values.ts'
+import { command, type Options } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { flags, pauseEndOf } from '../options/request-options.ts'
+import { enumName, object, text } from '../views/task-kinds.ts'
+import { type Json, jsonListOf, type MessageKind, type Show } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { nameOf } from '../input/values.ts'
 
 type Problem = MessageOutputs['Problem']
 type Summary = MessageOutputs['ProblemSummary']

@@ -2,9 +2,9 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { command, group } from '../command.ts'
-import { errorMessage, UsageError } from '../failure.ts'
-import { apiFolder, heading, type ProtoFile, protoFiles } from '../proto-files.ts'
+import { command, group } from '../session/command.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { apiFolder, heading, type ProtoFile, protoFiles } from '../tools/proto-files.ts'
 
 const dottedName = /^[A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*$/
 

@@ -1,10 +1,10 @@
 // `schedctl queue keys` and `queue key …`: concurrency keys, their pauses and limits.
 
-import { command, group } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { flags, pauseEndOf, rateLimitOf } from '../flags.ts'
-import { keyKind } from '../resource-kinds.ts'
-import { countOf } from '../values.ts'
+import { command, group } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags, pauseEndOf, rateLimitOf } from '../options/request-options.ts'
+import { keyKind } from '../views/resource-kinds.ts'
+import { countOf } from '../input/values.ts'
 
 export const queueKeyCommands = [
   command({

@@ -1,19 +1,19 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
 import { offeredFields } from '#proto/fields'
-import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../bulk.ts'
-import { clearOption, withCleared } from '../clear-option.ts'
-import { command } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { fieldsOf, optionPathsOf } from '../field-options.ts'
-import { assertChanges, flags, pauseEndOf } from '../flags.ts'
-import { followOperation } from '../operation-wait.ts'
-import { jsonOf } from '../output.ts'
-import { queueKind, queueStatsKind } from '../resource-kinds.ts'
-import type { Session } from '../session.ts'
-import { tableOptions } from '../table-options.ts'
-import { liveStates } from '../task-filter.ts'
-import { parseDuration } from '../times.ts'
+import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../options/bulk.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { command } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { fieldsOf, optionPathsOf } from '../options/field-options.ts'
+import { assertChanges, flags, pauseEndOf } from '../options/request-options.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import { jsonOf } from '../output/output.ts'
+import { queueKind, queueStatsKind } from '../views/resource-kinds.ts'
+import type { Session } from '../session/session.ts'
+import { tableOptions } from '../options/table-options.ts'
+import { liveStates } from '../options/task-filter.ts'
+import { parseDuration } from '../input/times.ts'
 
 const drainPollMs = 1_000
 

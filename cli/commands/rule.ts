@@ -1,13 +1,13 @@
 // `schedctl rule …`: what the cluster sends notifications about.
 
 import type { MessageInputs } from '#proto'
-import { clearOption, withCleared } from '../clear-option.ts'
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
-import { assertChanges, flags } from '../flags.ts'
-import { ruleKind } from '../notification-kinds.ts'
-import { camelCase, kebabCase, nameOf, namesOf } from '../values.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { field, fieldsOf, optionPathsOf } from '../options/field-options.ts'
+import { assertChanges, flags } from '../options/request-options.ts'
+import { ruleKind } from '../views/notification-kinds.ts'
+import { camelCase, kebabCase, nameOf, namesOf } from '../input/values.ts'
 import { testChannel } from './channel.ts'
 
 export const conditionNames = [

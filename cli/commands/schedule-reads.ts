@@ -1,16 +1,16 @@
 // `schedctl schedule times|occurrences|explain` and `schedctl next`: past and future runs.
 
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { flags } from '../flags.ts'
-import { explanationKind, list } from '../kinds.ts'
-import { type Json, jsonListOf, jsonOf, type Kind, Output } from '../output.ts'
-import { matchingTimeKind, occurrenceKind } from '../schedule-kinds.ts'
-import { blameOptions, hasTimes, timesOf, timesOptions } from '../schedule-options.ts'
-import type { Session } from '../session.ts'
-import { wireStatesOf } from '../task-filter.ts'
-import { durationOf, spanOf, timestampOf } from '../times.ts'
-import { countOf, nameOf } from '../values.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags } from '../options/request-options.ts'
+import { explanationKind, list } from '../views/task-kinds.ts'
+import { type Json, jsonListOf, jsonOf, type Kind, Output } from '../output/output.ts'
+import { matchingTimeKind, occurrenceKind } from '../views/schedule-kinds.ts'
+import { blameOptions, hasTimes, timesOf, timesOptions } from '../options/schedule-options.ts'
+import type { Session } from '../session/session.ts'
+import { wireStatesOf } from '../options/task-filter.ts'
+import { durationOf, spanOf, timestampOf } from '../input/times.ts'
+import { countOf, nameOf } from '../input/values.ts'
 
 const countOption = { '--count <count>': { help: 'number of times to show', default: '10' } }
 

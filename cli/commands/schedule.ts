@@ -1,26 +1,26 @@
 // `schedctl schedule create|update|get|list|count`.
 
 import type { MessageOutputs } from '#proto'
-import { clearOption, withCleared } from '../clear-option.ts'
-import { command, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { assertChanges, flags } from '../flags.ts'
-import { newIdsOf } from '../new-id.ts'
-import { Output } from '../output.ts'
-import { announceUpdatedTasks } from '../schedule-counts.ts'
-import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../schedule-filter.ts'
-import { scheduleCountKind, scheduleKind } from '../schedule-kinds.ts'
+import { clearOption, withCleared } from '../options/clear-option.ts'
+import { command, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { assertChanges, flags } from '../options/request-options.ts'
+import { newIdsOf } from '../options/new-id.ts'
+import { Output } from '../output/output.ts'
+import { announceUpdatedTasks } from '../options/schedule-counts.ts'
+import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../options/schedule-filter.ts'
+import { scheduleCountKind, scheduleKind } from '../views/schedule-kinds.ts'
 import {
   blameOptions,
   pathsOfOptions,
   hasTimes,
   scheduleOf,
   scheduleOptions,
-} from '../schedule-options.ts'
-import type { Session } from '../session.ts'
-import { assertTarget } from '../task-options.ts'
-import { msOf } from '../times.ts'
-import { nameOf } from '../values.ts'
+} from '../options/schedule-options.ts'
+import type { Session } from '../session/session.ts'
+import { assertTarget } from '../options/task-options.ts'
+import { msOf } from '../input/times.ts'
+import { nameOf } from '../input/values.ts'
 import { noteInFlight } from './task.ts'
 
 const writeOptions = {

@@ -1,12 +1,12 @@
 // `schedctl secret …`: webhook signing secrets, and re-encryption of everything secret.
 
 import type { MessageOutputs } from '#proto'
-import { command, type Options } from '../command.ts'
-import { flags } from '../flags.ts'
-import { jsonOf, Output } from '../output.ts'
-import { secretKind } from '../secret-kinds.ts'
-import { durationOf } from '../times.ts'
-import { nameOf, secretFrom } from '../values.ts'
+import { command, type Options } from '../session/command.ts'
+import { flags } from '../options/request-options.ts'
+import { jsonOf, Output } from '../output/output.ts'
+import { secretKind } from '../views/secret-kinds.ts'
+import { durationOf } from '../input/times.ts'
+import { nameOf, secretFrom } from '../input/values.ts'
 
 export const algorithms = ['hmac_sha256', 'ed25519'] as const
 

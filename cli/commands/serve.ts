@@ -3,9 +3,9 @@
 // or the data directory is unusable until an operator repairs it.
 
 import type { Command } from 'commander'
-import { errorMessage } from '../failure.ts'
-import { restartWithTunedMalloc } from '../malloc-tuning.ts'
-import { stopRequests } from '../stop-requests.ts'
+import { errorMessage } from '../process/failure.ts'
+import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
+import { stopRequests } from '../process/stop-requests.ts'
 
 interface ServeOptions {
   readonly config?: string

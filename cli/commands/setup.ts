@@ -1,6 +1,6 @@
 // `schedd init`, `schedd join` and `schedd join-token`: one command a machine. cli/setup/ does it.
 
-import { command, type Options, repeatable } from '../command.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
 
 const directory = {
   '--directory <path>': { help: 'of the configuration and the keys', default: '/etc/schedd' },

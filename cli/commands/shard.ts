@@ -1,13 +1,13 @@
 // `schedctl shard …`: list, get, transfer-leader, add-replica, remove-replica, move, compare,
 // compact, scrub.
 
-import { shardKind } from '../cluster-kinds.ts'
-import { command, required } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import { flags } from '../flags.ts'
-import { followOperation } from '../operation-wait.ts'
-import { jsonOf } from '../output.ts'
+import { shardKind } from '../views/cluster-kinds.ts'
+import { command, required } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags } from '../options/request-options.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import { jsonOf } from '../output/output.ts'
 import { nodeIdOf } from './node.ts'
 
 const nodeOption = { '--node <id>': 'only on this node (default: every node with a replica)' }

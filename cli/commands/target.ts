@@ -1,10 +1,10 @@
 // `schedctl target …`: the health of receivers, disabled webhook URLs, and the limits of hosts.
 
-import { command } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { receiverKind } from '../failure-kinds.ts'
-import { flags, rateLimitOf } from '../flags.ts'
-import { hostLimitKind, targetKind } from '../resource-kinds.ts'
+import { command } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { receiverKind } from '../views/failure-kinds.ts'
+import { flags, rateLimitOf } from '../options/request-options.ts'
+import { hostLimitKind, targetKind } from '../views/resource-kinds.ts'
 
 const targetOptions = { '--credential <name>': 'credential of its requests', ...flags.requestId }
 

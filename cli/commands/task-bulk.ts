@@ -1,20 +1,20 @@
 // `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label`.
 
 import type { TaskState } from '#sdk'
-import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../bulk.ts'
-import { command, type Options, repeatable } from '../command.ts'
-import { assertChanges } from '../flags.ts'
-import { enumName, taskKind } from '../kinds.ts'
-import { followOperation } from '../operation-wait.ts'
-import { mapOf } from '../pairs.ts'
-import type { Session } from '../session.ts'
+import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../options/bulk.ts'
+import { command, type Options, repeatable } from '../session/command.ts'
+import { assertChanges } from '../options/request-options.ts'
+import { enumName, taskKind } from '../views/task-kinds.ts'
+import { followOperation } from '../session/operation-wait.ts'
+import { mapOf } from '../input/name-value-pairs.ts'
+import type { Session } from '../session/session.ts'
 import {
   endedStates,
   liveStates,
   taskFilterOf,
   taskFilterOptions,
   taskStates,
-} from '../task-filter.ts'
+} from '../options/task-filter.ts'
 import { noteInFlight } from './task.ts'
 
 const selection = { noun: 'task', filters: taskFilterOptions }

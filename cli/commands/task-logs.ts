@@ -2,11 +2,11 @@
 
 import { stripVTControlCharacters } from 'node:util'
 import type { MessageOutputs } from '#proto'
-import { command } from '../command.ts'
-import { enumName, progressText } from '../kinds.ts'
-import { jsonListOf, type Kind, type Output } from '../output.ts'
-import type { Session } from '../session.ts'
-import { spanOf } from '../times.ts'
+import { command } from '../session/command.ts'
+import { enumName, progressText } from '../views/task-kinds.ts'
+import { jsonListOf, type Kind, type Output } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { spanOf } from '../input/times.ts'
 
 type LogLine = MessageOutputs['LogLine']
 

@@ -1,10 +1,10 @@
 // `schedctl task get|list|count|failures|attempts|wait|explain|result`.
 
 import type { MessageOutputs } from '#proto'
-import { command } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { failureGroupKind } from '../failure-kinds.ts'
-import { flags } from '../flags.ts'
+import { command } from '../session/command.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { failureGroupKind } from '../views/failure-kinds.ts'
+import { flags } from '../options/request-options.ts'
 import {
   attemptKind,
   childKind,
@@ -13,16 +13,16 @@ import {
   explanationKind,
   resultKind,
   taskKind,
-} from '../kinds.ts'
-import { jsonListOf } from '../output.ts'
+} from '../views/task-kinds.ts'
+import { jsonListOf } from '../output/output.ts'
 import {
   failureFilterOptions,
   taskFilterOf,
   taskFilterOptions,
   wireStatesOf,
-} from '../task-filter.ts'
-import { parseDuration, spanOf } from '../times.ts'
-import { nameOf } from '../values.ts'
+} from '../options/task-filter.ts'
+import { parseDuration, spanOf } from '../input/times.ts'
+import { nameOf } from '../input/values.ts'
 
 /** One long poll; well below the default timeout of a call. */
 const pollMs = 3_000

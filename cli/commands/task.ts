@@ -1,17 +1,17 @@
 // `schedctl task create|update|reschedule|retry|report`.
 
 import type { MessageOutputs } from '#proto'
-import { command, mayBeEmpty, type Options } from '../command.ts'
-import { UsageError } from '../failure.ts'
-import { needsOption } from '../field-options.ts'
-import { assertChanges, dueOf, dueTimestampOf, flags } from '../flags.ts'
-import { taskKind, waitText } from '../kinds.ts'
-import { newIdsOf } from '../new-id.ts'
-import { jsonOf, Output } from '../output.ts'
-import type { Session } from '../session.ts'
-import { assertTarget, newTaskOptions, taskOf, taskOptions } from '../task-options.ts'
-import { durationOf, spanOf } from '../times.ts'
-import { inputBytes, payloadOf } from '../values.ts'
+import { command, mayBeEmpty, type Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { needsOption } from '../options/field-options.ts'
+import { assertChanges, dueOf, dueTimestampOf, flags } from '../options/request-options.ts'
+import { taskKind, waitText } from '../views/task-kinds.ts'
+import { newIdsOf } from '../options/new-id.ts'
+import { jsonOf, Output } from '../output/output.ts'
+import type { Session } from '../session/session.ts'
+import { assertTarget, newTaskOptions, taskOf, taskOptions } from '../options/task-options.ts'
+import { durationOf, spanOf } from '../input/times.ts'
+import { inputBytes, payloadOf } from '../input/values.ts'
 
 const definitionOptions = { ...taskOptions, ...flags.requestId, ...flags.validate }
 

@@ -1,8 +1,8 @@
 // `schedctl version`: the version of this build and of each node.
 
 import { readFileSync } from 'node:fs'
-import { command } from '../command.ts'
-import { withoutUndefined } from '../values.ts'
+import { command } from '../session/command.ts'
+import { withoutUndefined } from '../input/values.ts'
 
 /** Two directories up, both in the sources and in dist/. */
 const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')

@@ -1,10 +1,10 @@
 // `schedctl worker …`: list and exec.
 
-import { command, repeatable } from '../command.ts'
-import { list, map, text } from '../kinds.ts'
-import type { MessageKind } from '../output.ts'
-import { durationOf } from '../times.ts'
-import { countOf } from '../values.ts'
+import { command, repeatable } from '../session/command.ts'
+import { list, map, text } from '../views/task-kinds.ts'
+import type { MessageKind } from '../output/output.ts'
+import { durationOf } from '../input/times.ts'
+import { countOf } from '../input/values.ts'
 
 export const workerCommands = [
   command({

@@ -2,9 +2,9 @@
 // typing.
 
 import type { RequestOf, SchedulerClient } from '#sdk'
-import { openClient } from '../session.ts'
-import type { Settings } from '../settings.ts'
-import { parseDuration } from '../times.ts'
+import { openClient } from '../session/session.ts'
+import type { Settings } from '../settings/settings.ts'
+import { parseDuration } from '../input/times.ts'
 
 export interface Candidate {
   readonly text: string

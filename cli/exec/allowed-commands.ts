@@ -6,9 +6,9 @@ import { statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { namePatterns } from '#proto'
 import { readText } from '#proto/read'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../process/failure.ts'
 import { type CrontabJob, isSystemPath, readCrontab } from '../import/crontab-lines.ts'
-import { fileBytes } from '../values.ts'
+import { fileBytes } from '../input/values.ts'
 import type { ShellCommand } from './run-command.ts'
 
 export interface Allowed {

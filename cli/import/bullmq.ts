@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { apiLimits } from '#proto'
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 import { count, itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
 import { assumedZone, bounded, digestOf, type Draft, entryOf, idOf } from './draft.ts'
 import { type Imported, type ImportOptions, intervalTiming, longestAttempt } from './draft.ts'

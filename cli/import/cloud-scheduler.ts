@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { apiLimits } from '#proto'
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 import { count, itemsOf, originOf, payloadOf, shaped } from './documents.ts'
 import { bounded, digestOf, type Draft, entryOf, idOf, type Imported } from './draft.ts'
 import {

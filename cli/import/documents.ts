@@ -3,9 +3,9 @@
 
 import { z } from 'zod'
 import { readTime } from '#proto/read'
-import { errorMessage } from '../failure.ts'
-import type { Json } from '../output.ts'
-import { Source, SourceError, type SourceOptions } from '../yaml-source.ts'
+import { errorMessage } from '../process/failure.ts'
+import type { Json } from '../output/output.ts'
+import { Source, SourceError, type SourceOptions } from '../resource-files/yaml-source.ts'
 import { refuse } from './draft.ts'
 
 export const isObject = (value: unknown): value is Json =>

@@ -4,7 +4,7 @@
 //   IMPORT-2. A draft depends on the file and the options alone, never on the time of the import.
 
 import { createHash } from 'node:crypto'
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 
 export interface ImportOptions {
   readonly queue: string

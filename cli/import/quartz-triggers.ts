@@ -1,7 +1,7 @@
 // Reads Quartz's triggers, from its XML files or from rows of its tables, into one form: that of
 // the rows, with column names in lower case.
 
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 import { isObject, itemsOf } from './documents.ts'
 import { refuse } from './draft.ts'
 import { readXml, type XmlElement } from './xml.ts'

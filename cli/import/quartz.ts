@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { shown } from '#proto/read'
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 import { count, integer, originOf, payloadOf, shaped, timeOf } from './documents.ts'
 import { assumedZone, type Draft, entryOf, idOf, type Imported } from './draft.ts'
 import { type ImportOptions, intervalTiming, longestAttempt, longestWindow } from './draft.ts'

@@ -4,7 +4,7 @@
 import { stringify } from 'yaml'
 import { compileSpec, type PlainSpec, SpecError } from '#engine'
 import { apiLimits } from '#proto'
-import type { Json } from '../output.ts'
+import type { Json } from '../output/output.ts'
 import { type Draft, duration, type Entry, entryOf, type Imported } from './draft.ts'
 import { isSecretName, refuse, type Timing } from './draft.ts'
 

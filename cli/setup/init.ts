@@ -4,8 +4,8 @@
 import { createPrivateKey, randomBytes } from 'node:crypto'
 import { parseConfig, setupTools } from '#engine'
 import type { InitOptions } from '../commands/setup.ts'
-import { UsageError } from '../failure.ts'
-import type { Output } from '../output.ts'
+import { UsageError } from '../process/failure.ts'
+import type { Output } from '../output/output.ts'
 import { bringUp, storeContext } from './bring-up.ts'
 import { assertNoData, checked, claimName, MachineFiles } from './machine-files.ts'
 import {

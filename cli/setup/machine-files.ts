@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { Document, isMap, isSeq } from 'yaml'
 import { defined } from '#base/assert'
 import { loadConfig, type NodeConfig, parseConfig, setupTools } from '#engine'
-import { errorMessage, UsageError } from '../failure.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { keyFileNames } = setupTools
 

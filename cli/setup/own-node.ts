@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defined } from '#base/assert'
 import { type NodeConfig, setupTools } from '#engine'
 import type { InitOptions, MachineOptions } from '../commands/setup.ts'
-import { errorMessage, UsageError } from '../failure.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { hostAndPort } = setupTools
 

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import { request, type RequestOptions } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setupTools } from '#engine'
-import { errorMessage, UsageError } from '../failure.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { certificatesIn, claimHeader, hostAndPort, joinPath, pinOf } = setupTools
 

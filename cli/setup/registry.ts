@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { setupTools } from '#engine'
 import type { MessageOutputs } from '#proto'
 import { SchedulerClient } from '#sdk'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../process/failure.ts'
 import type { Member, Place } from './own-node.ts'
 import { rootKeyOf } from './tokens.ts'
 

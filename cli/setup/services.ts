@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../process/failure.ts'
 import { type MachineFiles, suffixOf } from './machine-files.ts'
 
 export const unitOf = (ordinal: number): string =>

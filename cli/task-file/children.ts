@@ -3,10 +3,10 @@
 //       would report on a part of the work as if it were all.
 
 import { type RequestOf, SchedulerError } from '#sdk'
-import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import type { Session } from '../session.ts'
-import { listOf } from '../values.ts'
+import { exitCodes } from '../process/exit-codes.ts'
+import { UsageError } from '../process/failure.ts'
+import type { Session } from '../session/session.ts'
+import { listOf } from '../input/values.ts'
 import { plain } from './columns.ts'
 import { type FileOptions, sendFile } from './create-tasks.ts'
 import { booleanOf, isBlank, type RowTask, textOf, twice } from './row-task.ts'

@@ -3,8 +3,8 @@
 
 import { Option } from 'commander'
 import { listFields, offeredFields } from '#proto/fields'
-import { UsageError } from '../failure.ts'
-import { listOf, nameOf } from '../values.ts'
+import { UsageError } from '../process/failure.ts'
+import { listOf, nameOf } from '../input/values.ts'
 
 export interface OptionColumn {
   readonly type: 'option'

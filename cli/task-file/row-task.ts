@@ -6,8 +6,8 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
-import { errorMessage, UsageError } from '../failure.ts'
-import { assertTarget, taskOf } from '../task-options.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { assertTarget, taskOf } from '../options/task-options.ts'
 import { type Columns, type OptionColumn, optionColumns, type ValueType } from './columns.ts'
 import { type Cells, exactJson, isObject, isRawJSON } from './rows.ts'
 

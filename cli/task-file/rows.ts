@@ -3,7 +3,7 @@
 
 import { finished } from 'node:stream/promises'
 import { CsvError, Parser } from 'csv-parse'
-import { errorMessage, UsageError } from '../failure.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
 
 /** Of CSV always text. A number of JSON is a `JSON.rawJSON`, so that it keeps its digits. */
 export type Cells = readonly (readonly [column: string, value: unknown])[]

@@ -2,7 +2,7 @@
 
 import { richStatus, type Status } from '#proto'
 import { type FieldViolation, SchedulerError } from '#sdk'
-import type { Session } from '../session.ts'
+import type { Session } from '../session/session.ts'
 import type { RowTask } from './row-task.ts'
 
 export type Outcome = 'created' | 'existing' | SchedulerError

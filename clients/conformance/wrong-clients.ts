@@ -20,13 +20,13 @@ export const faults: Readonly<Record<string, Fault>> = {
     foundBy: 'lost answer: other writes keep their request id',
   },
   'forgets that an earlier try may have been applied': {
-    file: 'sdk/retries.ts',
+    file: 'sdk/call-retry-state.ts',
     right: 'finalError(error, this.maybeDone)',
     wrong: 'error',
     foundBy: 'lost answer: a later refusal',
   },
   'ignores the wait that a node asks for': {
-    file: 'sdk/retry.ts',
+    file: 'sdk/call-retry-policy.ts',
     right: 'Math.max(failure.retryAfterMs,',
     wrong: 'Math.max(0,',
     foundBy: 'overload: the retry waits',

@@ -3,14 +3,14 @@
 //   APPLY-1. Each entry is applied exactly once, completely and in log order.
 
 import { assert, unreachable } from '#base/assert'
-import { completeAttempts, touchLeases } from './attempts.ts'
-import { advanceClock, isKnownStale } from './clock.ts'
-import { collectEvent } from './collect.ts'
+import { completeAttempts, touchLeases } from './attempts/attempts.ts'
+import { advanceClock, isKnownStale } from './timers/clock.ts'
+import { collectEvent } from './tasks/digest-commands.ts'
 import type { Command, CommandBatch, Outcome } from './command.ts'
-import { mix } from './digest.ts'
-import { settleEnded } from './ended.ts'
-import { endWaits, expireTasks, grantLeases } from './grants.ts'
-import { addChildren, createGroup } from './group-commands.ts'
+import { mix } from './state-hash.ts'
+import { settleEnded } from './tasks/task-ends.ts'
+import { endWaits, expireTasks, grantLeases } from './attempts/grants.ts'
+import { addChildren, createGroup } from './groups/group-commands.ts'
 import { raiseLevel } from './level.ts'
 import type { EntryPosition } from './machine.ts'
 import {
@@ -20,8 +20,8 @@ import {
   resumeSchedule,
   stepSchedule,
   triggerSchedule,
-} from './schedule-commands.ts'
-import { closeSession, openSession, renewSession } from './sessions.ts'
+} from './schedules/schedule-commands.ts'
+import { closeSession, openSession, renewSession } from './attempts/sessions.ts'
 import type { State } from './state.ts'
 import {
   cancelTask,
@@ -31,7 +31,7 @@ import {
   retryTask,
   runTask,
   updateTask,
-} from './task-commands.ts'
+} from './tasks/task-commands.ts'
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
   const expected = state.appliedIndex + 1

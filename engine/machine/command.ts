@@ -5,7 +5,7 @@
 // An executor is a node or a worker that runs attempts. It keeps its leases alive through a
 // session. Names such as LEASE-4 refer to invariants that are stated at the heads of other files.
 
-import type { WaitPolicy } from './family-records.ts'
+import type { WaitPolicy } from './records/family-records.ts'
 import type {
   AttemptOutput,
   Reservation,
@@ -13,9 +13,14 @@ import type {
   RunSource,
   SkipReason,
   TaskDefinition,
-} from './records.ts'
-import type { Backlog, LastOccurrence, OverlapPolicy, SchedulePolicy } from './schedule-records.ts'
-import type { OutcomeIn, TaskState } from './states.ts'
+} from './records/records.ts'
+import type {
+  Backlog,
+  LastOccurrence,
+  OverlapPolicy,
+  SchedulePolicy,
+} from './records/schedule-records.ts'
+import type { OutcomeIn, TaskState } from './records/states.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {

@@ -1,11 +1,11 @@
 // Assembles the state machine from its parts. machine.ts documents each member.
 
 import { applyEntry, loadNeeded } from './apply.ts'
-import { checkInvariants } from './check.ts'
+import { checkInvariants } from './check-invariants.ts'
 import type { CommandBatch, Outcome } from './command.ts'
-import type { MachineEvent } from './events.ts'
-import * as leader from './leader-view.ts'
-import { noSession } from './leases.ts'
+import type { MachineEvent } from './effects/events.ts'
+import * as leader from './dispatch/leader-view.ts'
+import { noSession } from './attempts/leases.ts'
 import { limits } from './limits.ts'
 import type {
   ChangeSet,
@@ -17,23 +17,23 @@ import type {
   RecordReader,
   RevokedLease,
 } from './machine.ts'
-import type { Measurement } from './measurements.ts'
-import { restoreHolder, taskAhead } from './order-view.ts'
-import { readAheadOf } from './read-ahead.ts'
-import type { DueSample, LongestWaiting } from './ready.ts'
+import type { Measurement } from './effects/measurements.ts'
+import { restoreHolder, taskAhead } from './dispatch/ordering-waits.ts'
+import { readAheadOf } from './store/read-ahead.ts'
+import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
 import type {
   QueueCounts,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskRecord,
-} from './records.ts'
-import type { ScheduleRecord } from './schedule-records.ts'
+} from './records/records.ts'
+import type { ScheduleRecord } from './records/schedule-records.ts'
 import { type Bounds, createState, type State } from './state.ts'
-import type { VisibleTaskState } from './states.ts'
-import { stateAt } from './tasks.ts'
-import type { TaskTransition } from './transitions.ts'
-import * as behind from './write-behind.ts'
+import type { VisibleTaskState } from './records/states.ts'
+import { stateAt } from './tasks/task-rules.ts'
+import type { TaskTransition } from './effects/transitions.ts'
+import * as behind from './store/write-behind.ts'
 
 export interface MachineOptions {
   readonly records: RecordReader

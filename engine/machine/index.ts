@@ -1,30 +1,34 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
-export { ancestorsOf, keeperOf } from './ancestors.ts'
-export { hasFailedWaiting } from './barriers.ts'
-export { isBufferedRun, previewBufferedRun, readTaskOrBufferedRun } from './buffered-runs.ts'
-export * from './family-records.ts'
-export { cutText, logBytes, newestLines } from './attempt-output.ts'
-export { type DigestRoom, measureRoom, placeEvent } from './collect.ts'
+export { ancestorsOf, keeperOf } from './groups/ancestors.ts'
+export { hasFailedWaiting } from './groups/barriers.ts'
+export {
+  isBufferedRun,
+  previewBufferedRun,
+  readTaskOrBufferedRun,
+} from './schedules/buffered-runs.ts'
+export * from './records/family-records.ts'
+export { cutText, logBytes, newestLines } from './attempts/attempt-output.ts'
+export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-commands.ts'
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
-export { TaskCounts } from './counts.ts'
-export { mix } from './digest.ts'
-export { findUncountedSuccess, isKnownDone } from './late-success.ts'
-export { noSession, timeoutAtMs } from './leases.ts'
+export { TaskCounts } from './records/counts.ts'
+export { mix } from './state-hash.ts'
+export { findUncountedSuccess, isKnownDone } from './attempts/late-success.ts'
+export { noSession, timeoutAtMs } from './attempts/leases.ts'
 export { latestLevel } from './level.ts'
 export { limits } from './limits.ts'
-export { TallyRecount } from './recount.ts'
-export { backoffMs } from './retry.ts'
-export { requestName, requestSpan } from './idempotency.ts'
+export { TallyRecount } from './groups/recount.ts'
+export { backoffMs } from './attempts/retry.ts'
+export { requestName, requestSpan } from './tasks/idempotency.ts'
 export * from './machine.ts'
-export { TimingWheel } from './timing-wheel.ts'
-export type { MachineEvent, MachineEventType } from './events.ts'
-export { type Measurement, type RepeatCause, repeatCauses } from './measurements.ts'
-export type { TaskTransition } from './transitions.ts'
-export * from './records.ts'
-export * from './schedule-records.ts'
-export { occurrenceKey } from './occurrence-name.ts'
+export { TimingWheel } from './timers/timing-wheel.ts'
+export type { MachineEvent, MachineEventType } from './effects/events.ts'
+export { type Measurement, type RepeatCause, repeatCauses } from './effects/measurements.ts'
+export type { TaskTransition } from './effects/transitions.ts'
+export * from './records/records.ts'
+export * from './records/schedule-records.ts'
+export { occurrenceKey } from './schedules/occurrence-name.ts'
 export {
   collectedBytes,
   contentBytes,
@@ -48,7 +52,7 @@ export {
   waitDeadlineMs,
   scheduleDueMs,
   initialTask,
-} from './tasks.ts'
+} from './tasks/task-rules.ts'
 export * from './qualified-name.ts'
-export * from './states.ts'
-export * from './wait-list.ts'
+export * from './records/states.ts'
+export * from './dispatch/wait-list.ts'

@@ -4,7 +4,7 @@
 //       a command once every node supports it, and older entries replay under the old rules.
 
 import type { Outcome, RaiseLevel } from './command.ts'
-import { type Digest, mix } from './digest.ts'
+import { type Digest, mix } from './state-hash.ts'
 
 /**
  * The part of a shard's state that this file needs. Importing the full type would be a cycle,

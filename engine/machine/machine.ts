@@ -8,19 +8,19 @@
 // priority, or on a wait list while a pause, a limit or a missing worker holds them back.
 
 import type { CommandBatch, Outcome } from './command.ts'
-import type { MachineEvent } from './events.ts'
-import type { Measurement } from './measurements.ts'
-import type { DueSample, LongestWaiting } from './ready.ts'
+import type { MachineEvent } from './effects/events.ts'
+import type { Measurement } from './effects/measurements.ts'
+import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
 import type {
   QueueCounts,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskRecord,
-} from './records.ts'
-import type { ScheduleRecord } from './schedule-records.ts'
-import type { VisibleTaskState } from './states.ts'
-import type { TaskTransition } from './transitions.ts'
+} from './records/records.ts'
+import type { ScheduleRecord } from './records/schedule-records.ts'
+import type { VisibleTaskState } from './records/states.ts'
+import type { TaskTransition } from './effects/transitions.ts'
 
 /** Reads records from disk, ignoring the overlay. A missing record is returned as undefined. */
 export interface RecordReader {

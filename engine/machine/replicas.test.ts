@@ -5,12 +5,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { endEvents } from './callbacks.ts'
+import { endEvents } from './tasks/callbacks.ts'
 import type { AttemptResult } from './command.ts'
-import { noSession } from './leases.ts'
+import { noSession } from './attempts/leases.ts'
 import { limits } from './limits.ts'
-import type { TaskRecord } from './records.ts'
-import { hasEnded, isWaiting } from './tasks.ts'
+import type { TaskRecord } from './records/records.ts'
+import { hasEnded, isWaiting } from './tasks/task-rules.ts'
 import { taskKeys } from './testing/random-commands.ts'
 import {
   assertAllEnd,

@@ -4,29 +4,29 @@
 
 import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
-import { logBytes } from './attempt-output.ts'
+import { logBytes } from './attempts/attempt-output.ts'
 import type { Outcome } from './command.ts'
-import { TaskCounts } from './counts.ts'
-import { type Digest, mix } from './digest.ts'
-import { EntrySuccesses } from './entry-successes.ts'
+import { TaskCounts } from './records/counts.ts'
+import { type Digest, mix } from './state-hash.ts'
+import { EntrySuccesses } from './attempts/entry-successes.ts'
 import {
   emitChanged,
   emitCreated,
   emitSchedule,
   emitScheduleChanged,
   type MachineEvent,
-} from './events.ts'
-import { type Family, isBlocked, noFamily, reviseBarrier } from './family-records.ts'
-import { LeaseIndex } from './leases.ts'
+} from './effects/events.ts'
+import { type Family, isBlocked, noFamily, reviseBarrier } from './records/family-records.ts'
+import { LeaseIndex } from './attempts/leases.ts'
 import { follows } from './level.ts'
 import type { limits } from './limits.ts'
 import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
-import { measureChanged, measureCreated, type Measurement } from './measurements.ts'
-import { type QueueState, registerOrder, wakeNext } from './order-view.ts'
-import { Order } from './order.ts'
-import { Overlay } from './overlay.ts'
-import { enqueueTask } from './queue-assignment.ts'
-import { ReadyLanes } from './ready.ts'
+import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
+import { type QueueState, registerOrder, wakeNext } from './dispatch/ordering-waits.ts'
+import { Order } from './dispatch/ordering-keys.ts'
+import { Overlay } from './store/overlay.ts'
+import { enqueueTask } from './dispatch/queue-assignment.ts'
+import { ReadyLanes } from './dispatch/ready.ts'
 import type {
   AttemptRecord,
   Lease,
@@ -36,14 +36,14 @@ import type {
   TaskDefinition,
   TaskExtra,
   TaskRecord,
-} from './records.ts'
-import { cacheIfActive, cacheIfNear } from './residency.ts'
-import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
-import { SessionTable } from './session-table.ts'
-import { type TaskState, taskStates } from './states.ts'
-import * as tasks from './tasks.ts'
-import { Timers } from './timers.ts'
-import type { TaskTransition } from './transitions.ts'
+} from './records/records.ts'
+import { cacheIfActive, cacheIfNear } from './store/cache-admission.ts'
+import type { BufferedRun, ScheduleRecord } from './records/schedule-records.ts'
+import { SessionTable } from './attempts/session-table.ts'
+import { type TaskState, taskStates } from './records/states.ts'
+import * as tasks from './tasks/task-rules.ts'
+import { Timers } from './timers/timers.ts'
+import type { TaskTransition } from './effects/transitions.ts'
 
 const recordBytes = 200
 const reservationBytes = 100

@@ -19,7 +19,7 @@ import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
-import { attemptOf } from './attempt-of.ts'
+import { attemptOf } from './build-attempt.ts'
 import { defaultRules, rulesOf, snoozeIfUnsent } from './retry-policy.ts'
 
 /** While leases are held, the shard's replicated clock lags by this much at most (LEADER-4). */

@@ -49,14 +49,22 @@ import { type Allowance, type AllowanceRequest, RateLimiterHome } from './limits
 import type { ReceiverStats } from './limits/receiver-stats.ts'
 import type { Proposer } from './proposer.ts'
 import type { TimeSources } from './schedules/schedule-times.ts'
-import { queueKeys, type QueueKeys, type QueueKeysQuery } from './stats/queue-keys.ts'
-import { type QueueStatsQuery, shardQueueStats, type ShardQueueStats } from './stats/queue-stats.ts'
-import { type RetainedRequest, RetainedScan, type RetainedTasks } from './stats/retained-tasks.ts'
+import { queueKeys, type QueueKeys, type QueueKeysQuery } from '#engine/shard/stats/queue-keys'
+import {
+  type QueueStatsQuery,
+  shardQueueStats,
+  type ShardQueueStats,
+} from './backlog/queue-stats.ts'
+import {
+  type RetainedRequest,
+  RetainedScan,
+  type RetainedTasks,
+} from '#engine/shard/stats/retained-tasks'
 import {
   ConditionReader,
   type ConditionsQuery,
   type ShardConditions,
-} from './stats/shard-conditions.ts'
+} from './backlog/shard-conditions.ts'
 import {
   explainedHold,
   heldByReason,
@@ -65,7 +73,7 @@ import {
   type HoldReason,
   type TaskHold,
   type WaitReasons,
-} from './stats/task-hold.ts'
+} from './backlog/task-hold.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import type {
   AwaitWorkAnswer,

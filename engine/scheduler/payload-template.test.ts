@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { filledIn } from './attempt-of.ts'
+import { filledIn } from './build-attempt.ts'
 
 const values = { taskId: 'a~b', attempt: 2, scheduleId: '', scheduledMs: 1_790_000_000_123 }
 const fill = (text: string): string | undefined => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { measureChanged } from '#engine/machine/measurements'
+import { measureChanged } from '#engine/machine/effects/measurements'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { initialTask, type Lease } from '#machine'
 import { bucketMaxMs, bucketOf, quantileMs } from './dispatch-delay.ts'

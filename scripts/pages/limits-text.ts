@@ -162,9 +162,10 @@ These hold for each file of \`schedctl apply\` and \`diff\`, and for YAML that i
 
 | what | limit |
 |---|---|
-| size as YAML, as JSON | {cli/yaml-source#yamlBytesMax}, {cli/yaml-source#jsonBytesMax} |
-| levels of nesting | {cli/yaml-aliases#depthMax} |
-| values that its aliases stand for | {cli/yaml-aliases#aliasedValuesMax} |
+| size as YAML | {cli/resource-files/yaml-source#yamlBytesMax} |
+| size as JSON | {cli/resource-files/yaml-source#jsonBytesMax} |
+| levels of nesting | {cli/resource-files/yaml-aliases#depthMax} |
+| values that its aliases stand for | {cli/resource-files/yaml-aliases#aliasedValuesMax} |
 
 ## The cluster
 

@@ -4,7 +4,7 @@
 import { status } from '@grpc/grpc-js'
 import { errorAnswer } from '#engine/api/rest/rest-error'
 import { errorTable, type TryAgain } from '#engine/kernel/errors'
-import { exitCodeOf } from '../../cli/exit-codes.ts'
+import { exitCodeOf } from '../../cli/process/exit-codes.ts'
 import { code, type GeneratedPage, readSource, table, writePage } from './generated-page.ts'
 
 export const errorsPage: GeneratedPage = {

@@ -1,6 +1,6 @@
 // The written head of docs/reference/schedctl.md. list-commands.ts adds the commands.
 
-import { exitCodes } from '../../cli/exit-codes.ts'
+import { exitCodes } from '../../cli/process/exit-codes.ts'
 import { table } from './generated-page.ts'
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {

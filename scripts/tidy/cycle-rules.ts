@@ -11,10 +11,16 @@ export function findCycles(tree: Tree): Finding[] {
   return cyclesOf(new Map(tree.files.map((file) => [file.path, importsOf(file, tree)])))
 }
 
-/** A folder's `index.ts` or `main.ts` stands above its subfolders, so it counts as its own node. */
+/**
+ * A folder's `index.ts` or `main.ts` stands above its subfolders, so it counts as its own node. The
+ * state machine counts as one folder, because its subjects act on each other: a schedule creates
+ * tasks, and a task's end advances its schedule. Its files still have no cycles.
+ */
 export function findFolderCycles(tree: Tree): Finding[] {
-  const nodeOf = (path: string): string =>
-    ['index.ts', 'main.ts'].includes(basename(path)) ? path : `${dirname(path)}/`
+  const nodeOf = (path: string): string => {
+    if (path.startsWith('engine/machine/')) return 'engine/machine/'
+    return ['index.ts', 'main.ts'].includes(basename(path)) ? path : `${dirname(path)}/`
+  }
   const graph = new Map<string, Set<string>>()
   for (const file of tree.files.filter(({ path }) => isProduct(path))) {
     const from = nodeOf(file.path)

@@ -96,7 +96,11 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   },
   'examples/': { mayImport: ['sdk/index.ts', 'sdk/receiver/index.ts'], outside: true },
   'web/': {
-    mayImport: ['proto/gen/types.ts', 'proto/field-list.ts', 'cli/resource-documents.ts'],
+    mayImport: [
+      'proto/gen/types.ts',
+      'proto/field-list.ts',
+      'cli/resource-files/resource-documents.ts',
+    ],
     typesOnly: ['proto/gen/types.ts'],
     outside: true,
   },

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'node:test'
-import { exitCodes } from '../../cli/exit-codes.ts'
+import { exitCodes } from '../../cli/process/exit-codes.ts'
 import { Schedctl } from '../../cli/testing/schedctl-process.ts'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 

@@ -1,6 +1,6 @@
 // `schedctl outbox` as a process, with a real PostgreSQL and a real node. If this breaks, committed
 // rows do not become tasks, or an operator cannot see why.
-// Covers: cli/outbox-relay.ts cli/commands/outbox.ts sdk/outbox
+// Covers: cli/tools/outbox-relay.ts cli/commands/outbox.ts sdk/outbox
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

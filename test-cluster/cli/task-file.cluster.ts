@@ -1,6 +1,6 @@
 // `schedctl task create --file` against a real node. If this breaks, a row becomes another task
 // than it says, is lost without a word, or is created twice.
-// Covers: cli/task-file/ cli/task-options.ts
+// Covers: cli/task-file/ cli/options/task-options.ts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,5 +1,5 @@
 // Receivers that fail in every way: what is on record is what happened, and what follows is right.
-// Covers: engine/delivery/retry-rules engine/machine/retry engine/machine/attempts
+// Covers: engine/delivery/retry-rules engine/machine/attempts/retry.ts engine/machine/attempts
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,6 +1,6 @@
 // As failover.cluster.ts, with the usual number of shards and a load that takes both cores.
 // Run: slow, alone
-// Covers: raft/ engine/scheduler/ engine/cluster/
+// Covers: raft/ engine/scheduler/ engine/shard/history/ engine/shard/stats/ engine/cluster/
 
 import test from 'node:test'
 import { killEveryLeader } from './leader-kills.ts'

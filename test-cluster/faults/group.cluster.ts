@@ -1,6 +1,7 @@
 // If this fails, a node that dies in the middle of a large group loses a member, counts one twice,
 // or lets the parent run early or never.
-// Covers: engine/machine/barriers engine/machine/group-commands engine/api/tasks/group-
+// Covers: engine/machine/groups/barriers.ts engine/machine/groups/group-commands.ts
+// Covers: engine/api/tasks/group-
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

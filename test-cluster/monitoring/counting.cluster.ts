@@ -1,6 +1,6 @@
 // If this breaks: the counters tell another story than the tasks, a failover or a restart looks
 // like a burst of work, or increase() misses the first dead letter of a queue.
-// Covers: engine/node/metrics engine/machine/measurements
+// Covers: engine/node/metrics engine/machine/effects/measurements.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

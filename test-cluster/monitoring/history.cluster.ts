@@ -1,6 +1,6 @@
 // If this breaks, last night's history is lost with a node or a restart, counts something twice,
 // or shows a time that nobody counted as a quiet one.
-// Covers: engine/scheduler/history/ engine/api/history/ cli/commands/history cli/history-text
+// Covers: engine/shard/history/ engine/api/history/ cli/commands/history cli/views/history-text.ts
 
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'

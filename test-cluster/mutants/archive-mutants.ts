@@ -70,7 +70,7 @@ export const archiveMutants: readonly Mutant[] = [
   {
     id: 'doubtful-task-started',
     rule: 'RESTORED-1',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: '  if (failIfInDoubt(state, task)) return false\n',
     replace: '',
     effect: 'an at-most-once task runs again after a restore',
@@ -78,7 +78,7 @@ export const archiveMutants: readonly Mutant[] = [
   {
     id: 'callback-named-by-number',
     rule: 'CALLBACK-2',
-    file: 'engine/machine/callbacks.ts',
+    file: 'engine/machine/tasks/callbacks.ts',
     find: "if (!follows(state, 'callbacksAreNamedByEvent'))",
     replace: 'if (true as boolean)',
     effect: 'a restored cluster repeats a callback under another idempotency key',

@@ -43,7 +43,7 @@ test('a search goes from the record to its whole, then the folder, and real proc
   assert.deepEqual(seed, { whole: 'simulation', part: 'seed 7' })
   assert.deepEqual(seeds, { whole: 'simulation' })
   assert.ok(folder.length > 0)
-  for (const { whole } of folder) assert.match(whole, /^engine\/machine\/[^/]+$/)
+  for (const { whole } of folder) assert.match(whole, /^engine\/machine\//)
   const isReal = detectorsFor(file, 'far').map(({ whole }) => whole.endsWith('.cluster.ts'))
   assert.equal(isReal.indexOf(true), isReal.lastIndexOf(false) + 1)
 })

@@ -65,7 +65,7 @@ export const creationIndexMutants: readonly Mutant[] = [
   {
     id: 'paged-dead-letters-never-trimmed',
     rule: 'PAGE-3',
-    file: 'engine/scheduler/stats/retained-tasks.ts',
+    file: 'engine/shard/stats/retained-tasks.ts',
     find: 'scanIndex(store, { ...range, reverse',
     replace: 'store.scan({ ...range, reverse',
     effect: 'the dead letters of a mass failure outgrow their limit',

@@ -44,12 +44,13 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
     of: /^engine\/machine\//,
     tests: [
       'engine/machine/scenarios.test.ts',
-      'engine/machine/!(replicas).test.ts',
+      'engine/machine/**/!(replicas).test.ts',
       'engine/machine/replicas.test.ts',
       'engine/shard/*.test.ts',
       'engine/{scheduler,api}/**/*.test.ts',
     ],
   },
+  { of: /^cli\//, tests: ['cli/command-tests/*.test.ts'] },
   { of: /^engine\/schedule\//, tests: ['engine/schedule/*.test.ts'] },
 ]
 
@@ -78,7 +79,7 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
   const explorations = scopes.map((part) => ({ whole: 'exploration', part }))
   const steps: readonly (readonly Detector[])[] = [
     known !== undefined && isKnown(known) ? withItsWhole(detectorNamed(known)) : [],
-    related.filter(({ whole }) => dirname(whole) === dirname(file)),
+    related.filter(({ whole }) => folderOf(whole) === folderOf(file)),
     [
       ...related,
       ...(file.startsWith('raft/core/') ? explorations : []),
@@ -89,6 +90,11 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
   ]
   const all = steps.slice(0, reaches.indexOf(reach) + 1).flat()
   return [...new Map(all.map((detector) => [nameOf(detector), detector])).values()]
+}
+
+/** The state machine is mostly tested as a whole, so its subfolders count as one folder. */
+function folderOf(path: string): string {
+  return path.startsWith('engine/machine/') ? 'engine/machine' : dirname(path)
 }
 
 export function nameOf({ whole, part }: Detector): string {

@@ -6,7 +6,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'tally-counts-attempts',
     rule: 'GROUP-1',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 'decision.atMs))\n  notifyFailure(state, task)',
     replace:
       'decision.atMs))\n  notifyFailure(state, task)\n' +
@@ -16,7 +16,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'seal-ignored',
     rule: 'GROUP-2',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: "barrier?.state !== 'SEALED' ||",
     replace: 'barrier === undefined || totalOf(barrier) === 0 ||',
     effect: 'a parent runs while its children are still being added',
@@ -24,7 +24,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'failures-all-tolerated',
     rule: 'GROUP-2',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: 'if (isTolerable(barrier)) pass(',
     replace: 'if (true) pass(',
     effect: 'a task runs although the one before it has failed',
@@ -32,7 +32,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'waiter-loses-its-time',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: 'Math.max(t.definition.fireAtMs, nowMs(state))',
     replace: 'nowMs(state)',
     effect: 'a parent runs early if its children are quick',
@@ -40,7 +40,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'parent-number-unchecked',
     rule: 'GROUP-1',
-    file: 'engine/machine/ancestors.ts',
+    file: 'engine/machine/groups/ancestors.ts',
     find: 'parent?.number === link.parentNumber ? parent : undefined',
     replace: 'parent',
     effect: 'a group counts the children of an earlier one with its id',
@@ -48,7 +48,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'join-misses-past-ends',
     rule: 'GROUP-2',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: '  settleWait(state, task)\n',
     replace: '',
     effect: 'a task whose children were quicker than its attempt waits until its deadline',
@@ -56,7 +56,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redrive-not-counted',
     rule: 'GROUP-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: '  countRedrive(state, task)\n  settleWait',
     replace: '  settleWait',
     effect: 'a redriven child is counted twice',
@@ -64,7 +64,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redrive-revives-nobody',
     rule: 'GROUP-2',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: 'isRevivable(state, waiter) &&',
     replace: 'false &&',
     effect: 'a parent stays failed after all its children have succeeded',
@@ -72,7 +72,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'needed-child-expires',
     rule: 'GROUP-4',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'keeperOf(state.tasks, task) === undefined',
     replace: 'true',
     effect: 'retention takes a result before the parent has read it',
@@ -80,7 +80,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'needed-child-deleted',
     rule: 'GROUP-4',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: ' ?? removalRefusal(state, task)',
     replace: '',
     effect: 'a deletion takes a result before the parent has read it',
@@ -88,7 +88,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'granted-below-cancelled',
     rule: 'GROUP-3',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: '  if (cancelIfBelowCancelled(state, task)) return false\n',
     replace: '',
     effect: 'children of a large group start after its cancel was answered',
@@ -96,7 +96,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'stale-lease-starts-child',
     rule: 'LEASE-4',
-    file: 'engine/machine/group-commands.ts',
+    file: 'engine/machine/groups/group-commands.ts',
     find: 'lease?.token !== token',
     replace: 'lease === undefined',
     effect: 'a handler that has lost its lease still starts children',
@@ -104,7 +104,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'tried-digest-grows',
     rule: 'COLLECT-2',
-    file: 'engine/machine/collect.ts',
+    file: 'engine/machine/tasks/digest-commands.ts',
     find: "task.state === 'PENDING' && task.attemptCount === 0",
     replace: "task.state === 'PENDING' || collected.countMax === 0",
     effect: 'an event joins a digest that has left, and never arrives',
@@ -112,7 +112,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'repeated-event-forgotten',
     rule: 'COLLECT-1',
-    file: 'engine/machine/collect.ts',
+    file: 'engine/machine/tasks/digest-commands.ts',
     find: '  rememberRequest(state, { key, task: task.key, hash, memoryMs })\n',
     replace: '',
     effect: 'an event arrives twice if its request is repeated',
@@ -120,7 +120,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'moved-waiter-loses-doubt',
     rule: 'RESTORED-2',
-    file: 'engine/machine/lost-period.ts',
+    file: 'engine/machine/tasks/lost-period.ts',
     find: 'amendTask(state, task, { isInDoubt: true })',
     replace: '',
     effect: 'a restored cluster runs an at-most-once parent again',
@@ -128,7 +128,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'restarted-child-not-in-doubt',
     rule: 'RESTORED-2',
-    file: 'engine/machine/group-commands.ts',
+    file: 'engine/machine/groups/group-commands.ts',
     find: 'mayStartAgain(state, parent, stage)',
     replace: 'false',
     effect: 'a restored handler starts its at-most-once children again',
@@ -144,7 +144,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'tried-parent-does-not-wait',
     rule: 'GROUP-7',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: "follows(state, 'retriesWaitAgain')",
     replace: 'false',
     effect: 'a parent between attempts ignores the redrive of a child',
@@ -152,7 +152,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'wait-cuts-backoff',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: 'Math.max(t.nextAttemptAtMs, ',
     replace: 'Math.max(0, ',
     effect: 'a retry that has waited for a child skips its backoff',
@@ -160,7 +160,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'timeout-undone-by-member',
     rule: 'GROUP-2',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: "follows(state, 'timeoutsNeedOwnRedrive')",
     replace: 'false',
     effect: 'a parent runs after its timeout, although nobody has redriven it',
@@ -168,7 +168,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redriven-waiter-runs-early',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: "follows(state, 'redrivenWaitersKeepTime')",
     replace: 'false',
     effect: 'a redriven parent runs before its own time',
@@ -176,7 +176,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'follower-times-out-with-parent',
     rule: 'GROUP-2',
-    file: 'engine/machine/group-commands.ts',
+    file: 'engine/machine/groups/group-commands.ts',
     find: "follows(state, 'followersOutlastParents')",
     replace: 'false',
     effect: 'a timeout fails the rest of a chain',
@@ -184,7 +184,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'removal-leaves-gap',
     rule: 'GROUP-8',
-    file: 'engine/machine/siblings.ts',
+    file: 'engine/machine/groups/siblings.ts',
     find: 'if (next !== undefined) amendLink',
     replace: 'if (false) amendLink',
     effect: 'a cancel misses the children before a removed one',
@@ -192,7 +192,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'retention-leaves-gap',
     rule: 'GROUP-8',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'unlinkChild(state, task)',
     replace: '',
     effect: 'a cancel misses a dead letter that has outlived its siblings',
@@ -200,7 +200,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'sweep-waits-for-handler',
     rule: 'GROUP-3',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'resumeSweep(state, reservation)',
     replace: '',
     effect: "children run on until their cancelled parent's handler stops",
@@ -208,7 +208,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'abandoned-group-stays-open',
     rule: 'GROUP-9',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 'failAbandonedGroups(state, task, attempt.token)',
     replace: '',
     effect: 'a job waits for a group that nobody will seal',
@@ -216,7 +216,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'own-open-group-fails',
     rule: 'GROUP-9',
-    file: 'engine/machine/open-groups.ts',
+    file: 'engine/machine/groups/open-groups.ts',
     find: 'open.token === token',
     replace: 'false',
     effect: 'a group fails that its handler has left open for others to fill',
@@ -224,7 +224,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'follower-shares-rank',
     rule: 'GROUP-10',
-    file: 'engine/machine/group-commands.ts',
+    file: 'engine/machine/groups/group-commands.ts',
     find: 'highest + 1, ...ranks',
     replace: 'highest + 1',
     effect: 'a bulk cancel starts the followers that it was to cancel',
@@ -256,7 +256,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'full-digest-keeps-jitter',
     rule: 'COLLECT-3',
-    file: 'engine/machine/collect.ts',
+    file: 'engine/machine/tasks/digest-commands.ts',
     find: "if (follows(state, 'fullDigestsAreDue'))",
     replace: 'if (false)',
     effect: 'a full digest waits for its jitter',
@@ -264,7 +264,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'digest-overtaken',
     rule: 'COLLECT-3',
-    file: 'engine/machine/collect.ts',
+    file: 'engine/machine/tasks/digest-commands.ts',
     find: 'if (mayBeOvertaken(state, task) &&',
     replace: 'if (false &&',
     effect: 'events with one ordering key arrive out of order',

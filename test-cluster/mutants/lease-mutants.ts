@@ -46,7 +46,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'success-beats-expiry-below-level',
     rule: 'APPLY-2',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: "follows(state, 'successesPrecedeExpiry')",
     replace: 'true',
     effect: 'replicas of two versions diverge during an upgrade',
@@ -54,7 +54,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'late-success-overtakes',
     rule: 'LEASE-9',
-    file: 'engine/machine/late-success.ts',
+    file: 'engine/machine/attempts/late-success.ts',
     find: 'attempt.token === task.attempts.at(-1)?.token && ',
     replace: '',
     effect: 'an old attempt overwrites the record of a later one',
@@ -62,7 +62,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'late-success-drops-edit',
     rule: 'LEASE-9',
-    file: 'engine/machine/late-success.ts',
+    file: 'engine/machine/attempts/late-success.ts',
     find: 'extra?.reservation === undefined',
     replace: 'true',
     effect: 'a debounced edit is never delivered',
@@ -70,7 +70,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'late-failure-completes',
     rule: 'LEASE-9',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: " || result.outcome !== 'SUCCEEDED'",
     replace: '',
     effect: 'a failure that comes late completes its task',
@@ -118,7 +118,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'overrun-without-end',
     rule: 'LEASE-10',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: "overrun: 'BEGUN', ",
     replace: '',
     effect: 'a handler that hangs holds its task for ever',

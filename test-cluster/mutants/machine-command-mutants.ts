@@ -6,7 +6,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'repeated-create-refused',
     rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: `    if (previous !== undefined) return ok(previous.version, true)
     const reused = reuseRefusal(existing`,
     replace: `    if (previous !== undefined && previous.hash < 0) return ok(previous.version, true)
@@ -16,7 +16,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'reused-request-id-accepted',
     rule: 'request ids',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: 'request.hash % requestSpan === hash % requestSpan',
     replace: 'request.hash === hash % requestSpan',
     effect: 'a second change under the request id of the first is made, and nobody meant it',
@@ -24,7 +24,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'repeated-change-done-again',
     rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: `  if (repeated !== undefined) return repeated
   if (hasEnded(task)) return`,
     replace: '  if (hasEnded(task)) return',
@@ -33,7 +33,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'version-ignored',
     rule: 'S-06',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: 'if (expected === 0 || expected === version) return undefined',
     replace: 'if (expected >= 0) return undefined',
     effect: 'a change that was based on an old state overwrites a newer one (ABA)',
@@ -41,7 +41,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'update-keeps-old-time',
     rule: 'S-09',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: "    if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {",
     replace: "    if (t.state === 'RETRYING' && moved) {",
     effect: 'a task that was moved fires at its old time',
@@ -49,7 +49,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-keeps-lease',
     rule: 'I7',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: `  if (lease !== undefined) {
     const { sessionId, token } = lease
     state.revoked.push({ task: task.number, sessionId, token })
@@ -61,7 +61,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancelled-attempt-not-named',
     rule: 'I7',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
     replace: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }) * 0)',
     effect: 'a cancel says that nothing runs, and something does',
@@ -69,7 +69,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'dedupe-key-free-too-soon',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: 'reservation.untilMs === 0 || reservation.untilMs > state.clockMs',
     replace: 'reservation.untilMs > state.clockMs',
     effect: 'two tasks hold the same dedupe key',
@@ -77,7 +77,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'debounced-state-retried',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: 'addExtra(t, { isReplaced: true, reservation: undefined })',
     replace: 'addExtra(t, { reservation: undefined })',
     effect: 'a retry brings the receiver the state before the last one, after the last one',
@@ -85,7 +85,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'dedupe-window-by-lagging-clock',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: 'nowMs(state) + windowMs',
     replace: 'state.clockMs + windowMs',
     effect: 'a dedupe key is free before its window has passed: a duplicate',
@@ -93,7 +93,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'deleted-made-again',
     rule: 'TASK-4',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: '  if (wasCreated(state, key, requestHash)) return ok(0, true)\n',
     replace: '',
     effect: 'a task that was done and deleted runs again, also one that is to run at most once',
@@ -101,7 +101,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'end-frees-window',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeReservation',
     replace: 'if (held?.task === task.key) removeReservation',
     effect: 'a dedupe window ends with its task: a duplicate',
@@ -109,7 +109,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'end-frees-foreign-key',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeReservation',
     replace: 'if (held?.untilMs === 0) removeReservation',
     effect: 'the end of a task frees a dedupe key that another one holds',
@@ -117,7 +117,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'redriven-onto-held-key',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: 'dedupeRefusal(state, task) ??',
     replace: '',
     effect: 'a redrive gives a dedupe key a second holder',
@@ -125,7 +125,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'deletion-forgotten',
     rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: '  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)\n',
     replace: '',
     effect: 'a late repetition of a deletion deletes a new task of the same name',
@@ -133,7 +133,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'newest-request-forgotten',
     rule: 'request ids',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: '.slice(-limits.idempotencyRecordsMax)',
     replace: '.slice(0, limits.idempotencyRecordsMax)',
     effect: 'on a task that was changed often a repeated change is done twice',
@@ -141,7 +141,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'reused-create-taken-for-another',
     rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: `  const reused = reuseRefusal(task, command.requestHash)
   if (reused !== undefined) return reused
   switch`,
@@ -151,7 +151,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'redrive-without-attempts',
     rule: 'TASK-1',
-    file: 'engine/machine/barriers.ts',
+    file: 'engine/machine/groups/barriers.ts',
     find: 'redriveCount, attemptsBefore: task.attemptCount',
     replace: 'redriveCount, attemptsBefore: 0',
     effect: 'a dead letter that is put back to work has no attempts left',
@@ -159,7 +159,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-of-running-ignored',
     rule: 'TASK-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
     replace: `  const { requestHash: hash, reason = '' } = command
   if (task.lease !== undefined) return inFlight(ok(task.version), task.lease.attempt)
@@ -169,7 +169,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'redrive-of-before',
     rule: 'TASK-1',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: '{ ...(command.definition ?? task.definition), fireAtMs }',
     replace: '{ ...task.definition, fireAtMs }',
     effect: 'a dead letter is sent again with the payload that was to be mended',
@@ -177,7 +177,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'update-of-retry-lost',
     rule: 'updated means updated',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: `  changeTask(state, task, task.state, (t) => {
     t.definition = definition
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
@@ -191,7 +191,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-frees-place',
     rule: 'LEASE-7',
-    file: 'engine/machine/task-commands.ts',
+    file: 'engine/machine/tasks/task-commands.ts',
     find: 'if (!isKept) t.lease = undefined',
     replace: 't.lease = undefined',
     effect: 'the next task of an ordering key runs beside the cancelled one',
@@ -199,7 +199,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'used-key-freed',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
+    file: 'engine/machine/tasks/idempotency.ts',
     find: '|| attempts.length > 0 ',
     replace: '',
     effect: 'a task that has reached its target is created again within its window',

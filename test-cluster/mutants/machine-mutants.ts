@@ -6,7 +6,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'ready-queue-copied',
     rule: 'cost',
-    file: 'engine/machine/deque.ts',
+    file: 'engine/machine/dispatch/deque.ts',
     find: 'if (this.length === 0) return undefined',
     replace: 'if (this.#items.slice(this.#head).length === 0) return undefined',
     effect: 'a burst drains the slower the larger it is',
@@ -14,7 +14,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'first-key-has-all-turns',
     rule: 'READY-5',
-    file: 'engine/machine/fair-queue.ts',
+    file: 'engine/machine/dispatch/fair-queue.ts',
     find: `    this.#ring.shift()
     this.#ring.push(member)
 `,
@@ -24,7 +24,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'young-ended',
     rule: 'LIMIT-11',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: 'if (!isMissed && !isTooOld(task, state.clockMs)) return false',
     replace: 'if (!isReady(task, state.clockMs)) return false',
     effect: 'a task that a client has put off meanwhile ends by its old time',
@@ -32,7 +32,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'stale-token-accepted',
     rule: 'LEASE-4, S-07',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 'held?.sessionId === sessionId && held.token === report.token',
     replace: 'held?.sessionId === sessionId',
     effect: 'the late result of a lost attempt is recorded as that of the new one',
@@ -40,7 +40,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'foreign-session-accepted',
     rule: 'LEASE-4, S-07',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 'held?.sessionId === sessionId && held.token === report.token',
     replace: 'held?.token === report.token',
     effect: 'an executor ends the attempt of another one',
@@ -48,7 +48,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'grant-before-due',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/tasks.ts',
+    file: 'engine/machine/tasks/task-rules.ts',
     find: 'return isWaiting(task) && task.nextAttemptAtMs <= clockMs',
     replace: 'return isWaiting(task)',
     effect: 'a task is sent before its time',
@@ -56,7 +56,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'retry-before-moved-time',
     rule: 'ATTEMPT-1, S-15',
-    file: 'engine/machine/retry.ts',
+    file: 'engine/machine/attempts/retry.ts',
     find: 'const atMs = Math.max(notBeforeMs, dueAtMs(task.definition))',
     replace: 'const atMs = notBeforeMs',
     effect: 'a task that was moved while it ran is tried again before its new time',
@@ -64,7 +64,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'at-most-once-repeated',
     rule: 'ATTEMPT-2',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: `if (guarantee === 'AT_MOST_ONCE') return { again: false, reason: ifOnce }
 `,
     replace: '',
@@ -73,7 +73,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'at-most-once-lost-repeated',
     rule: 'ATTEMPT-2',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: "const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'",
     replace: 'const isOnce = false',
     effect: 'a payment whose executor died is repeated',
@@ -81,7 +81,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'lease-lost-before-expiry',
     rule: 'S-07',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find: 'if (session !== undefined && session.expiresAtMs <= state.clockMs) giveBack',
     replace: 'if (session !== undefined) giveBack',
     effect: 'the lease of a living executor is given to another one: a duplicate',
@@ -89,7 +89,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'renewal-without-effect',
     rule: 'S-07',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find: 'putSession(state, { ...session, expiresAtMs: state.clockMs + session.ttlMs })',
     replace: 'putSession(state, { ...session })',
     effect: 'a living executor loses its leases: duplicates',
@@ -97,7 +97,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'dead-session-revived',
     rule: 'S-07',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find: `  if (isDying) return notFound
 `,
     replace: '',
@@ -106,7 +106,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'grant-to-dead-session',
     rule: 'S-07',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find:
       'return session !== undefined && session.expiresAtMs > state.clockMs ? session :' +
       ' undefined',
@@ -116,7 +116,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'failover-kills-sessions',
     rule: 'S-11',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find: 'putSession(state, { ...session, expiresAtMs: session.expiresAtMs + jumpMs })',
     replace: 'putSession(state, { ...session })',
     effect: 'after an outage everything that ran is sent again',
@@ -124,7 +124,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'token-does-not-grow',
     rule: 'LEASE-2',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: 'const token = state.appliedIndex',
     replace: 'const token = 1_000_000 - state.appliedIndex',
     effect: 'a receiver takes the old attempt for the newer one',
@@ -132,7 +132,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'two-grants-one-token',
     rule: 'LEASE-2',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: `  if (lastToken === token) return false
 `,
     replace: '',
@@ -162,7 +162,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'map-order-reaches-state',
     rule: 'PITFALL-31',
-    file: 'engine/machine/sessions.ts',
+    file: 'engine/machine/attempts/sessions.ts',
     find: `  if (state.sessions.earliestExpiryMs() > state.clockMs) return
   for (const id of sortedNumberKeys(state.sessions.byId)) {`,
     replace: `  if (state.sessions.earliestExpiryMs() > state.clockMs) return
@@ -196,7 +196,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'loaded-row-lost',
     rule: 'S-12, WHEEL-7',
-    file: 'engine/machine/write-behind.ts',
+    file: 'engine/machine/store/write-behind.ts',
     find: '&& differsFromRecord(state, row)',
     replace: '&& (overlay === tasks || differsFromRecord(state, row))',
     effect: 'a task that changed during a load of the due index never fires',
@@ -204,7 +204,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'start-deadline-ignored',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: `if (missedStart(task, state.clockMs)) {
     expireTask(state, task)
     return false
@@ -215,7 +215,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'callback-twice',
     rule: 'CALLBACK-1',
-    file: 'engine/machine/ended.ts',
+    file: 'engine/machine/tasks/task-ends.ts',
     find: `  ended.length = 0
 `,
     replace: '',
@@ -224,7 +224,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'begins-out-of-turn',
     rule: 'ORDER-7',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: '  if (isOutOfTurn(state, task, state.clockMs)) return false\n',
     replace: '',
     effect: 'two payments of one account are sent at the same time',
@@ -232,7 +232,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'retries-forgotten-by-restarts',
     rule: 'ORDER-8',
-    file: 'engine/machine/order-view.ts',
+    file: 'engine/machine/dispatch/ordering-waits.ts',
     find: 'if (turn.isBetween || row.dueMs < state.timers.boundMs)',
     replace: 'if (row.dueMs < state.timers.boundMs)',
     effect: 'a task that retries holds up the rest until a node restarts: then replicas disagree',
@@ -248,7 +248,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'receiver-dies-with-sender',
     rule: 'LEASE-6',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
     replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
     effect: 'work of hours is begun again when the node ends that asked for it',
@@ -256,7 +256,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'dead-letter-untold',
     rule: 'CALLBACK-1',
-    file: 'engine/machine/callbacks.ts',
+    file: 'engine/machine/tasks/callbacks.ts',
     find: 'if (event !== undefined && task.definition.extra !== undefined) notify(',
     replace: "if (event === 'SUCCESS' && task.definition.extra !== undefined) notify(",
     effect: 'a callback for a task that failed is never made',
@@ -264,7 +264,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'callbacks-tell-all-before',
     rule: 'CALLBACK-1',
-    file: 'engine/machine/callbacks.ts',
+    file: 'engine/machine/tasks/callbacks.ts',
     find: ', cause: undefined } }',
     replace: ' } }',
     effect: 'the callback of a callback holds all before it: records that grow without bound',
@@ -272,7 +272,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'run-end-untold',
     rule: 'TASK-3',
-    file: 'engine/machine/ended.ts',
+    file: 'engine/machine/tasks/task-ends.ts',
     find: '  if (task.origin?.run !== undefined) runEnded(state, task)\n',
     replace: '',
     effect: 'a schedule waits for ever for a run that has ended',
@@ -289,7 +289,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'expired-in-time',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/grants.ts',
+    file: 'engine/machine/attempts/grants.ts',
     find: 'if (task !== undefined && missedStart(task, state.clockMs)) {',
     replace: "if (task?.state === 'PENDING') {",
     effect: 'a task that was moved to a later time ends by its old start deadline',
@@ -297,7 +297,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'start-deadline-at-retry',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/tasks.ts',
+    file: 'engine/machine/tasks/task-rules.ts',
     find: "startDeadlineMs === 0 || task.state !== 'PENDING'",
     replace: 'startDeadlineMs === 0',
     effect: 'a task that began in time ends when its retry comes after the start deadline',
@@ -305,7 +305,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'held-task-lost',
     rule: 'S-12',
-    file: 'engine/machine/ready.ts',
+    file: 'engine/machine/dispatch/ready.ts',
     find: 'this.add(key, home, { among: releasedGroupOf(waitList), key: name, weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
@@ -313,7 +313,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'cancelled-stays-held',
     rule: 'READY-4',
-    file: 'engine/machine/ready.ts',
+    file: 'engine/machine/dispatch/ready.ts',
     find: `    this.#taken.delete(key)
     this.leave(key)`,
     replace: `    this.#taken.delete(key)
@@ -323,7 +323,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'due-row-left-behind',
     rule: 'TASK-2',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
     replace:
       'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
@@ -333,7 +333,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'flush-writes-later-records',
     rule: 'OVERLAY-5',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: 'if (frozen?.record === record) frozen.record = { ...record }',
     replace: '',
     effect: 'the state holds more than its applied index says: after a crash it happens twice',
@@ -341,7 +341,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'due-row-not-stored',
     rule: 'S-12',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
     replace:
       'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
@@ -351,7 +351,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'callback-by-shard-clock',
     rule: 'CALLBACK-1',
-    file: 'engine/machine/callbacks.ts',
+    file: 'engine/machine/tasks/callbacks.ts',
     find: 'fireAtMs: atMs }',
     replace: 'fireAtMs: state.clockMs }',
     effect: 'a callback of a shard that was idle for days is too old for a second try',
@@ -359,7 +359,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'retry-loses-its-place',
     rule: 'ORDER-8',
-    file: 'engine/machine/order.ts',
+    file: 'engine/machine/dispatch/ordering-keys.ts',
     find: 'if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row',
     replace: 'if (row.dueMs <= clockMs) return row',
     effect: 'while a payment waits for its next try, the one after it is sent',
@@ -367,7 +367,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'taken-over-and-sent-again',
     rule: 'LEASE-6',
-    file: 'engine/machine/attempts.ts',
+    file: 'engine/machine/attempts/attempts.ts',
     find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
     replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
     effect: 'a receiver that reports later is sent the same again while it works',
@@ -375,7 +375,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'tenants-in-one-line',
     rule: 'fairness',
-    file: 'engine/machine/queue-assignment.ts',
+    file: 'engine/machine/dispatch/queue-assignment.ts',
     find: "if (extra === undefined || extra.fairnessKey === '') return noShare",
     replace: "if (extra === undefined || extra.fairnessKey !== '') return noShare",
     effect: "a tenant's five tasks wait for another one's hundred thousand",
@@ -383,7 +383,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'workers-wait-for-webhooks',
     rule: 'S-10',
-    file: 'engine/machine/tasks.ts',
+    file: 'engine/machine/tasks/task-rules.ts',
     find: 'return extra?.handler === undefined ? priority : workLane',
     replace: 'return priority',
     effect: 'webhooks that fill a node hold up the workers of the shards that it leads',

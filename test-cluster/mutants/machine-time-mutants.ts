@@ -6,7 +6,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'clock-goes-back',
     rule: 'WHEEL-1',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'const jumpMs = Math.max(0, command.clockMs - state.clockMs)',
     replace: 'const jumpMs = command.clockMs - state.clockMs',
     effect: 'the time of a shard goes back after a change of leaders',
@@ -14,7 +14,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'lying-proposer-delays',
     rule: 'S-10',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: ': Math.max(run.fireAtMs, state.clockMs)',
     replace: ': Math.max(run.fireAtMs, state.clockMs, state.atMs)',
     effect: 'a leader whose clock is ahead puts off what is due now',
@@ -22,7 +22,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'occurrence-twice',
     rule: 'S-03, S-16',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 'if (schedule.nextNominalMs !== step.expectedNextMs) return false',
     replace: '',
     effect: 'an occurrence fires twice, or one that is not due',
@@ -30,7 +30,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'occurrence-without-step',
     rule: 'S-16',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 's.nextNominalMs = life.isExhausted ? 0 : step.nextNominalMs',
     replace: '',
     effect: 'a schedule stands still after its first occurrence',
@@ -38,7 +38,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'expiry-unbounded',
     rule: 'WHEEL-4',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'state.expiriesLeft -= 1',
     replace: '',
     effect: 'a million leases that end at once stall the shard (R33)',
@@ -46,7 +46,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'slot-order-firing',
     rule: 'WHEEL-3',
-    file: 'engine/machine/timing-wheel.ts',
+    file: 'engine/machine/timers/timing-wheel.ts',
     find: 'if (number < last) {',
     replace: 'if (number < 0) {',
     effect: 'what is due in one millisecond fires in the order of a slot: replicas differ',
@@ -54,7 +54,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'late-timers-last',
     rule: 'WHEEL-3',
-    file: 'engine/machine/timing-wheel.ts',
+    file: 'engine/machine/timers/timing-wheel.ts',
     find: 'return run === none || this.#isBefore(late, run) ? late : run',
     replace: 'return run === none ? late : run',
     effect: 'an overdue task waits behind ones that are due later',
@@ -62,7 +62,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'window-edge-lost',
     rule: 'WHEEL-6',
-    file: 'engine/machine/timers.ts',
+    file: 'engine/machine/timers/timers.ts',
     find: 'if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs)',
     replace: 'if (row.dueMs > this.#loadedUntilMs && row.dueMs < this.#boundMs)',
     effect: 'a task due at the edge of a window never fires',
@@ -70,7 +70,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'template-of-before',
     rule: 'SCHEDULE-5',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: '    s.template = template\n',
     replace: '',
     effect: 'occurrences after the update of a schedule carry what they carried before',
@@ -78,7 +78,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'pause-forgotten-on-resume',
     rule: 'SCHEDULE-5',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 'pauses: catchUp ? life.pauses : withSpan(life.pauses, span)',
     replace: 'pauses: life.pauses',
     effect: 'a resumption runs everything that was to be passed over',
@@ -86,7 +86,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'one-run-too-many',
     rule: 'SCHEDULE-1',
-    file: 'engine/machine/run-slots.ts',
+    file: 'engine/machine/schedules/run-slots.ts',
     find: '< policy.concurrentRunsMax',
     replace: '<= policy.concurrentRunsMax',
     effect: 'two runs of a schedule overlap that was to have one at a time',
@@ -94,7 +94,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'backfill-passes-skipped',
     rule: 'SCHEDULE-10',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: "if (run.source !== 'BACKFILL') return false",
     replace: 'return false',
     effect: 'a backfill does not make up for what had been skipped',

@@ -6,7 +6,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'missed-runs-overlap',
     rule: 'SCHEDULE-12',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: 'if (offer.isOwed === true || followsHeldRun(life, offer)) {',
     replace: 'if (false) {',
     effect: 'of all missed runs only the oldest runs',
@@ -22,7 +22,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'retry-keeps-old-template',
     rule: 'S-09',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: "mayBeRetried && follows(state, 'retriesTakeTemplate')",
     replace: 'false',
     effect: 'after an update a run is retried with the old payload',
@@ -46,7 +46,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'young-runs-never-trimmed',
     rule: 'TRIM-1',
-    file: 'engine/scheduler/stats/retained-tasks.ts',
+    file: 'engine/shard/stats/retained-tasks.ts',
     find: 'count - max - oldest.length)',
     replace: '0)',
     effect: 'a schedule keeps more runs than its count until it runs again',

@@ -54,7 +54,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'removal-limit-ignored',
     rule: 'PEAK-3',
-    file: 'engine/machine/clock.ts',
+    file: 'engine/machine/timers/clock.ts',
     find: 'removalCount < removalsMax',
     replace: 'true',
     effect: 'old tasks are removed in a peak',
@@ -62,7 +62,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'leases-wait-for-removals',
     rule: 'PEAK-3',
-    file: 'engine/machine/timers.ts',
+    file: 'engine/machine/timers/timers.ts',
     find: 'if (removal === undefined) return',
     replace: 'if (!withRemovals) return undefined\n    if (removal === undefined) return',
     effect: 'no lease ends in a peak',
@@ -70,7 +70,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'removals-out-of-order',
     rule: 'WHEEL-5',
-    file: 'engine/machine/timers.ts',
+    file: 'engine/machine/timers/timers.ts',
     find: '(isOtherFirst ? this.expiry : this.removal)',
     replace: 'this.removal',
     effect: 'an entry does something else than on a replica of an older build',

@@ -78,7 +78,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'pin-reads-over-change',
     rule: 'AHEAD-1',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: '    const { record } = slot\n    slot.round',
     replace: '    const record = (slot.record = this.#kind.readStored(key))\n    slot.round',
     effect: 'reading ahead undoes a cancel that is not flushed yet',
@@ -86,7 +86,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'unpin-drops-change',
     rule: 'AHEAD-1',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: 'if (isClean(slot)) this.#drop(slot)',
     replace: 'this.#drop(slot)',
     effect: 'a change is forgotten with its pin, and the stored task runs',
@@ -94,7 +94,7 @@ export const scheduleMutants: readonly Mutant[] = [
   {
     id: 'pin-assumes-no-run',
     rule: 'SCHEDULE-1',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: 'this.#newSlot(key, this.#kind.readStored(key))',
     replace: 'this.#newSlot(key, /@/.test(key) ? undefined : this.#kind.readStored(key))',
     effect: 'an occurrence that was triggered by hand is created again',

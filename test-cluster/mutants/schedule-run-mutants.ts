@@ -6,7 +6,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'redriven-runs-overlap',
     rule: 'SCHEDULE-13',
-    file: 'engine/machine/run-slots.ts',
+    file: 'engine/machine/schedules/run-slots.ts',
     find: 'if (!mustWait(life, task)) {',
     replace: 'if (true) {',
     effect: 'redriven runs of a schedule run side by side',
@@ -14,7 +14,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'redriven-run-counted-twice',
     rule: 'SCHEDULE-3',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: 'const change = isRedriven ?',
     replace: 'const change = false ?',
     effect: 'a redriven run that fails again counts as a further failure',
@@ -22,7 +22,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'old-redrive-frees-slot',
     rule: 'SCHEDULE-13',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: 'if (isRedriven && extra?.slot === undefined) return',
     replace: '',
     effect: 'a run redriven before the upgrade frees a slot that it never took',
@@ -30,7 +30,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'redriven-run-expires-waiting',
     rule: 'SCHEDULE-13',
-    file: 'engine/machine/run-slots.ts',
+    file: 'engine/machine/schedules/run-slots.ts',
     find: 'Math.max(t.definition.fireAtMs, nowMs(state))',
     replace: 't.definition.fireAtMs',
     effect: 'a redriven run expires because it had to wait',
@@ -38,7 +38,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'redriven-run-stays-replaced',
     rule: 'SCHEDULE-13',
-    file: 'engine/machine/run-slots.ts',
+    file: 'engine/machine/schedules/run-slots.ts',
     find: 'task.extra?.isReplaced === true',
     replace: 'false',
     effect: 'a redriven run is cancelled instead of retried',
@@ -46,7 +46,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'redriven-run-stranded',
     rule: 'SCHEDULE-13',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 'runs.filter(awaitsSlot)',
     replace: '[]',
     effect: 'a redriven run waits for ever for its deleted schedule',
@@ -54,7 +54,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'backfill-ignores-expired',
     rule: 'SCHEDULE-2',
-    file: 'engine/machine/buffered-runs.ts',
+    file: 'engine/machine/schedules/buffered-runs.ts',
     find: " && state !== 'EXPIRED'",
     replace: '',
     effect: 'a backfill leaves out a run that expired',
@@ -62,7 +62,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'backfill-repeats-attempted',
     rule: 'SCHEDULE-1',
-    file: 'engine/machine/buffered-runs.ts',
+    file: 'engine/machine/schedules/buffered-runs.ts',
     find: 'attemptCount === 0 && ',
     replace: '',
     effect: 'a backfill repeats a run that has had an attempt',
@@ -70,7 +70,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'backfill-pushed-out',
     rule: 'SCHEDULE-2',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: "isBackfill ? 'BACKFILL' : 'PLAIN'",
     replace: "'PLAIN'",
     effect: 'the next occurrence drops a whole backfill from the buffer',
@@ -78,7 +78,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'buffer-outlasts-max-runs',
     rule: 'SCHEDULE-3',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: "follows(state, 'loweredMaximumEndsBuffer')",
     replace: 'false',
     effect: 'a schedule runs more often than its lowered maximum',
@@ -86,7 +86,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'cancelled-buffered-run-frees-slot',
     rule: 'SCHEDULE-14',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: "if (extra?.slot === 'AWAITED') leaveBuffer",
     replace: 'if (false) leaveBuffer',
     effect: 'the cancel of a buffered run starts the next beside the current one',
@@ -102,7 +102,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'next-run-beside-stopping-member',
     rule: 'SCHEDULE-15',
-    file: 'engine/machine/stopping-runs.ts',
+    file: 'engine/machine/schedules/stopping-runs.ts',
     find: 'ancestorsOf(state.tasks, task).some',
     replace: 'ancestorsOf(state.tasks, task).slice(0, 1).some',
     effect: 'the next run starts while a grandchild of the cancelled one is running',
@@ -110,7 +110,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'stopped-run-keeps-slot',
     rule: 'SCHEDULE-15',
-    file: 'engine/machine/ended.ts',
+    file: 'engine/machine/tasks/task-ends.ts',
     find: 'stopped.length > 0',
     replace: 'false',
     effect: 'a schedule never runs again after a cancel',
@@ -118,7 +118,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'pause-skips-owed-runs',
     rule: 'SCHEDULE-16',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 'step.isHeld === true',
     replace: 'false',
     effect: 'a paused queue loses occurrences despite catch-up ALL',
@@ -126,7 +126,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'pause-excuses-all-overlaps',
     rule: 'SCHEDULE-16',
-    file: 'engine/machine/schedule-runs.ts',
+    file: 'engine/machine/schedules/schedule-runs.ts',
     find: 'nominalMs <= heldUntilMs',
     replace: 'true',
     effect: 'after one pause the overlap policy never applies again',
@@ -166,7 +166,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'new-times-stay-settled',
     rule: 'SCHEDULE-17',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: '{ lastOccurrence, settledMs }',
     replace: '{ lastOccurrence }',
     effect: 'new times do not apply for hours after a move to the west',
@@ -182,7 +182,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'new-times-race-with-run',
     rule: 'SCHEDULE-17',
-    file: 'engine/machine/schedule-commands.ts',
+    file: 'engine/machine/schedules/schedule-commands.ts',
     find: 'lastOccurrence.nominalMs !== schedule.lastNominalMs',
     replace: 'false',
     effect: 'an update at the very time of a run repeats it',

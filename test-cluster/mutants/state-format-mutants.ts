@@ -134,7 +134,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'written-drops-newer-change',
     rule: 'OVERLAY-1',
-    file: 'engine/machine/overlay.ts',
+    file: 'engine/machine/store/overlay.ts',
     find: '      if (dirty !== undefined) continue\n',
     replace: '',
     effect: 'a task that changed during a flush is read from disk as it was before',

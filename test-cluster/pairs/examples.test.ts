@@ -1,6 +1,7 @@
 // If this breaks: a promise of the manual is broken in a plain case, or its checker sees nothing.
 // Run: slow
-// Covers: engine/machine/ engine/scheduler/ engine/api/tasks/ engine/api/schedules/
+// Covers: engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
+// Covers: engine/api/tasks/ engine/api/schedules/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

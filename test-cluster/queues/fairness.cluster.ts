@@ -1,5 +1,6 @@
 // Whose turn it is, as a receiver sees it: tenants that share a queue, tasks that are in order.
-// Covers: engine/machine/fair-queue engine/machine/order
+// Covers: engine/machine/dispatch/fair-queue.ts engine/machine/dispatch/ordering-waits.ts
+// Covers: engine/machine/dispatch/ordering-keys.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

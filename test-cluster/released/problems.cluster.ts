@@ -1,6 +1,6 @@
 // If this breaks: during an upgrade the list of problems fails or is falsely empty, or something is
 // stored that the released version cannot read.
-// Covers: engine/api/problems/survey.ts engine/scheduler/stats/shard-conditions.ts
+// Covers: engine/api/problems/survey.ts engine/scheduler/backlog/shard-conditions.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

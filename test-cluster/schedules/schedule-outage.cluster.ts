@@ -1,6 +1,7 @@
 // Schedules over a long outage, a leader's death and changes while they fire, on real processes:
 // every second of each has exactly one record, whatever its policy makes of it.
-// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/schedule-
+// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
+// Covers: engine/machine/schedules/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,7 @@
 // What an operator does with many schedules, and what policies make of runs that take long or fail,
 // through the SDK, on real processes.
-// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/schedule-
+// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
+// Covers: engine/machine/schedules/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,6 @@
 // If this breaks, simulations fail, or they pass only because some fault or call never occurs.
 // Run: slow
-// Covers: raft/ engine/machine/ engine/scheduler/
+// Covers: raft/ engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
 // Whatever holds a due task back is told: of the task, of its queue, and in numbers.
-// Covers: engine/scheduler/stats/
+// Covers: engine/scheduler/backlog/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,5 @@
 // Events on real processes: all of them, in order within a task, over the death of every node.
-// Covers: engine/api/events/ engine/machine/events
+// Covers: engine/api/events/ engine/machine/effects/events.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,6 @@
 // What a client may do with a task's life, against three nodes and a receiver: callbacks, a cancel
 // that cuts the connection, a redrive, dedupe keys, waiting, counting.
-// Covers: engine/api/tasks/ engine/machine/task-commands
+// Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,5 @@
 // Changes that race with the clock: what a client was told must be what the receiver saw.
-// Covers: engine/api/tasks/ engine/machine/task-commands
+// Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -2,7 +2,7 @@
 
 import { countLimits } from '#engine/scheduler/forecast/queue-plan'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
-import type { Span } from '#engine/scheduler/forecast/slot-counts'
+import type { Span } from '#engine/kernel/time-span'
 import { idOf, namespaceOf } from '#machine'
 import type { ForecastRequest } from './forecast-input.ts'
 import type { Prediction } from './prediction.ts'

@@ -3,7 +3,8 @@
 
 import { type Clock, nextTurn } from '#base/clock'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
-import { type QueueSlots, slotMs, type Span } from '#engine/scheduler/forecast/slot-counts'
+import type { Span } from '#engine/kernel/time-span'
+import { type QueueSlots, slotMs } from '#engine/scheduler/forecast/slot-counts'
 import { namespaceOf } from '#machine'
 import { type Arrivals, type Backlog, serve } from './backlog-model.ts'
 import type { Capacities, Capacity } from './capacity.ts'

@@ -3,8 +3,8 @@
 
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import type { HistoryQuery } from '#engine/scheduler/history/history-sums'
-import { tiers } from '#engine/scheduler/history/shard-history'
+import type { HistoryQuery } from '#engine/shard/history/history-sums'
+import { tiers } from '#engine/shard/history/shard-history'
 import { type MessageOutputs, namePatterns } from '#proto'
 import { checkNamespace } from '../request/validate.ts'
 import { spanWords } from '../service/time-words.ts'

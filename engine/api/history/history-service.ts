@@ -5,7 +5,7 @@ import { compareText } from '#base/order'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HistoryPart } from '#engine/scheduler/history/history-sums'
+import type { HistoryPart } from '#engine/shard/history/history-sums'
 import {
   addCounts,
   addRow,
@@ -14,7 +14,7 @@ import {
   emptyCounts,
   otherName,
   type Rows,
-} from '#engine/scheduler/history/step-counts'
+} from '#engine/shard/history/step-counts'
 import { joinKey } from '#machine'
 import type { Duration__Output } from '#proto'
 import type { ClusterContext } from '../cluster/api-node.ts'

@@ -6,14 +6,14 @@
 //       respond, the step is marked incomplete.
 
 import type { NodeCalls } from '#engine/cluster/node-calls'
-import type { Span } from '#engine/scheduler/forecast/slot-counts'
+import type { Span } from '#engine/kernel/time-span'
 import {
   type HistoryPart,
   type HistoryQuery,
   HistorySums,
-} from '#engine/scheduler/history/history-sums'
-import type { ShardCoverage, ShardSteps } from '#engine/scheduler/history/node-history'
-import { tiers } from '#engine/scheduler/history/shard-history'
+} from '#engine/shard/history/history-sums'
+import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'
+import { tiers } from '#engine/shard/history/shard-history'
 
 export interface HistorySources {
   readonly calls: Pick<NodeCalls, 'tryCall'>

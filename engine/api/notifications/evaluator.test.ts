@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { schedulesPerPageMax } from '#engine/scheduler/stats/schedule-troubles'
+import { schedulesPerPageMax } from '#engine/shard/stats/schedule-troubles'
 import { tallyLimits } from '#engine/shard/query/due-tally'
 import { NotificationFixture, startEndpoint, target } from '../testing/notification-fixture.ts'
 

@@ -3,7 +3,7 @@
 // their text.
 
 import { defaultNamespace } from '#engine/kernel/default-names'
-import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { spanWords } from '../service/time-words.ts'

@@ -1,12 +1,12 @@
 // If this breaks: the list says that everything is fine while work is lost or stuck, tells of one
 // cause many times, or shows a caller what is not its own.
 // Run: slow
-// Covers: engine/api/problems/ engine/scheduler/stats/
+// Covers: engine/api/problems/ engine/scheduler/backlog/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { missedLimits } from '#engine/scheduler/stats/missed-tally'
+import { missedLimits } from '#engine/shard/stats/missed-tally'
 import { waitListKey } from '#machine'
 import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'

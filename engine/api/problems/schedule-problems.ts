@@ -3,8 +3,8 @@
 // are summarized in one problem of that queue.
 
 import { compareText } from '#base/order'
-import type { Missed, MissReason } from '#engine/scheduler/stats/missed-tally'
-import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import type { Missed, MissReason } from '#engine/shard/stats/missed-tally'
+import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import { joinKey } from '#machine'
 import {
   counted,

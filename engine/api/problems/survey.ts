@@ -3,19 +3,19 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinReceivers, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
-import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
-import type { Missed } from '#engine/scheduler/stats/missed-tally'
+import type { FailureSample } from '#engine/shard/stats/failure-samples'
+import type { Missed } from '#engine/shard/stats/missed-tally'
 import type {
   FailingSchedule,
   PausedGroup,
   ScheduleGroup,
-} from '#engine/scheduler/stats/schedule-troubles'
+} from '#engine/shard/stats/schedule-troubles'
 import type {
   ConditionsQuery,
   QueueDetails,
   ShardConditions,
-} from '#engine/scheduler/stats/shard-conditions'
-import type { HoldReason } from '#engine/scheduler/stats/task-hold'
+} from '#engine/scheduler/backlog/shard-conditions'
+import type { HoldReason } from '#engine/scheduler/backlog/task-hold'
 import { type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'

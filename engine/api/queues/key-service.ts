@@ -15,7 +15,7 @@ import { afterWrite } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { ShardCalls } from '#engine/scheduler/local-shard'
-import { type KeyCounts, mergedKeys, type QueueKeys } from '#engine/scheduler/stats/queue-keys'
+import { type KeyCounts, mergedKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import type {
   CallContext,
   ResourceContext,

@@ -11,9 +11,9 @@ import {
   type ReservationRecord,
   type ShardMeta,
   type TaskRecord,
-} from '../records.ts'
-import type { ScheduleRecord } from '../schedule-records.ts'
-import { deadRowOf } from '../tasks.ts'
+} from '../records/records.ts'
+import type { ScheduleRecord } from '../records/schedule-records.ts'
+import { deadRowOf } from '../tasks/task-rules.ts'
 
 export class MemoryRecords implements RecordReader {
   readonly #tasks = new Map<string, TaskRecord>()

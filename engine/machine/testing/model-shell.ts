@@ -8,7 +8,7 @@ import type { CommandBatch, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { ChangeSet, DueRow, Machine } from '../machine.ts'
 import type { Bounds } from '../state.ts'
-import { isHolder, timerOfTask } from '../tasks.ts'
+import { isHolder, timerOfTask } from '../tasks/task-rules.ts'
 import { MemoryRecords } from './memory-records.ts'
 
 export class ModelShell {

@@ -1,8 +1,8 @@
 // What an ordering key promises, said of a list of records: the model of order.ts.
 // Owns: the rule, by looking at everything.  Does not: run with the product.
 
-import type { TaskRecord } from '../records.ts'
-import { isReady, orderOf } from '../tasks.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { isReady, orderOf } from '../tasks/task-rules.ts'
 
 /** Whether none of `all` keeps the task from starting. */
 export function isItsTurn(task: TaskRecord, all: readonly TaskRecord[], clockMs: number): boolean {

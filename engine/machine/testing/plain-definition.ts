@@ -1,6 +1,6 @@
 // A definition that says as little as can be: for tests of the machine.
 
-import type { TaskDefinition } from '../records.ts'
+import type { TaskDefinition } from '../records/records.ts'
 
 export const anyDefinition: TaskDefinition = {
   fireAtMs: 1_000,

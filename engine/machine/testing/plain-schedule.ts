@@ -1,7 +1,7 @@
 // Commands for a schedule without policies, on which every occurrence runs.
 
 import type { DefineSchedule, StepSchedule } from '../command.ts'
-import { freshLife } from '../schedule-records.ts'
+import { freshLife } from '../records/schedule-records.ts'
 
 export function createPlainSchedule(
   fields: Pick<DefineSchedule, 'key' | 'spec' | 'template' | 'nextNominalMs' | 'requestHash'>,

@@ -2,7 +2,7 @@
 // Owns: the drawing.  Does not: choose commands (random-commands.ts).
 
 import type { Prng } from '#base/prng'
-import type { Callback, CallbackEvent, TaskDefinition } from '../records.ts'
+import type { Callback, CallbackEvent, TaskDefinition } from '../records/records.ts'
 
 export const startMs = 1_000_000
 

@@ -3,9 +3,9 @@
 
 import type { Prng } from '#base/prng'
 import type { CollectEvent, Command, CommandBatch, NewChild } from '../command.ts'
-import type { Stage, WaitPolicy } from '../family-records.ts'
+import type { Stage, WaitPolicy } from '../records/family-records.ts'
 import type { Machine } from '../machine.ts'
-import type { TaskDefinition, TaskRecord } from '../records.ts'
+import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { randomBatch, taskKeys } from './random-commands.ts'
 import { randomDefinition } from './random-definition.ts'
 

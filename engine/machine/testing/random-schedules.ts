@@ -10,7 +10,7 @@ import {
   type OverlapPolicy,
   type SchedulePolicy,
   type ScheduleRecord,
-} from '../schedule-records.ts'
+} from '../records/schedule-records.ts'
 import { randomDefinition, startMs } from './random-definition.ts'
 
 const overlaps: readonly OverlapPolicy[] = [

@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict'
 import { createPrng, type Prng } from '#base/prng'
 import type { CommandBatch, Outcome } from '../command.ts'
-import { TaskCounts } from '../counts.ts'
+import { TaskCounts } from '../records/counts.ts'
 import type { Machine } from '../machine.ts'
-import type { TaskRecord } from '../records.ts'
-import { awaitsSlot } from '../family-records.ts'
-import { lifeOf } from '../schedule-records.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { awaitsSlot } from '../records/family-records.ts'
+import { lifeOf } from '../records/schedule-records.ts'
 import {
   deadRowOf,
   hasEnded,
@@ -17,7 +17,7 @@ import {
   timerOfReservation,
   timerOfSchedule,
   timerOfTask,
-} from '../tasks.ts'
+} from '../tasks/task-rules.ts'
 import type { MemoryRecords } from './memory-records.ts'
 import { ModelShell } from './model-shell.ts'
 import { isItsTurn } from './order-model.ts'

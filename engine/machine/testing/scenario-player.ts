@@ -13,10 +13,10 @@ import type {
   TaskDefinition,
   TaskExtra,
   TaskRecord,
-} from '../records.ts'
+} from '../records/records.ts'
 import type { Bounds } from '../state.ts'
-import { countedStates } from '../states.ts'
-import { isHolder, timerOfTask } from '../tasks.ts'
+import { countedStates } from '../records/states.ts'
+import { isHolder, timerOfTask } from '../tasks/task-rules.ts'
 import { MemoryRecords } from './memory-records.ts'
 import { createPlainSchedule, fireOccurrence } from './plain-schedule.ts'
 import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'

@@ -4,15 +4,20 @@
 import { assert, defined } from '#base/assert'
 import type { Command, StepItem } from '../command.ts'
 import type { Machine } from '../machine.ts'
-import { type RunSource, type SkipReason, skipReasons, type TaskDefinition } from '../records.ts'
+import {
+  type RunSource,
+  type SkipReason,
+  skipReasons,
+  type TaskDefinition,
+} from '../records/records.ts'
 import {
   lifeOf,
   type OverlapPolicy,
   type ScheduleCallback,
   type SchedulePolicy,
   type ScheduleRecord,
-} from '../schedule-records.ts'
-import { scheduleDueMs } from '../tasks.ts'
+} from '../records/schedule-records.ts'
+import { scheduleDueMs } from '../tasks/task-rules.ts'
 
 /** A line: its verb, its plain words, and what was named as `name=value`. */
 export interface Line {

@@ -9,7 +9,7 @@ import { indexTermOf } from '#engine/shard/index-terms'
 import { splitKey, timerKinds } from '#machine'
 import { keys, type ReadView, scanIndex, visitDueEntries } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
-import type { Span } from './slot-counts.ts'
+import type { Span } from '#engine/kernel/time-span'
 
 export interface Reading {
   readonly view: Pick<ReadView, 'get' | 'scan'>

@@ -7,7 +7,8 @@ import type { Evaluator } from '#engine/schedule/index'
 import { compiledOf, type TimeSources } from '../schedules/schedule-times.ts'
 import { type Pacer, workCosts } from './pacer.ts'
 import { type GroupedSchedules, type ScheduleGroup, sourceIdsMax } from './schedule-groups.ts'
-import { SlotCounts, type Span } from './slot-counts.ts'
+import type { Span } from '#engine/kernel/time-span'
+import { SlotCounts } from './slot-counts.ts'
 
 export const planLimits = {
   /** The number of run times that one plan computes for all groups. Later ones are extrapolated. */

@@ -3,7 +3,8 @@
 // its queues in the proportions of the sample.
 
 import { keyPrefix, namespaceOf } from '#machine'
-import { pageMs, type QueueSlots, SlotCounts, slotMs, type Span } from './slot-counts.ts'
+import type { Span } from '#engine/kernel/time-span'
+import { pageMs, type QueueSlots, SlotCounts, slotMs } from './slot-counts.ts'
 
 /** The number of sampled tasks, keyed by `namespace/queue`. */
 type Shares = Map<string, number>

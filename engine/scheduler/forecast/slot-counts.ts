@@ -2,17 +2,13 @@
 // allocated in pages, each for one hour of one queue. Memory therefore depends on the hours and
 // queues in use, not on the number of tasks.
 
+import type { Span } from '#engine/kernel/time-span'
+
 export const slotMs = 10_000
 export const pageMs = 3_600_000
 const slotsPerPage = pageMs / slotMs
 /** The maximum number of pages in one histogram. Together they take 14 MB. */
 export const pagesMax = 10_000
-
-/** A period that includes `fromMs` and excludes `untilMs`. */
-export interface Span {
-  readonly fromMs: number
-  readonly untilMs: number
-}
 
 /** The non-empty slots of one queue, with a count for each. It is sent between nodes. */
 export interface QueueSlots {

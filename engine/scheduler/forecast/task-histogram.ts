@@ -36,7 +36,8 @@ import {
   waitingStates,
 } from './queue-plan.ts'
 import { SampledCounts } from './sampled-counts.ts'
-import { pageMs, SlotCounts, type Span } from './slot-counts.ts'
+import type { Span } from '#engine/kernel/time-span'
+import { pageMs, SlotCounts } from './slot-counts.ts'
 
 /**
  * A histogram with more sampled spans than this is replaced. With one scan per hour, that happens

@@ -1,0 +1,104 @@
+// What is done to many, as a script calls it: without a terminal, with variables that may be empty.
+// If a test in here breaks, something is cancelled or deleted that nobody meant.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { exitCodes } from '../process/exit-codes.ts'
+import { given, lines, schedctlOfFile, task } from '../testing/schedctl-process.ts'
+
+const { node, run } = schedctlOfFile()
+const operation = { operationId: 'op-1', state: 'OPERATION_STATE_PENDING', detail: 'works' }
+const methods = (): string[] => node.calls.map(({ method }) => method)
+
+test('the number of matches is printed before the operation begins', async () => {
+  const byState = [
+    { state: 'TASK_STATE_PENDING', count: 40 },
+    { state: 'TASK_STATE_RETRYING', count: 2 },
+    { state: 'TASK_STATE_COMPLETED', count: 900 },
+  ]
+  node.answers = { CountTasks: { count: 942, byState }, BulkCancelTasks: { operation } }
+  const cancelled = await run(['task', 'cancel', '--all'])
+  assert.equal(cancelled.code, exitCodes.ok)
+  assert.equal(cancelled.stderr, 'this cancels 42 tasks\n')
+  assert.deepEqual(methods(), ['CountTasks', 'BulkCancelTasks'])
+  node.answers = { CountSchedules: { count: 1 }, BulkDeleteSchedules: { operation } }
+  const deleted = await run(['schedule', 'delete', '--filter', 'queue=mail'])
+  assert.equal(deleted.stderr, 'this deletes 1 schedule\n')
+  assert.deepEqual(given(node.calls.at(-2)?.request), {
+    namespace: 'default',
+    filter: { queues: ['mail'] },
+  })
+})
+
+test('an operation with failed items, or for a queue that does not exist, says so', async () => {
+  const ended = { ...operation, state: 'OPERATION_STATE_SUCCEEDED' }
+  node.answers = { BulkCancelTasks: { operation: { ...ended, succeededCount: 1, failedCount: 8 } } }
+  const partly = await run(['task', 'cancel', '--all', '--wait'])
+  assert.equal(partly.code, exitCodes.failed)
+  assert.match(partly.stdout, /ended with failures \(1 changed, 8 failed\)/)
+  const GetQueue = { refuse: 'RESOURCE_NOT_FOUND', grpc: 'NOT_FOUND', tryAgain: 'no', message: '' }
+  node.answers = { BulkCancelTasks: { operation: { ...ended, dryRun: true } }, GetQueue }
+  const none = await run(['task', 'cancel', '--queue', 'hoks', '--dry-run'])
+  assert.match(none.stderr, /there is no queue hoks/)
+})
+
+test('the operation runs even if counting fails', async () => {
+  // A script that worked goes on working.
+  node.answers = { PurgeDeadLetters: { operation } }
+  const ran = await run(['dlq', 'purge', '--all'])
+  assert.deepEqual([ran.code, ran.stderr], [exitCodes.ok, ''])
+  assert.match(ran.stdout, /op-1 started/)
+})
+
+test('dead letters are redriven or deleted by ids, by a filter, or all of them', async () => {
+  node.answers = { PurgeDeadLetters: { operation }, RedriveDeadLetters: { operation } }
+  for (const args of [['purge'], ['redrive'], ['redrive', 'a', '--queue', 'mail']]) {
+    assert.equal((await run(['dlq', ...args])).code, exitCodes.usage, args.join(' '))
+  }
+  assert.deepEqual(methods(), [])
+  assert.equal((await run(['dlq', 'redrive', '--queue', 'mail'])).code, exitCodes.ok)
+  assert.equal((await run(['dlq', 'purge', '--error', 'refused'])).code, exitCodes.ok)
+})
+
+test('a dry run changes nothing, with ids as with a filter', async () => {
+  node.answers = {
+    GetTask: { task: task('a') },
+    GetSchedule: { schedule: { scheduleId: 's' } },
+    GetDeadLetter: { deadLetter: { task: task('a') } },
+  }
+  const commands = [
+    ...['task cancel a', 'task run a', 'task delete a --force', 'dlq redrive a'],
+    ...['schedule pause s', 'schedule delete s'],
+  ]
+  for (const words of commands) {
+    const ran = await run([...words.split(' '), '--dry-run'])
+    assert.match(ran.stdout, /^\w+\/[as],? .*dry run\)$/m, words)
+    assert.equal(ran.code, exitCodes.ok)
+  }
+  const unended = await run(['task', 'delete', 'a', '--dry-run'])
+  assert.match(unended.stdout, /^task\/a, PENDING, would not be deleted/)
+  assert.ok(methods().every((method) => method.startsWith('Get')))
+})
+
+test('filters of schedules are joined by AND, and none of them is empty', async () => {
+  node.answers = { BulkDeleteSchedules: { operation } }
+  const labels = ['--filter', 'labels=team=a', '--filter', 'labels=env=dev']
+  await run(['schedule', 'delete', ...labels, '--dry-run'])
+  assert.deepEqual(given(node.calls[0]?.request['filter']), { labelSelector: 'team=a,env=dev' })
+  node.calls.length = 0
+  const wrong = ['queue=', 'id= ', 'labels=', 'state=,', 'target=']
+  for (const filter of wrong) {
+    const ran = await run(['schedule', 'delete', '--filter', filter])
+    assert.equal(ran.code, exitCodes.usage, filter)
+  }
+  const twice = await run(['schedule', 'delete', '--filter', 'queue=a', '--filter', 'queue=b'])
+  assert.match(lines(twice.stderr)[0] ?? '', /queue was given before/)
+  assert.equal((await run(['task', 'cancel', '--queue', ' , '])).code, exitCodes.usage)
+  assert.deepEqual(methods(), [])
+})
+
+test('queue purge refuses a --max that is not a number', async () => {
+  // It would reach the server as 0, which means no limit.
+  const ran = await run(['queue', 'purge', 'mail', '--max', 'ten'])
+  assert.deepEqual([ran.code, methods()], [exitCodes.usage, []])
+})

@@ -1,0 +1,127 @@
+// Parses and formats times and durations.
+
+import { readDuration, readMoment } from '#proto/read'
+import { UsageError } from '../process/failure.ts'
+
+/** `1m30s`, `500ms`, `2h`, `7d`, `2w`, `PT10M` → milliseconds. */
+export function parseDuration(text: string, option: string): number {
+  const read = readDuration(text)
+  if (read.ok) return read.value
+  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a duration', read.mend)
+}
+
+export function durationOf(text: string | undefined, option: string): number | undefined {
+  return text === undefined ? undefined : parseDuration(text, option)
+}
+
+/** An absolute time, or a delay measured on the server's clock. */
+export type Moment = { readonly at: Date } | { readonly delayMs: number }
+
+/** A process runs one command, whose --time-zone applies to all of its times. */
+let zoneOfCommand: string | undefined
+
+export function readTimesIn(timeZone: string | undefined): void {
+  zoneOfCommand = timeZone
+}
+
+/** RFC 3339, `now`, `in 5m`, `+90s`, `5m`, `2h ago`, seconds since 1970. */
+export function parseMoment(text: string, option: string): Moment {
+  const read = readMoment(text, { timeZone: zoneOfCommand })
+  if (!read.ok) {
+    const isWall = read.wrong.endsWith('in which time zone it is')
+    const mend = isWall ? `${read.mend}, or give --time-zone Europe/Berlin` : read.mend
+    throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a time', mend)
+  }
+  if ('atMs' in read.value) return { at: new Date(read.value.atMs) }
+  const { delayMs } = read.value
+  // A delay cannot be negative, so a time in the past becomes absolute.
+  return delayMs < 0 ? { at: new Date(Date.now() + delayMs) } : { delayMs }
+}
+
+/** Resolves a delay against the local clock. */
+export const dateOf = (moment: Moment): Date =>
+  'at' in moment ? moment.at : new Date(Date.now() + moment.delayMs)
+
+export const parseTime = (text: string, option: string): Date => dateOf(parseMoment(text, option))
+
+export function timeOf(text: string | undefined, option: string): Date | undefined {
+  return text === undefined ? undefined : parseTime(text, option)
+}
+
+export function timestampOf(text: string | undefined, option: string): Span | null {
+  return text === undefined ? null : spanOf(parseTime(text, option).getTime())
+}
+
+export function msOf(span: { readonly seconds: unknown; readonly nanos: number } | null): number {
+  return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
+}
+
+/** A protobuf Timestamp or Duration. */
+export interface Span {
+  readonly seconds: number
+  readonly nanos: number
+}
+
+export function spanOf(ms: number): Span {
+  const seconds = Math.floor(ms / 1_000)
+  return { seconds, nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
+}
+
+export const timeFormats = ['relative', 'iso', 'local', 'unix'] as const
+export type TimeFormat = (typeof timeFormats)[number]
+
+/** Formats an RFC 3339 time from the API. */
+export function formatTime(text: string, format: TimeFormat, nowMs: number): string {
+  const time = new Date(text)
+  if (format === 'iso') return time.toISOString()
+  if (format === 'local') return localText(time)
+  if (format === 'unix') return String(time.getTime() / 1_000)
+  return relativeText(time.getTime() - nowMs)
+}
+
+function localText(time: Date): string {
+  const two = (value: number): string => String(value).padStart(2, '0')
+  const date = `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())}`
+  return `${date} ${two(time.getHours())}:${two(time.getMinutes())}:${two(time.getSeconds())}`
+}
+
+/** Clocks of two machines differ by more than this. */
+const nowishMs = 100
+
+function relativeText(ms: number): string {
+  if (Math.abs(ms) < nowishMs) return 'now'
+  const span = formatDuration(Math.abs(ms))
+  return ms >= 0 ? `in ${span}` : `${span} ago`
+}
+
+/** At most two units, the smaller ones cut: `3m12s`, `2d4h`, `850ms`. */
+export function formatDuration(ms: number): string {
+  if (ms < 1_000) return `${Math.round(ms)}ms`
+  const parts = [
+    ['d', Math.floor(ms / 86_400_000)],
+    ['h', Math.floor(ms / 3_600_000) % 24],
+    ['m', Math.floor(ms / 60_000) % 60],
+    ['s', Math.floor(ms / 1_000) % 60],
+  ] as const
+  const first = parts.findIndex(([, count]) => count > 0)
+  const shown = parts.slice(first, first + 2).filter(([, count]) => count > 0)
+  return shown.map(([unit, count]) => `${count}${unit}`).join('')
+}
+
+export function optionalSpan(text: string | undefined, option: string): Span | null {
+  const ms = durationOf(text, option)
+  return ms === undefined ? null : spanOf(ms)
+}
+
+/** The name of a --time-zone; without one, of the local zone. */
+export function zoneOf(timeZone: string | undefined): string {
+  try {
+    return new Intl.DateTimeFormat('en', timeZone ? { timeZone } : {}).resolvedOptions().timeZone
+  } catch {
+    throw new UsageError(
+      `--time-zone: there is no zone ${JSON.stringify(timeZone)}`,
+      'the option takes an IANA name',
+      'write for example Europe/Berlin or UTC',
+    )
+  }
+}

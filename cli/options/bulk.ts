@@ -1,0 +1,104 @@
+// Bulk operations: their options, and the count that is printed before one starts.
+// There is no confirmation prompt, because scripts have no terminal: `--dry-run` only counts, and
+// `--max` caps the change. A filter or `--all` is required, so a forgotten option never selects
+// everything.
+
+import { randomUUID } from 'node:crypto'
+import { Option } from 'commander'
+import type { TaskFilter } from '#proto'
+import type { TaskState } from '#sdk'
+import type { Options } from '../session/command.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { flags } from './request-options.ts'
+import { Session } from '../session/session.ts'
+import { countOf, numberOf } from '../input/values.ts'
+
+export const bulkLimitOptions = {
+  '--dry-run': 'count the matches without changing anything',
+  '--max <count>': 'refuse if more than this many match',
+  '--rate <per second>': 'maximum changes per second',
+  ...flags.wait,
+  ...flags.requestId,
+}
+
+export const bulkOptions = { ...bulkLimitOptions, ...flags.reason }
+
+export function bulkOf(options: Options<typeof bulkOptions>) {
+  return {
+    dryRun: options.dryRun === true,
+    maxAffected: countOf(options.max, '--max') ?? 0,
+    maxPerSecond: numberOf(options.rate, '--rate') ?? 0,
+    reason: options.reason ?? '',
+    requestId: options.requestId ?? randomUUID(),
+  }
+}
+
+/** Whether `options` has one of `filters`. Throws unless either ids or a filter were given. */
+export function isByFilter(
+  ids: readonly string[],
+  options: object,
+  { noun, filters, hint = '' }: { noun: string; filters: object; hint?: string },
+): boolean {
+  const given = [...Object.keys(filters), '--all']
+    .map((text) => new Option(text))
+    .filter((option) => option.attributeName() in options)
+    .map(({ long }) => long)
+  if (ids.length === 0 && given.length === 0) {
+    throw new UsageError(
+      `no ${noun}s selected`,
+      'neither ids nor a filter were given',
+      `give ids or a filter such as --queue mail; --all means every ${noun}`,
+    )
+  }
+  if (ids.length === 0 || given.length === 0) return ids.length === 0
+  throw new UsageError(
+    `give ids or ${given.join(', ')}, not both`,
+    `ids select individual ${noun}s, and a filter selects all that match`,
+    `drop one of them${hint}`,
+  )
+}
+
+/** Counts the tasks that match `filter` and are in one of the states that the operation changes. */
+export async function announceTasks(
+  session: Session,
+  filter: TaskFilter,
+  { verb, noun = 'task', states }: { verb: string; noun?: string; states: readonly TaskState[] },
+): Promise<void> {
+  await announce(session, { verb, noun }, () => countTasks(session, filter, states))
+}
+
+export interface Count {
+  count: number
+  lowerBound: boolean
+}
+
+export async function countTasks(
+  session: Session,
+  filter: TaskFilter,
+  states: readonly TaskState[],
+): Promise<Count> {
+  const { namespace } = session
+  const { byState, lowerBound } = await session.call('CountTasks', { namespace, filter })
+  const changed = byState.filter(({ state }) => states.some((one) => state.endsWith(`_${one}`)))
+  return { count: changed.reduce((sum, each) => sum + Number(each.count), 0), lowerBound }
+}
+
+/** Prints, for example, "this cancels 12 tasks". */
+export async function announce(
+  { out, given, checkNamespace }: Session,
+  { verb, dryVerb, noun }: { verb: string; dryVerb?: string; noun: string },
+  countMatches: () => Promise<{ count: number | string; lowerBound?: boolean }>,
+): Promise<void> {
+  // Most dry runs report the count themselves; the others have a `dryVerb`.
+  const action = given.dryRun ? dryVerb : verb
+  if (action === undefined) return
+  // The operation does not depend on the count: it either runs or reports its own error.
+  const found = await countMatches().catch((error: unknown) =>
+    out.verbose(`not counted: ${errorMessage(error)}`),
+  )
+  if (found === undefined) return
+  const count = Number(found.count)
+  if (count === 0) await checkNamespace()
+  const amount = found.lowerBound ? `at least ${count}` : count
+  out.note(`this ${action} ${amount} ${noun}${count === 1 ? '' : 's'}`)
+}

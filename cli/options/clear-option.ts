@@ -1,0 +1,39 @@
+// `--clear`: unsets fields in an update, by the names of the options that set them.
+
+import { UsageError } from '../process/failure.ts'
+
+/** The field path of each option, by its name without dashes. */
+export type OptionPaths = Readonly<Record<string, string>>
+
+export const clearOption = (example: string) => ({
+  '--clear <options>': `options to unset, for example ${example}`,
+})
+
+/** The update mask: the paths that are `set`, and those that `--clear a,b` unsets. */
+export function withCleared(
+  set: readonly string[],
+  text: string | undefined,
+  { of, paths }: { readonly of: string; readonly paths: OptionPaths },
+): string[] {
+  const names = (text ?? '')
+    .split(',')
+    .map((name) => name.trim().replace(/^--/, ''))
+    .filter(Boolean)
+  const cleared = names.map((name) => {
+    const path = Object.hasOwn(paths, name) ? paths[name] : undefined
+    if (path === undefined) {
+      throw new UsageError(
+        `--clear: there is no option --${name} of ${of}`,
+        `there are ${Object.keys(paths).join(', ')}`,
+        'name some of them, separated by commas',
+      )
+    }
+    if (!set.includes(path)) return path
+    throw new UsageError(
+      `--clear: ${path} is given a value, too`,
+      'an option either sets or clears',
+      'drop one of the two',
+    )
+  })
+  return [...set, ...cleared]
+}

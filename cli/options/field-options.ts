@@ -1,0 +1,108 @@
+// Options that each set one field of a resource, and their conversion to a message and its update
+// mask.
+
+import { Option } from 'commander'
+import type { OptionPaths } from './clear-option.ts'
+import { clearable, mayBeEmpty, type OptionSpec, repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { mapOf, namesIn, setOf } from '../input/name-value-pairs.ts'
+import { parseDuration, spanOf } from '../input/times.ts'
+import { camelCase, countOf, numberOf } from '../input/values.ts'
+
+export type Read = (value: never, option: string) => unknown
+
+export interface FieldOption extends OptionSpec {
+  /** The field's path in an update mask. */
+  readonly path: string
+  readonly read: Read
+  /** The message that is replaced as a whole, and its option that the others need. */
+  readonly whole?: { readonly path: string; readonly first: string; readonly example: string }
+}
+
+/** By their flags. */
+export type FieldOptions = Readonly<Record<string, FieldOption>>
+
+export interface Purpose {
+  readonly isNew?: boolean
+}
+
+function fieldType(read: Read, specOf = (help: string): OptionSpec => ({ help })) {
+  return (path: string, help: string): FieldOption => ({ ...specOf(help), path, read })
+}
+
+export const asGiven = (value: unknown): unknown => value
+
+export const field = {
+  text: fieldType(asGiven, mayBeEmpty),
+  name: fieldType(asGiven, clearable),
+  texts: fieldType(asGiven, repeatable),
+  flag: fieldType(asGiven),
+  number: fieldType(numberOf),
+  quota: fieldType(countOf),
+  duration: fieldType((text, option) => spanOf(parseDuration(text, option))),
+  labels: fieldType(setOf, repeatable),
+}
+
+export const needsOption = (option: string, other: string, example: string): UsageError =>
+  new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
+
+/** Only the fields that were given. */
+export function fieldsOf(
+  fields: FieldOptions,
+  options: object,
+  { isNew = false }: Purpose = {},
+): { readonly message: object; readonly paths: string[] } {
+  const message: Record<string, unknown> = {}
+  const named: string[] = []
+  for (const [flags, { path, read, whole }] of Object.entries(fields)) {
+    const { option, key } = parsedFlags(flags)
+    const given: unknown = options[key as never]
+    // `--paused` and `--no-paused` share one value.
+    if (given === undefined || option.negate) continue
+    const name = option.long ?? flags
+    if (read === setOf) {
+      const texts = given as readonly string[]
+      // A new resource has no labels to remove.
+      if (isNew) mapOf(texts, name)
+      for (const one of namesIn(texts, name)) named.push(`${path}.${one}`)
+    } else if (whole === undefined) named.push(path)
+    else if (name === `--${whole.first}`) named.push(whole.path)
+    put(message, path.split('.').map(camelCase), read(given as never, name))
+    if (whole !== undefined && !named.includes(whole.path)) {
+      throw needsOption(name, `--${whole.first}`, whole.example)
+    }
+  }
+  return { message, paths: named }
+}
+
+/** A file of tasks would parse the same flags for each of its rows. */
+const parsed = new Map<string, { readonly option: Option; readonly key: string }>()
+
+function parsedFlags(flags: string): { readonly option: Option; readonly key: string } {
+  const known = parsed.get(flags)
+  if (known !== undefined) return known
+  const option = new Option(flags)
+  parsed.set(flags, { option, key: option.attributeName() })
+  return parsedFlags(flags)
+}
+
+/** For `--clear`. */
+export function optionPathsOf(fields: FieldOptions): OptionPaths {
+  const paths = Object.entries(fields).flatMap(([flags, { path, whole }]) => {
+    const option = new Option(flags)
+    const name = option.name()
+    return option.negate ? [] : [[name, name === whole?.first ? whole.path : path] as const]
+  })
+  return Object.fromEntries(paths)
+}
+
+function put(into: Record<string, unknown>, keys: readonly string[], value: unknown): void {
+  const [key = '', ...rest] = keys
+  if (rest.length === 0) {
+    into[key] = value
+    return
+  }
+  const below = (into[key] ?? {}) as Record<string, unknown>
+  into[key] = below
+  put(below, rest, value)
+}

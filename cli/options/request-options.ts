@@ -1,0 +1,124 @@
+// The options that many commands take, and their conversion to request fields.
+
+import { mayBeEmpty, type Options, repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { mapOf } from '../input/name-value-pairs.ts'
+import {
+  dateOf,
+  durationOf,
+  type Moment,
+  parseDuration,
+  parseMoment,
+  type Span,
+  spanOf,
+  timeOf,
+} from '../input/times.ts'
+import { countOf, numberOf, payloadOf, snakeCase } from '../input/values.ts'
+
+export const flags = {
+  requestId: { '--request-id <id>': 'request id of an earlier run, to retry it idempotently' },
+  etag: { '--etag <etag>': 'proceed only if the resource still has this etag' },
+  ifExists: { '--if-exists': 'succeed even if the resource does not exist' },
+  validate: { '--dry-run': 'validate the request without changing anything' },
+  wait: { '--wait': 'wait for the operation to finish' },
+  reason: { '--reason <text>': 'reason to record with the change' },
+  description: { '--description <text>': mayBeEmpty('free-form description') },
+  selector: { '-l, --selector <labels>': 'filter by labels, for example team=a,!old' },
+  allNamespaces: { '-A, --all-namespaces': 'include all namespaces' },
+  limit: (count: string) => ({
+    '--limit <count>': { help: 'maximum number of results; 0 for all', default: count },
+  }),
+  pauseEnd: {
+    '--until <time>': 'resume automatically at this time',
+    '--for <duration>': 'resume automatically after this duration',
+  },
+  due: {
+    '--at <time>': 'due time: RFC 3339, or relative as for --in',
+    '--in <duration>': 'delay from now, for example 10s or 1m30s',
+  },
+  rateLimit: {
+    '--rate <per second>': 'maximum attempts started per second',
+    '--burst <count>': 'maximum attempts started in one burst',
+    '--concurrency <count>': 'maximum attempts in flight',
+  },
+  overrides: {
+    '--data <text>': mayBeEmpty('override the payload: text, @file, or - for stdin'),
+    '--content-type <type>': 'override the content type; default: kept if it fits --data',
+    '--url <url>': 'override the webhook URL',
+    '--label <key=value>': repeatable('add a label'),
+  },
+}
+
+/** When a pause ends automatically (null: never), and the suffix that reports it. */
+export function pauseEndOf(options: Options<typeof flags.pauseEnd>): {
+  until: Span | null
+  suffix: string
+} {
+  if (options.until !== undefined && options.for !== undefined) {
+    throw new UsageError('give --until or --for, not both', 'both set the end', 'drop one')
+  }
+  const forMs = durationOf(options.for, '--for')
+  if (forMs === 0) {
+    throw new UsageError('--for: must be longer than 0', 'it would end at once', 'use --for 30m')
+  }
+  const end = forMs === undefined ? timeOf(options.until, '--until') : new Date(Date.now() + forMs)
+  if (end === undefined) return { until: null, suffix: '' }
+  return { until: spanOf(end.getTime()), suffix: ` until ${end.toISOString()}` }
+}
+
+export function dueOf({ at, in: delay }: Options<typeof flags.due>): Moment | undefined {
+  if (at !== undefined && delay !== undefined) {
+    throw new UsageError('give --at or --in, not both', 'both set the due time', 'drop one')
+  }
+  if (at !== undefined) return parseMoment(at, '--at')
+  if (delay === undefined) return undefined
+  return { delayMs: parseDuration(delay.replace(/^(in +|\+)/, ''), '--in') }
+}
+
+/** For requests that accept only an absolute time. */
+export function dueTimestampOf(options: Options<typeof flags.due>): Span | null {
+  const due = dueOf(options)
+  return due === undefined ? null : spanOf(dateOf(due).getTime())
+}
+
+/** Null if none of the options was given. */
+export function rateLimitOf({ rate, burst, concurrency }: Options<typeof flags.rateLimit>) {
+  if ((rate ?? burst ?? concurrency) === undefined) return null
+  return {
+    maxDispatchesPerSecond: aboveZero(numberOf(rate, '--rate'), '--rate'),
+    maxBurstSize: countOf(burst, '--burst') ?? 0,
+    maxConcurrentDispatches: aboveZero(countOf(concurrency, '--concurrency'), '--concurrency'),
+  }
+}
+
+/** 0 is refused: it looks like "stop", but the API reads it as "unlimited". */
+function aboveZero(limit: number | undefined, option: string): number {
+  if (limit !== 0) return limit ?? 0
+  throw new UsageError(
+    `${option} 0 would be no limit`,
+    'the server reads 0 as unlimited',
+    'use a number above 0; --clear removes the limit, and a pause stops dispatching',
+  )
+}
+
+export async function overridesOf(options: Options<typeof flags.overrides>) {
+  const { data, contentType = '', url, label } = options
+  return {
+    payload: data === undefined ? new Uint8Array(0) : await payloadOf(data),
+    overridePayload: data !== undefined,
+    contentType,
+    labels: mapOf(label, '--label') ?? {},
+    target: url === undefined ? null : { webhook: { url } },
+  }
+}
+
+/** Refuses an update that names no field. */
+export function assertChanges(fields: readonly string[], example: string): void {
+  if (fields.length > 0) return
+  throw new UsageError('nothing to change', 'no field was given', `add for example ${example}`)
+}
+
+/** The update mask for the fields that are set in `message`. */
+export function pathsOf(message: object): string[] {
+  return Object.keys(message).map(snakeCase)
+}

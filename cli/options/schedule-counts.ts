@@ -1,0 +1,59 @@
+// Says how many tasks a change to schedules affects, before the change is made.
+
+import type { RequestOf } from '#sdk'
+import { announce, type Count, countTasks } from './bulk.ts'
+import type { ScheduleFilter } from './schedule-filter.ts'
+import type { Session } from '../session/session.ts'
+import { liveStates } from './task-filter.ts'
+
+/** Each schedule costs a call, so beyond this many the count is a lower bound. */
+const countedSchedulesMax = 100
+
+export async function announceCancelledTasks(
+  session: Session,
+  selection: readonly string[] | ScheduleFilter,
+): Promise<void> {
+  const words = { verb: 'cancels', dryVerb: 'would cancel', noun: 'task' }
+  await announce(session, words, async () => {
+    const ids = 'length' in selection ? [...new Set(selection)] : await idsOf(session, selection)
+    const total: Count = { count: 0, lowerBound: ids.length > countedSchedulesMax }
+    for (const scheduleId of ids.slice(0, countedSchedulesMax)) {
+      const { count, lowerBound } = await countTasks(session, { scheduleId }, liveStates)
+      total.count += count
+      total.lowerBound ||= lowerBound
+    }
+    return total
+  })
+}
+
+/** Stops once there are more than will be counted. */
+async function idsOf({ call, namespace }: Session, filter: ScheduleFilter): Promise<string[]> {
+  const ids: string[] = []
+  const pageSize = countedSchedulesMax + 1
+  let pageToken = ''
+  do {
+    const page = await call('ListSchedules', { namespace, filter, pageSize, pageToken })
+    ids.push(...page.schedules.map(({ scheduleId }) => scheduleId))
+    pageToken = page.nextPageToken
+  } while (pageToken !== '' && ids.length < pageSize)
+  return ids
+}
+
+export async function announceUpdatedTasks(session: Session, scheduleId: string): Promise<void> {
+  await announce(session, { verb: 'updates', dryVerb: 'would update', noun: 'task' }, () =>
+    countTasks(session, { scheduleId }, ['PENDING', 'READY', 'RETRYING']),
+  )
+}
+
+/** "Up to", because a dry run also counts the occurrences that have run already. */
+export async function announceBackfill(
+  session: Session,
+  request: RequestOf<'BackfillSchedule'>,
+): Promise<void> {
+  await announce(session, { verb: 'runs up to', noun: 'occurrence' }, async () => {
+    // Not under --request-id, or the real backfill would be taken for a repeat of this call.
+    const { operation } = await session.call('BackfillSchedule', { ...request, dryRun: true })
+    if (operation?.state === 'OPERATION_STATE_SUCCEEDED') return { count: operation.succeededCount }
+    throw new Error(operation?.error?.message ?? 'the dry run has not finished')
+  })
+}

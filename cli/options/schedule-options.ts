@@ -1,0 +1,92 @@
+// The options that define a schedule, and their conversion to a message and its update mask.
+
+import type { Schedule, ScheduleSpec } from '#proto'
+import { offeredFields } from '#proto/fields'
+import type { SchedulerError } from '#sdk'
+import type { OptionPaths } from './clear-option.ts'
+import type { Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { fieldsOf, needsOption, optionPathsOf, type Purpose } from './field-options.ts'
+import { tableOptions } from './table-options.ts'
+import { callbackTo, definitionOf } from './task-options.ts'
+import { countOf } from '../input/values.ts'
+
+const fields = offeredFields('Schedule')
+const fieldOptions = tableOptions(fields)
+const templateOptions = tableOptions(fields, 'taskTemplate.')
+const ownOptions = tableOptions(fields.filter(({ path }) => !path.startsWith('taskTemplate.')))
+
+export const timesOptions = tableOptions(fields, 'spec.')
+
+export const scheduleOptions = {
+  ...fieldOptions,
+  '--on-failures <url>': 'webhook, or worker:HANDLER, to notify of consecutive failures',
+  '--on-failures-count <count>': 'failures that trigger --on-failures (default: 2)',
+  '--on-recovery <url>': 'webhook to notify when a run succeeds again',
+}
+
+type ScheduleOptions = Options<typeof scheduleOptions>
+
+/** Only the fields that were given. */
+export const timesOf = (options: object): ScheduleSpec => fieldsOf(timesOptions, options).message
+
+export const hasTimes = (spec: ScheduleSpec | null | undefined): boolean =>
+  (spec?.cron ?? spec?.intervals ?? spec?.rrules ?? spec?.times) !== undefined
+
+export async function scheduleOf(
+  options: ScheduleOptions,
+  purpose: Purpose = {},
+): Promise<{ readonly schedule: Schedule; readonly paths: string[] }> {
+  const template = await definitionOf(templateOptions, options, purpose)
+  const { message, paths } = fieldsOf(ownOptions, options, purpose)
+  const schedule: Schedule = { spec: {}, catchup: {}, pausePolicy: {}, ...message }
+  // As the SDK sends them, so that --allow-existing takes the two for identical.
+  schedule.jitter &&= { mode: 'JITTER_MODE_STABLE', ...schedule.jitter }
+  schedule.taskTemplate = template.task
+  schedule.callbacks = callbacksOf(options)
+  if (schedule.callbacks.length > 0) paths.push('callbacks')
+  return { schedule, paths: [...paths, ...template.paths.map((path) => `task_template.${path}`)] }
+}
+
+function callbacksOf({ onFailures, onFailuresCount, onRecovery }: ScheduleOptions) {
+  if (onFailures === undefined && onFailuresCount !== undefined) {
+    throw needsOption('--on-failures-count', '--on-failures', 'https://example.com/alarm')
+  }
+  const consecutiveFailures = countOf(onFailuresCount, '--on-failures-count') ?? 2
+  return [
+    ...callbackTo(onFailures, ['CALLBACK_EVENT_CONSECUTIVE_FAILURES']),
+    ...callbackTo(onRecovery, ['CALLBACK_EVENT_RECOVERY']),
+  ].map((callback) => ({ ...callback, consecutiveFailures }))
+}
+
+/** What `--clear` unsets for each option, and which of the server's errors are about it. */
+export const pathsOfOptions: OptionPaths = {
+  ...optionPathsOf(fieldOptions),
+  url: 'task_template.target',
+  jitter: 'jitter',
+  retention: 'retention',
+  'on-failures': 'callbacks',
+}
+
+/** Rethrows a validation error in terms of options instead of request fields. */
+export function blameOptions(error: unknown): never {
+  const { code, endpoint, violations = [] } = error as Partial<SchedulerError>
+  const [first, ...others] = violations.map(
+    ({ field, description }) => `${optionOfField(field) ?? field}: ${description}`,
+  )
+  if (code !== 'INVALID_ARGUMENT' || first === undefined) throw error
+  const from = endpoint === undefined ? code : `${code}, from ${endpoint}`
+  throw new UsageError(first, [from, ...others].join('; '), 'correct the option; see --help')
+}
+
+/** `schedule.spec.cron[0]` → `--cron`. */
+function optionOfField(field: string): string | undefined {
+  const plain = field.replace(/^schedule\.(?=.)/, '').replaceAll(/\[\d+\]/g, '')
+  let best = ''
+  let bestPath = ''
+  for (const [name, path] of Object.entries(pathsOfOptions)) {
+    const fits = plain === path || plain.startsWith(`${path}.`)
+    if (fits && path.length > bestPath.length) [best, bestPath] = [name, path]
+  }
+  return best === '' ? undefined : `--${best}`
+}

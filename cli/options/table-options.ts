@@ -1,0 +1,153 @@
+// The options for the rows of proto/fields.ts. The type of a field decides how its value is read.
+
+import { fieldAt, type ListedField, type OfferedField } from '#proto/fields'
+import { repeatable } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { asGiven, type FieldOption, type FieldOptions, type Read } from './field-options.ts'
+import { setOf } from '../input/name-value-pairs.ts'
+import { statusesOf } from './task-filter.ts'
+import { parseDuration, parseTime, type Span, spanOf } from '../input/times.ts'
+import { countOf, listOf, numberOf, parseName, snakeCase } from '../input/values.ts'
+
+/** With `below`, such as `spec.`: only the fields there, by their paths from there on. */
+export function tableOptions(fields: readonly OfferedField[], below = ''): FieldOptions {
+  const pathOf = ({ path }: ListedField): string => snakeCase(path.slice(below.length))
+  const optionOf = (field: OfferedField): FieldOption => {
+    const { help, empty, parent } = field
+    const first = fields.find((one) => one.parent === parent) ?? field
+    return {
+      ...(field.isList || field.type === 'map' ? repeatable(help) : { help }),
+      ...(empty && { empty }),
+      ...(parent?.whole && {
+        whole: { ...parent.whole, path: pathOf(parent), first: first.option },
+      }),
+      path: pathOf(field),
+      read: field.isList ? listReaderOf(field) : readerOf(field),
+    }
+  }
+  const own = fields.filter(({ path }) => path.startsWith(below))
+  return Object.fromEntries(own.map((field) => [field.flag, optionOf(field)]))
+}
+
+function listReaderOf(field: ListedField): Read {
+  const read = readerOf(field)
+  // Texts and messages may hold commas of their own.
+  const isPlain = ['Duration', 'enum', 'double', 'int32', 'int64'].includes(field.type)
+  return (texts: readonly string[], option) =>
+    texts
+      .flatMap((text) => (isPlain ? listOf(text, option) : text))
+      .map((text) => read(text as never, option))
+}
+
+function readerOf(field: ListedField): Read {
+  const { type, range, sets, prefix = '' } = field
+  if (sets !== undefined) return () => prefix + sets
+  if (type === 'enum') return (text, option) => enumOf(field, text, option)
+  const isInteger = /^u?int/.test(type)
+  const read: Read | undefined = isInteger
+    ? (text, option) => countOf(text, option, range)
+    : readers[type]
+  if (read === undefined) throw new Error(`${field.path}: no option can read a ${type}`)
+  return field.isLimit ? warnAtZero(read) : read
+}
+
+const durationOf = (text: string, option: string): Span => spanOf(parseDuration(text, option))
+
+const readers: Readonly<Record<string, Read>> = {
+  string: asGiven,
+  bool: asGiven,
+  // Files and stdin are read later (task-options.ts).
+  bytes: asGiven,
+  double: numberOf,
+  map: setOf,
+  Duration: durationOf,
+  Timestamp: (text, option) => spanOf(parseTime(text, option).getTime()),
+  WorkerTarget: (handler: string | true) => (handler === true ? {} : { handler }),
+  QueueTarget: destinationOf,
+  IntervalSpec: intervalOf,
+  CalendarUse: calendarOf,
+  RetryRule: ruleOf,
+}
+
+/** In other systems a limit of 0 stops everything; here it means unlimited. */
+function warnAtZero(read: Read): Read {
+  return (text, option) => {
+    const limit = read(text, option)
+    if (limit === 0) process.stderr.write(`${option} 0 is no limit; "pause" holds tasks back\n`)
+    return limit
+  }
+}
+
+function enumOf({ prefix = '', values = [] }: ListedField, text: string, option: string): string {
+  return prefix + parseName(text, option, values)
+}
+
+const destinations: Readonly<Record<string, (rest: string) => object>> = {
+  rabbitmq(rest) {
+    const slash = rest.indexOf('/')
+    const exchange = rest.slice(0, Math.max(0, slash))
+    return { rabbitmq: { exchange, routingKey: rest.slice(slash + 1) } }
+  },
+  nats: (subject) => ({ nats: { subject } }),
+  redis: (key) => ({ redisStream: { key } }),
+  kafka: (topic) => ({ kafka: { topic } }),
+  sqs: (queueUrl) => ({ sqs: { queueUrl } }),
+}
+
+/** `orders:kafka:new-orders`. */
+export function destinationOf(text: string): object {
+  const [, connection = '', kind = '', rest = ''] = /^([^:]+):([^:]+):(.+)$/s.exec(text) ?? []
+  if (Object.hasOwn(destinations, kind)) return { connection, ...destinations[kind]?.(rest) }
+  throw new UsageError(
+    `--message: "${text}" is not <connection>:<kind>:<destination>`,
+    `the kinds are ${Object.keys(destinations).join(', ')}`,
+    'write for example --message orders:rabbitmq:new-orders',
+  )
+}
+
+/** `5m`, `1h,anchor=start,phase=10s`. */
+function intervalOf(text: string): object {
+  const [every = '', ...more] = text.split(',')
+  const parts = more.map((part) => {
+    const [name, value = ''] = part.split('=')
+    if (name === 'phase') return [name, durationOf(value, '--every: phase')]
+    if (name === 'anchor') {
+      return [name, enumOf(fieldAt('IntervalSpec', 'anchor'), value, '--every: anchor')]
+    }
+    throw new UsageError(
+      `--every: "${part}" is not known`,
+      'after the duration come anchor=epoch|start|completion and phase=<duration>',
+      'write for example --every 1h,anchor=start,phase=10s',
+    )
+  })
+  const plain = { every: durationOf(every, '--every'), anchor: 'INTERVAL_ANCHOR_EPOCH' }
+  return { ...plain, ...Object.fromEntries(parts) }
+}
+
+/** `holidays`, `holidays=next-day`. */
+function calendarOf(text: string, option: string): object {
+  const [calendarId, mode = 'exclude'] = text.split('=')
+  return { calendarId, mode: enumOf(fieldAt('CalendarUse', 'mode'), mode, option) }
+}
+
+/** `404,5xx,timeout,type:QuotaError=fail`, `429=retry:30s`. */
+function ruleOf(text: string, option: string): object {
+  const [, when, action = '', backoff] = /^(.+)=([^=:]+)(?::(.+))?$/.exec(text) ?? []
+  if (when === undefined) {
+    throw new UsageError(
+      `${option}: "${text}" is not <when>=<action>`,
+      'a rule names statuses, kinds of failure or type:<error type>, then what follows them',
+      `write for example ${option} 404,timeout=fail, or ${option} 429=retry:30s`,
+    )
+  }
+  const sortOf = (one: string) =>
+    /^\d/.test(one) ? 'statuses' : one.startsWith('type:') ? 'types' : 'kinds'
+  const { statuses, types = [], kinds = [] } = Object.groupBy(listOf(when, option), sortOf)
+  return {
+    httpStatuses: statusesOf(statuses?.join(), option)?.map(([first, last]) => ({ first, last })),
+    kinds: kinds.map((kind) => enumOf(fieldAt('RetryRule', 'kinds'), kind, option)),
+    errorTypes: types.map((type) => type.slice('type:'.length)),
+    action: enumOf(fieldAt('RetryRule', 'action'), action, option),
+    backoff: backoff === undefined ? null : durationOf(backoff, option),
+  }
+}

@@ -1,0 +1,138 @@
+// The options that select tasks for `task list`, `task count` and bulk operations.
+
+import type { TaskFilter } from '#proto'
+import type { FailureKind, TargetKind, TaskState, TimeRange, TriggerSource } from '#sdk'
+import type { Options } from '../session/command.ts'
+import { UsageError } from '../process/failure.ts'
+import { flags } from './request-options.ts'
+import { durationOf, parseTime } from '../input/times.ts'
+import { countOf, listOf, namesOf, withoutUndefined } from '../input/values.ts'
+
+export const taskFilterOptions = {
+  '--state <states>': 'filter by states, for example failed,retrying',
+  '--queue <queues>': 'filter by queues, comma-separated',
+  ...flags.selector,
+  '--schedule <id>': 'only occurrences of this schedule',
+  '--parent <id>': 'only children of this task, and theirs',
+  '--prefix <text>': 'filter by id prefix',
+  '--source <sources>': 'filter by origin: api,schedule,backfill,…',
+  '--target <host>': 'filter by webhook host with its port, connection or handler',
+  '--target-kind <kinds>': 'filter by the kind of target: webhook, queue, worker',
+  '--error <text>': 'only tasks whose last error or response contains this text',
+  '--cause <id>': 'only the tasks of one group of "task failures"',
+  '--failure <kinds>': 'filter by the kind of the last failure: timeout,connect,…',
+  '--status <statuses>': 'filter by the last HTTP status, for example 429,500-599,none',
+  '--attempts <count>': 'only tasks with at least this many attempts',
+  '--overdue <duration>': 'only unfinished tasks that have been due for longer than this',
+  '--due-from <time>': 'due at or after this time: RFC 3339, "in 5m", now',
+  '--due-until <time>': 'due before this time',
+  '--created-from <time>': 'created at or after this time',
+  '--created-until <time>': 'created before this time',
+  '--ended-from <time>': 'ended at or after this time',
+  '--ended-until <time>': 'ended before this time',
+}
+
+const { '--state <states>': _, '--overdue <duration>': __, ...ofFailures } = taskFilterOptions
+/** For commands about tasks that failed, whose state is given. */
+export const failureFilterOptions = ofFailures
+
+export async function taskFilterOf(
+  options: Options<typeof taskFilterOptions>,
+): Promise<TaskFilter> {
+  const { filterOf } = await import('#sdk')
+  return filterOf(
+    withoutUndefined({
+      states: namesOf(options.state, '--state', taskStates),
+      queues: options.queue === undefined ? undefined : listOf(options.queue, '--queue'),
+      labelSelector: options.selector,
+      scheduleId: options.schedule,
+      parentId: options.parent,
+      includeDescendants: options.parent === undefined ? undefined : true,
+      taskIdPrefix: options.prefix,
+      triggerSources: namesOf(options.source, '--source', triggerSources),
+      target: options.target,
+      targetKinds: targetKindsOf(options.targetKind),
+      errorContains: options.error,
+      causeId: options.cause,
+      failureKinds: namesOf(options.failure, '--failure', failureKinds),
+      httpStatuses: statusesOf(options.status, '--status'),
+      attemptCountMin: countOf(options.attempts, '--attempts'),
+      overdueByMs: durationOf(options.overdue, '--overdue'),
+      scheduleTime: rangeOf(options.dueFrom, options.dueUntil, '--due'),
+      createTime: rangeOf(options.createdFrom, options.createdUntil, '--created'),
+      endTime: rangeOf(options.endedFrom, options.endedUntil, '--ended'),
+    }),
+  )
+}
+
+export const liveStates = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
+export const endedStates = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'] as const
+export const taskStates: readonly TaskState[] = [...liveStates, ...endedStates]
+
+export const failureKinds: readonly FailureKind[] = [
+  'HTTP_STATUS',
+  'TIMEOUT',
+  'CONNECT',
+  'DNS',
+  'TLS',
+  'BLOCKED',
+  'BROKER',
+  'WORKER',
+  'LEASE_LOST',
+  'CONFIGURATION',
+  'TARGET_DISABLED',
+  'DEPENDENCY',
+]
+
+export const triggerSources: readonly TriggerSource[] = [
+  'API',
+  'SCHEDULE',
+  'MANUAL',
+  'BACKFILL',
+  'CATCHUP',
+  'REDRIVE',
+  'CALLBACK',
+]
+
+/** `--state failed,retrying` as the API's enum names. */
+export function wireStatesOf(text: string | undefined): `TASK_STATE_${TaskState}`[] {
+  return (namesOf(text, '--state', taskStates) ?? []).map((name) => `TASK_STATE_${name}` as const)
+}
+
+function targetKindsOf(text: string | undefined): TargetKind[] | undefined {
+  const names = namesOf(text, '--target-kind', ['WEBHOOK', 'QUEUE', 'WORKER'] as const)
+  return names?.map((name) => name.toLowerCase() as TargetKind)
+}
+
+export function statusesOf(
+  text: string | undefined,
+  option: string,
+): (readonly [number, number])[] | undefined {
+  if (text === undefined) return undefined
+  return listOf(text, option).map((part) => {
+    if (part === 'none') return [0, 0]
+    const found = /^([1-5]\d\d)(?:-([1-5]\d\d))?$|^([1-5])xx$/i.exec(part)
+    if (found === null) {
+      throw new UsageError(
+        `${option}: "${part}" is not an HTTP status`,
+        'a status is 100 to 599',
+        'write for example 429, 500-599 or 5xx, separated by commas',
+      )
+    }
+    const [, first, last = first, hundreds] = found
+    if (hundreds !== undefined) return [Number(hundreds) * 100, Number(hundreds) * 100 + 99]
+    return [Number(first), Number(last)]
+  })
+}
+
+function rangeOf(
+  from: string | undefined,
+  until: string | undefined,
+  option: string,
+): TimeRange | undefined {
+  if (from === undefined && until === undefined) return undefined
+  return {
+    ...(from !== undefined && { from: parseTime(from, `${option}-from`) }),
+    ...(until !== undefined && { until: parseTime(until, `${option}-until`) }),
+  }
+}

@@ -1,0 +1,182 @@
+// The options that define a task or a schedule's task template, and their conversion to a message
+// and its update mask. Most come from proto/fields.ts; here is what a row cannot say.
+
+import type { Callback, Target, Task } from '#proto'
+import { fieldAt, offeredFields } from '#proto/fields'
+import { readText } from '#proto/read'
+import type { Options } from '../session/command.ts'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { type FieldOptions, fieldsOf, type Purpose } from './field-options.ts'
+import { dueOf, flags } from './request-options.ts'
+import { tableOptions } from './table-options.ts'
+import { spanOf } from '../input/times.ts'
+import { payloadOf, snakeCase } from '../input/values.ts'
+
+const fields = offeredFields('Task')
+const fieldOptions = tableOptions(fields)
+
+const otherOptions = {
+  '--on-success <url>': 'webhook, or worker:HANDLER, to notify when the task is COMPLETED',
+  '--on-failure <url>': 'the same when it is FAILED, EXPIRED or SKIPPED',
+  ...flags.due,
+}
+
+export const taskOptions = {
+  ...tableOptions(fields.filter(({ isImmutable }) => !isImmutable)),
+  ...otherOptions,
+}
+
+/** For a new group or child. */
+export const memberOptions = {
+  ...tableOptions(fields.filter(({ path }) => !/^(dedupe|orderingKey)/.test(path))),
+  ...otherOptions,
+}
+
+export const newTaskOptions = tableOptions(fields.filter(({ isImmutable }) => isImmutable))
+
+interface Definition {
+  /** Only the fields that were given. */
+  readonly task: Task
+  readonly paths: string[]
+}
+
+export async function taskOf(
+  options: Options<typeof taskOptions>,
+  purpose: Purpose = {},
+): Promise<Definition> {
+  const { task, paths } = await definitionOf(fieldOptions, options, purpose)
+  task.jitter &&= { mode: 'JITTER_MODE_STABLE', ...task.jitter }
+  task.dedupe &&= { onConflict: 'DEDUPE_CONFLICT_REJECT', ...task.dedupe }
+  task.callbacks = [
+    ...callbackTo(options.onSuccess, ['CALLBACK_EVENT_SUCCESS']),
+    ...callbackTo(options.onFailure, ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED']),
+  ]
+  if (task.callbacks.length > 0) paths.push('callbacks')
+  const due = dueOf(options)
+  if (due === undefined) return { task, paths }
+  if ('at' in due) task.scheduleTime = spanOf(due.at.getTime())
+  else task.delay = spanOf(due.delayMs)
+  return { task, paths: [...paths, 'at' in due ? 'schedule_time' : 'delay'] }
+}
+
+/** `to` is a URL, or `worker:` and a handler. */
+export function callbackTo(to: string | undefined, events: Callback['events'] = []): Callback[] {
+  if (to === undefined) return []
+  const handler = /^worker:(.+)$/.exec(to)?.[1]
+  return [
+    { events, target: handler === undefined ? { webhook: { url: to } } : { worker: { handler } } },
+  ]
+}
+
+interface HandledOptions {
+  readonly url?: string
+  readonly message?: string
+  readonly worker?: string | true
+  readonly data?: string
+  readonly maxAttempts?: string
+}
+
+/** The part that tasks and templates share. */
+export async function definitionOf(
+  table: FieldOptions,
+  options: HandledOptions & object,
+  purpose: Purpose,
+): Promise<Definition> {
+  assertOneTarget(options)
+  const { message, paths } = fieldsOf(table, options, purpose)
+  const task: Task = message
+  // It looks like "never", but selects the queue's policy, which retries for days.
+  if (task.retryPolicy?.maxAttempts === 0) {
+    throw new UsageError(
+      `--max-attempts: "${options.maxAttempts}" is not a valid number of attempts`,
+      'the first attempt counts too',
+      'use 1 for a single attempt, or -1 to retry until --max-age',
+    )
+  }
+  const mask = paths.flatMap((path) => targetPaths(path, task.target ?? {}))
+  task.target &&= targetOf(task.target)
+  if (options.data !== undefined) {
+    const payload = await payloadOf(options.data)
+    // With an explicit content type, the bytes are sent unchanged.
+    Object.assign(task, task.contentType === undefined ? typedPayload(payload) : { payload })
+    mask.push('content_type')
+  }
+  return { task, paths: [...new Set(mask)] }
+}
+
+function assertOneTarget({ url, message, worker }: HandledOptions): void {
+  const targets = { '--url': url, '--message': message, '--worker': worker }
+  const given = Object.entries(targets).flatMap(([name, value]) => (value ? [name] : []))
+  if (given.length < 2) return
+  const what = `${given.join(' and ')} are ${given.length === 2 ? 'two' : 'three'} targets`
+  throw new UsageError(what, 'a task has one', 'give one of them')
+}
+
+export function assertTarget(
+  what: string,
+  { url, message, worker }: HandledOptions & object,
+): void {
+  if ((url ?? message ?? worker) !== undefined) return
+  throw new UsageError(
+    `${what} needs a target`,
+    'none of --url, --message and --worker was given',
+    'add for example --url https://example.com/hook',
+  )
+}
+
+/** The table reads --header as a webhook's, but the messages of brokers have headers too. */
+function targetOf({ webhook, queue, worker }: Target): Target {
+  if (!queue && !worker) return { webhook: webhook ?? null }
+  const stray = Object.keys(webhook ?? {}).find((name) => !queue || name !== 'headers')
+  if (stray !== undefined) {
+    const [option] = fieldAt('WebhookTarget', stray).flag?.split(' ') ?? []
+    const why = `${queue ? '--message' : '--worker'} is another target`
+    throw new UsageError(`${option} applies only to webhooks`, why, 'drop one of them')
+  }
+  return queue
+    ? { queue: { ...queue, headers: webhook?.headers ?? {} } }
+    : { worker: worker ?? null }
+}
+
+/** Setting one of the two unsets the other. */
+const signingPaths = ['target.webhook.signing_secret', 'target.webhook.unsigned']
+
+/** An update keeps the parts of a target that its options do not name. */
+function targetPaths(path: string, { queue }: Target): string[] {
+  if (path === 'target.worker') return ['target']
+  if (signingPaths.includes(path)) return [path, ...signingPaths]
+  if (!queue) return [path]
+  if (path === 'target.queue') return Object.keys(queue).map((name) => `${path}.${snakeCase(name)}`)
+  return [path.replace(/^target\.webhook\./, 'target.queue.')]
+}
+
+/** Detects the content type: JSON, plain text, or none for binary data. */
+function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: string | undefined } {
+  const untyped = { payload: bytes, contentType: undefined }
+  if (bytes.length === 0) return untyped
+  const read = readText(bytes)
+  const isBinary = !read.ok || /[^\P{Cc}\t\n\r\f]/u.test(read.value)
+  if (isBinary) {
+    if (isLatin1(bytes)) note(`it is text, but not UTF-8; it is sent as it is, without a type`)
+    return untyped
+  }
+  // Without a byte-order mark, which strict readers of JSON refuse.
+  const payload = Buffer.from(read.value)
+  if (payload.length < bytes.length - 3) note('it was UTF-16, and is sent as UTF-8')
+  try {
+    JSON.parse(read.value)
+    return { payload, contentType: 'application/json' }
+  } catch (error) {
+    const why = errorMessage(error)
+    // On any line: pasted JSON often follows a comment or a Markdown fence.
+    if (/^[ \t]*[{[]/m.test(read.value)) note(`it looks like JSON, but is sent as text: ${why}`)
+    return { payload, contentType: 'text/plain; charset=utf-8' }
+  }
+}
+
+const note = (text: string): void => void process.stderr.write(`--data: ${text}\n`)
+
+/** Heuristic: printable ASCII with a minority of high bytes. */
+const isLatin1 = (bytes: Uint8Array): boolean =>
+  bytes.every((byte) => byte >= 0x20 || [0x09, 0x0a, 0x0d].includes(byte)) &&
+  bytes.filter((byte) => byte >= 0x80).length * 4 < bytes.length

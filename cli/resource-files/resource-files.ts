@@ -1,0 +1,89 @@
+// Reads the resource files of `schedctl apply`, and maps errors to their file and line.
+// Does not: parse them (resource-documents.ts) or validate resources (the server does).
+
+import { readFile } from 'node:fs/promises'
+import { fromJson, JsonProblems, meantAt, type MessageOutputs, readText } from '#proto'
+import { errorMessage, UsageError } from '../process/failure.ts'
+import { resourcesWritten, SourceError, type Written } from './resource-documents.ts'
+import { inputBytes } from '../input/values.ts'
+
+export interface FileResource {
+  readonly resource: MessageOutputs['Resource']
+  readonly locationOf: Written['locationOf']
+}
+
+interface Problem {
+  readonly location: string
+  readonly description: string
+}
+
+/** More errors than this would bury the first one. */
+const problemsShownMax = 10
+
+/** Returns the resources in file order. Throws a UsageError that locates every error. */
+export async function readResources(files: readonly string[]): Promise<FileResource[]> {
+  const found: FileResource[] = []
+  const wrong: Problem[] = []
+  const read = ({ value, locationOf }: Written): void => {
+    try {
+      found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
+    } catch (error) {
+      if (!(error instanceof JsonProblems)) throw error
+      for (const { field, description } of error.problems) {
+        // Finding a location takes time, and most of many are never shown.
+        const location = wrong.length > problemsShownMax ? '' : locationOf(field)
+        wrong.push({ location, description })
+      }
+    }
+  }
+  for (const file of files) {
+    for (const written of writtenIn(file, await textOf(file))) read(written)
+  }
+  if (wrong.length > 0) throw problemsError(wrong)
+  if (found.length === 0) throw unreadable(files.map(nameOf).join(', '), 'it holds no resource')
+  return found
+}
+
+export function problemsError(wrong: readonly Problem[]): UsageError {
+  const [first, ...others] = wrong.map(({ location, description }) => `${location}: ${description}`)
+  const shown = others.slice(0, problemsShownMax)
+  const rest = others.length - shown.length
+  const more = [...shown, ...(rest > 0 ? [`and ${rest} more`] : [])].join('\n       ')
+  return new UsageError(
+    first ?? '',
+    more === '' ? 'nothing was changed' : `nothing was changed; further errors:\n       ${more}`,
+    'correct the file; "schedctl export" prints what one looks like',
+  )
+}
+
+const nameOf = (file: string): string => (file === '-' ? 'stdin' : file)
+
+async function textOf(file: string): Promise<string> {
+  let bytes: Uint8Array
+  try {
+    bytes = file === '-' ? await inputBytes('-', '--file') : await readFile(file)
+  } catch (error) {
+    const why = errorMessage(error)
+    throw unreadable(
+      nameOf(file),
+      why.startsWith('EISDIR') ? 'it is a directory: name its files' : why,
+    )
+  }
+  const text = readText(bytes)
+  if (!text.ok) throw unreadable(nameOf(file), text.wrong, text.mend)
+  return text.value
+}
+
+function unreadable(where: string, why: string, remedy?: string): UsageError {
+  const printed = '"schedctl export" prints what such a file looks like'
+  return new UsageError(`${where} cannot be applied`, why, remedy ?? printed)
+}
+
+function writtenIn(file: string, text: string): Written[] {
+  try {
+    return resourcesWritten({ file: nameOf(file), text }, (path) => meantAt('Resource', path))
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error
+    throw unreadable(`${nameOf(file)}:${error.line}`, error.message)
+  }
+}

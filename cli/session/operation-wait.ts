@@ -1,0 +1,83 @@
+// Waits for a long-running operation, with its progress on stderr.
+
+import type { Operation__Output } from '#proto'
+import { exitCodes } from '../process/exit-codes.ts'
+import { operationKind } from '../views/resource-kinds.ts'
+import type { Session } from './session.ts'
+
+/** The timeout of one long poll, and so the interval between progress lines. */
+const timeout = { seconds: '1' }
+
+/** Reports the start of an operation or, with `wait` or once it has ended, its outcome. */
+export async function followOperation(
+  { call, done, out, checkNamespace }: Session,
+  response: { readonly operation: Operation__Output | null },
+  { wait = false, max }: { readonly wait?: boolean; readonly max?: string },
+): Promise<void> {
+  let operation = response.operation as Operation__Output
+  const { operationId, detail } = operation
+  const name = `operation/${operationId}`
+  // It counts before it changes anything, and only then is it known whether `--max` refuses it.
+  while (max !== undefined && !wait && !isOver(operation) && !hasBegun(operation)) {
+    const polled = await call('WaitOperation', { operationId, timeout })
+    operation = polled.operation as Operation__Output
+  }
+  if (!isOver(operation)) {
+    const summary = `${name} started: ${detail}; follow it with "op wait"`
+    if (!wait) return await done(operationKind, operation, summary)
+    out.note(`${name}: ${detail}`)
+  }
+  let shown = ''
+  while (!isOver(operation)) {
+    const progress = progressOf(operation)
+    if (progress !== shown) out.note(`${name}: ${progress}`)
+    shown = progress
+    const polled = await call('WaitOperation', { operationId, timeout })
+    operation = polled.operation as Operation__Output
+  }
+  const state = operation.state.replace('OPERATION_STATE_', '').toLowerCase()
+  const isPartial = state === 'succeeded' && operation.failedCount !== '0'
+  const verdict = isPartial ? 'ended with failures' : state
+  const reason = operation.error === null ? '' : `: ${operation.error.message}`
+  await done(operationKind, operation, `${name} ${verdict}${reason} (${progressOf(operation)})`)
+  if (operation.dryRun && operation.detail !== '') out.note(operation.detail)
+  const [first] = operation.failures
+  if (first !== undefined) {
+    const why = `${first.resourceId}: ${first.error?.message ?? ''}`
+    out.note(`first failure: ${why}; "op get" shows more`)
+  }
+  if (operation.dryRun && !hasBegun(operation)) await checkNamespace()
+  // An operation succeeds when it has been through all its items, whatever became of each.
+  const isDamaged = operation.kind === 'OPERATION_KIND_SCRUB' && first !== undefined
+  if (state !== 'succeeded' || isPartial || isDamaged) process.exitCode = exitCodes.failed
+}
+
+/** What a cancellation came to: it may have been too late, or still be under way. */
+export function stopText(operation: Operation__Output | null): string {
+  if (operation === null || !isOver(operation)) return 'is stopping; "op wait" shows what it did'
+  const progress = progressOf(operation)
+  if (operation.state !== 'OPERATION_STATE_CANCELLED') return `had ended already (${progress})`
+  return `cancelled; its changes so far are not undone (${progress})`
+}
+
+function isOver({ state }: Operation__Output): boolean {
+  return state !== 'OPERATION_STATE_PENDING' && state !== 'OPERATION_STATE_RUNNING'
+}
+
+function hasBegun({ succeededCount, unchangedCount, failedCount }: Operation__Output): boolean {
+  return [succeededCount, unchangedCount, failedCount].some((count) => count !== '0')
+}
+
+function progressOf(operation: Operation__Output): string {
+  const { succeededCount, unchangedCount, totalCount, failedCount, dryRun } = operation
+  if (operation.kind === 'OPERATION_KIND_SCRUB') {
+    return `${unchangedCount} intact, ${failedCount} damaged or not read`
+  }
+  if (operation.kind === 'OPERATION_KIND_BACKUP') {
+    return `${succeededCount} ${succeededCount === '1' ? 'part' : 'parts'} done`
+  }
+  const verb = dryRun ? 'would be changed' : 'changed'
+  const total = totalCount === '0' ? '' : ` of ${totalCount}`
+  const failed = failedCount === '0' ? '' : `, ${failedCount} failed`
+  return `${succeededCount}${total} ${verb}${failed}`
+}

@@ -1,0 +1,216 @@
+// One run of a command against a cluster: the client's lifetime, API calls, paging, printing of API
+// messages, Ctrl-C and the exit code.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Command } from 'commander'
+import type {
+  MethodName,
+  RequestOf,
+  ResponseOf,
+  SchedulerClient,
+  SecurityOptions,
+  Warning,
+} from '#sdk'
+import { exitCodes } from '../process/exit-codes.ts'
+import { type Failure, failureOf, UsageError } from '../process/failure.ts'
+import { type Json, jsonListOf, jsonOf, type MessageKind, Output } from '../output/output.ts'
+import { type Settings, settingsOf, type Sourced } from '../settings/settings.ts'
+import { stopRequests } from '../process/stop-requests.ts'
+import { countOf, fileBytes, withoutUndefined } from '../input/values.ts'
+
+/** The API's limit. */
+const pageSizeMax = 1_000
+
+/** The functions are properties, so that commands can destructure them. */
+export class Session {
+  readonly parsed: Command
+  /** The options that mean the same in every command that has them. */
+  readonly given: {
+    readonly requestId?: string
+    readonly dryRun?: true
+    readonly limit?: string
+    readonly queue?: string
+  }
+  readonly settings: Settings
+  readonly namespace: string
+  readonly out: Output
+  /** Aborted by Ctrl-C. */
+  readonly signal: AbortSignal
+  private client: SchedulerClient | undefined
+
+  constructor(parsed: Command, settings: Settings, signal: AbortSignal) {
+    this.parsed = parsed
+    this.given = parsed.opts()
+    this.settings = settings
+    this.namespace = settings.namespace
+    this.out = new Output(settings, this.checkNamespace)
+    this.signal = signal
+  }
+
+  /** Loads the SDK on first use. */
+  readonly connect = async (): Promise<SchedulerClient> =>
+    (this.client ??= await openClient(this.settings))
+
+  /** Calls an API method within --timeout. */
+  readonly call = async <M extends MethodName>(
+    method: M,
+    request: RequestOf<M>,
+    { requestId }: { readonly requestId?: string | undefined } = {},
+  ): Promise<ResponseOf<M>> => {
+    const client = await this.connect()
+    const startedAt = performance.now()
+    const options = withoutUndefined({ signal: this.signal, requestId })
+    return client.call(method, request, options).finally(() => {
+      this.out.verbose(`${method}: ${(performance.now() - startedAt).toFixed(1)} ms`)
+    })
+  }
+
+  /** Like `call`, under the command's --request-id. */
+  readonly write = <M extends MethodName>(method: M, request: RequestOf<M>) =>
+    this.call(method, request, this.given)
+
+  readonly show = async (kind: MessageKind, message: object | null): Promise<void> =>
+    await this.out.one(kind, await jsonOf(kind.message, message))
+
+  /** Reports a change: `summary` for people, the changed resource for scripts. */
+  readonly done = async (
+    kind: MessageKind,
+    message: object | null,
+    summary: string,
+  ): Promise<void> => await this.out.done(kind, await jsonOf(kind.message, message), summary)
+
+  /** Prints the items in `field` of every page, up to the command's --limit if it has one. */
+  readonly list = <M extends MethodName>(
+    kind: MessageKind,
+    method: M,
+    field: keyof ResponseOf<M>,
+    request: RequestOf<M>,
+  ): Promise<void> => this.out.list(kind, this.pages(kind, method, String(field), request))
+
+  private async *pages(
+    kind: MessageKind,
+    method: MethodName,
+    field: string,
+    request: object,
+  ): AsyncGenerator<Json[]> {
+    const limit = countOf(this.given.limit, '--limit')
+    let left = limit || Number.POSITIVE_INFINITY
+    let pageToken = ''
+    do {
+      const pageSize = limit === undefined ? 0 : Math.min(left, pageSizeMax)
+      const page = (await this.call(method, { ...request, pageToken, pageSize })) as Json
+      const items = (page[field] as readonly object[]).slice(0, left)
+      left -= items.length
+      pageToken = page['nextPageToken'] as string
+      yield await jsonListOf(kind.message, items)
+    } while (pageToken !== '' && left > 0)
+    if (pageToken === '') return
+    this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
+  }
+
+  /**
+   * For a result that is empty. Rejects if the namespace does not exist, and notes a `--queue` that
+   * does not: it may come later. A caller without the right to check gets neither.
+   */
+  readonly checkNamespace = async (): Promise<void> => {
+    const { namespace } = this
+    if (namespace !== 'default') {
+      const missing = await notFoundIn(this.call('GetNamespace', { namespace }))
+      if (missing !== undefined) throw missing
+    }
+    for (const name of this.given.queue?.split(',') ?? []) {
+      const queueId = name.trim()
+      if (await notFoundIn(this.call('GetQueue', { namespace, queueId }))) {
+        this.out.note(`warning: there is no queue ${queueId} in namespace ${namespace}`)
+      }
+    }
+  }
+
+  /** Resolves to false after the delay, or to true as soon as Ctrl-C is pressed. */
+  readonly interrupted = (afterMs: number): Promise<boolean> =>
+    sleep(afterMs, false, { signal: this.signal }).catch(() => true)
+
+  close(): void {
+    this.client?.close()
+  }
+}
+
+function notFoundIn(call: Promise<unknown>): Promise<Error | undefined> {
+  return call.then(
+    () => undefined,
+    (error: Error & { code?: unknown }) =>
+      error.code === 'RESOURCE_NOT_FOUND' ? error : undefined,
+  )
+}
+
+/** Sets the exit code; never throws. */
+export async function runCommand(
+  command: Command,
+  action: (session: Session) => Promise<void>,
+): Promise<void> {
+  const interrupt = new AbortController()
+  const onInterrupt = stopRequests({
+    first: () => interrupt.abort(),
+    later: () => process.exit(exitCodes.interrupted),
+  })
+  process.on('SIGINT', onInterrupt)
+  let session: Session | undefined
+  try {
+    session = new Session(command, await settingsOf(command), interrupt.signal)
+    await action(session)
+  } catch (error) {
+    reportFailure(failureOf(error, session?.settings.endpoints ?? []))
+    const isVerbose = command.optsWithGlobals<{ verbose?: boolean }>().verbose === true
+    if (isVerbose && error instanceof Error) process.stderr.write(`${error.stack}\n`)
+  } finally {
+    session?.close()
+    process.removeListener('SIGINT', onInterrupt)
+  }
+}
+
+export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
+  process.stderr.write(`error: ${what}\n  why: ${why}\n  try: ${remedy}\n`)
+  process.exitCode = exitCode
+}
+
+export async function openClient(settings: Settings): Promise<SchedulerClient> {
+  const { SchedulerClient: Client } = await import('#sdk')
+  const { endpoints, namespace, timeoutMs: deadlineMs } = settings
+  const onWarning = warningPrinter()
+  return new Client({ endpoints, namespace, deadlineMs, onWarning, ...clientSecurity(settings) })
+}
+
+const warningsRememberedMax = 1_000
+
+/** Prints each warning once: all tasks of a file or an outbox may have the same. */
+function warningPrinter(): (warning: Warning) => void {
+  const printed = new Set<string>()
+  return ({ field, message }) => {
+    const text = `warning: ${field.replace(/^tasks\[\d+\]/, 'task')}: ${message}\n`
+    if (!printed.has(text)) process.stderr.write(text)
+    if (printed.size < warningsRememberedMax) printed.add(text)
+  }
+}
+
+/** Reads the API key and the TLS files. `--authority system` selects the system's CAs. */
+export function clientSecurity({ origins }: Settings): SecurityOptions {
+  const read = ({ value, origin }: Sourced): string | undefined =>
+    value === '' || value === 'system' ? undefined : fileBytes(value, origin).toString().trim()
+  const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
+  // gRPC would refuse it too, but with the key in its message.
+  if (apiKey !== undefined && /[^ -~]/.test(apiKey)) {
+    const source = process.env['SCHEDCTL_API_KEY'] ? 'SCHEDCTL_API_KEY' : origins.apiKeyFile.value
+    throw new UsageError(
+      'the API key has a line break or another character that no key has',
+      `it comes from ${source}`,
+      'leave only the key there, on one line',
+    )
+  }
+  const tls = {
+    authority: read(origins.authority),
+    certificate: read(origins.certificate),
+    key: read(origins.certificateKey),
+  }
+  const hasTls = origins.authority.value !== '' || tls.certificate !== undefined
+  return hasTls ? { apiKey, tls } : { apiKey }
+}

@@ -1,0 +1,60 @@
+// Table columns of failure groups and receivers.
+
+import { enumName, text } from './task-kinds.ts'
+import type { Json, MessageKind } from '../output/output.ts'
+import { connectionsOf, rateOf } from './resource-kinds.ts'
+
+const count = (value: unknown): string => text(value ?? 0)
+
+export const failureGroupKind: MessageKind = {
+  message: 'FailureGroup',
+  name: 'failure',
+  plural: 'failures',
+  idField: 'target',
+  columns: [
+    { header: 'TARGET', cell: (group) => text(group['target']) },
+    { header: 'PATH', cell: (group) => text(group['path']) },
+    { header: 'FAILURE', cell: (group) => enumName('FAILURE_KIND_', group['kind'] ?? 'EXPIRED') },
+    { header: 'STATUS', cell: (group) => text(group['httpStatus']) },
+    { header: 'FAILED', cell: (group) => count(group['deadLetterCount'] ?? group['expiredCount']) },
+    { header: 'RETRYING', cell: (group) => count(group['retryingCount']) },
+    { header: 'SINCE', cell: (group, show) => show.time(group['firstTime']) },
+    { header: 'CAUSE', isWhole: true, cell: (group) => text(group['causeId']) },
+    { header: 'LAST ERROR', cell: errorOf },
+  ],
+}
+
+/** The receiver's own words say more than "the receiver answered 500". */
+function errorOf({ lastResponse, lastError, errorType, queue, otherCauses }: Json): string {
+  const words = Buffer.from(text(lastResponse), 'base64').toString() || text(lastError)
+  const prefixes = [otherCauses && 'various', queue && `in queue ${text(queue)}`, errorType]
+  return [...prefixes, words].filter(Boolean).map(text).join(': ')
+}
+
+export const receiverKind: MessageKind = {
+  message: 'Receiver',
+  name: 'receiver',
+  plural: 'receivers',
+  idField: 'host',
+  columns: [
+    { header: 'HOST', cell: (one) => text(one['host']) },
+    { header: 'STATE', cell: (one) => enumName('RECEIVER_STATE_', one['state']) },
+    { header: 'ATTEMPTS', cell: (one) => count(one['attemptCount']) },
+    { header: 'FAILED', cell: failureRateOf },
+    { header: 'WAITING', cell: (one) => count(one['waitingCount']) },
+    { header: 'LIMIT', cell: (one) => rateOf(one['limit']) },
+    { header: 'CONNECTIONS', cell: allowedOf },
+    { header: 'LAST ERROR', cell: (one) => text(one['lastError']) },
+  ],
+}
+
+/** What is allowed now, and what is set if that differs. */
+function allowedOf({ connections, allowedConnections }: Json): string {
+  const [set, now] = [connectionsOf(connections), text(allowedConnections)]
+  return set !== '' && now !== '' && set !== now ? `${now} (${set})` : now || set
+}
+
+function failureRateOf({ attemptCount, failureCount = 0 }: Json): string {
+  if (attemptCount === undefined) return ''
+  return `${Math.round((100 * Number(failureCount)) / Number(attemptCount))}%`
+}

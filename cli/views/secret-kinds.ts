@@ -1,0 +1,65 @@
+// Table columns and detail views of secrets and credentials. They never show secret material.
+
+import { text } from './task-kinds.ts'
+import type { Json, MessageKind } from '../output/output.ts'
+
+const algorithmOf = (secret: Json): string =>
+  text(secret['algorithm']).replace('SIGNING_ALGORITHM_', '')
+
+export const secretKind: MessageKind = {
+  message: 'WebhookSecret',
+  name: 'secret',
+  plural: 'secrets',
+  idField: 'secretId',
+  columns: [
+    { header: 'SECRET', cell: (secret) => text(secret['secretId']) },
+    { header: 'ALGORITHM', cell: algorithmOf },
+    { header: 'FINGERPRINT', cell: (secret) => text(secret['fingerprint']) },
+    { header: 'CREATED', cell: (secret, show) => show.time(secret['createTime']) },
+    { header: 'OLD ENDS', cell: (secret, show) => show.time(secret['previousExpireTime']) },
+  ],
+  details: (secret, show) => [
+    ['secret', text(secret['secretId'])],
+    ['namespace', text(secret['namespace'])],
+    ['algorithm', algorithmOf(secret)],
+    ['fingerprint', text(secret['fingerprint'])],
+    ['public key', text(secret['publicKey'])],
+    ['created', show.time(secret['createTime'])],
+    ['old fingerprint', text(secret['previousFingerprint'])],
+    ['old ends', show.time(secret['previousExpireTime'])],
+  ],
+}
+
+const kinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header']
+
+const kindOf = (credential: Json): string => kinds.find((kind) => credential[kind]) ?? ''
+
+const hostsOf = (credential: Json): string => {
+  const hosts = credential['allowedHosts']
+  return Array.isArray(hosts) ? hosts.join(', ') : ''
+}
+
+export const credentialKind: MessageKind = {
+  message: 'Credential',
+  name: 'credential',
+  plural: 'credentials',
+  idField: 'credentialId',
+  columns: [
+    { header: 'CREDENTIAL', cell: (item) => text(item['credentialId']) },
+    { header: 'KIND', cell: kindOf },
+    { header: 'HOSTS', cell: hostsOf },
+    { header: 'CHANGED', cell: (item, show) => show.time(item['updateTime']) },
+    { header: 'DESCRIPTION', cell: (item) => text(item['description']) },
+  ],
+  details: (item, show) => [
+    ['credential', text(item['credentialId'])],
+    ['namespace', text(item['namespace'])],
+    ['kind', kindOf(item)],
+    ['description', text(item['description'])],
+    ['allowed hosts', hostsOf(item)],
+    ['certificate ends', show.time(item['expireTime'])],
+    ['created', show.time(item['createTime'])],
+    ['changed', show.time(item['updateTime'])],
+    ['etag', text(item['etag'])],
+  ],
+}

@@ -1,0 +1,420 @@
+// Table columns and detail views of tasks, attempts, nodes and shards, and the cell formatters.
+
+import { styleText } from 'node:util'
+import { type DefinedMessage, type Message, offeredFields } from '#proto/fields'
+import {
+  type Details,
+  type Json,
+  type Kind,
+  kindOf,
+  type MessageKind,
+  type Show,
+} from '../output/output.ts'
+import { formatDuration } from '../input/times.ts'
+import { kebabCase } from '../input/values.ts'
+
+type Task = Message<'Task'>
+
+export const text = (value: unknown): string =>
+  value === undefined || value === null ? '' : textOf(value)
+
+/** Strips escape characters, so that data cannot style the operator's terminal. */
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value.replaceAll('\u001b', '') : JSON.stringify(value)
+}
+
+export const object = (value: unknown): Json => (value ?? {}) as Json
+
+export const list = (value: unknown): readonly Json[] => (value ?? []) as readonly Json[]
+
+/** `TASK_STATE_PENDING` → `PENDING`; empty if unset. */
+export function enumName(prefix: string, value: unknown): string {
+  const name = text(value)
+  const short = name.startsWith(prefix) ? name.slice(prefix.length) : name
+  return short === 'UNSPECIFIED' ? '' : short
+}
+
+/** A ProtoJSON duration, `90s` or `1.500s`, for people. */
+export function duration(value: unknown): string {
+  return value === undefined ? '' : formatDuration(Number.parseFloat(text(value)) * 1_000)
+}
+
+export function map(value: unknown): string {
+  return Object.entries(object(value))
+    .map(([key, one]) => `${key}=${text(one)}`)
+    .join(',')
+}
+
+/** A line for each field with `since`, named like its option. The others have hand-written ones. */
+export function newerDetails(message: DefinedMessage, item: object): Details {
+  const newer = offeredFields(message).filter(({ since }) => since !== undefined)
+  return newer.map(({ path, option, type, prefix }) => {
+    const value = path.split('.').reduce<unknown>((at, name) => object(at)[name], item)
+    const shown = (one: unknown): string => {
+      if (prefix !== undefined) return kebabCase(enumName(prefix, one))
+      return type === 'Duration' ? duration(one) : text(one)
+    }
+    return [option.replaceAll('-', ' '), [value].flat().map(shown).join(', ')]
+  })
+}
+
+type Style = Parameters<typeof styleText>[0]
+
+const stateStyles: Readonly<Record<string, Style>> = {
+  COMPLETED: 'green',
+  FAILED: 'red',
+  EXPIRED: 'red',
+  RETRYING: 'yellow',
+  RUNNING: 'cyan',
+  CLAIMED: 'cyan',
+  SUCCEEDED: 'green',
+  FAILED_PERMANENT: 'red',
+  FAILED_RETRYABLE: 'yellow',
+  TIMED_OUT: 'yellow',
+  OK: 'green',
+  DEGRADED: 'yellow',
+  UNAVAILABLE: 'red',
+}
+
+export function state(prefix: string, value: unknown, show: Show): string {
+  const name = enumName(prefix, value)
+  const style = stateStyles[name]
+  return style === undefined ? name : show.colour(style, name)
+}
+
+/** In the syntax of `--message`. */
+function messageOf(queue: Message<'QueueTarget'>): string {
+  const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
+  const { exchange, routingKey } = rabbitmq ?? {}
+  const key = exchange === undefined ? text(routingKey) : `${text(exchange)}/${text(routingKey)}`
+  const destinations = {
+    rabbitmq: key,
+    nats: nats?.subject,
+    redis: redisStream?.key,
+    kafka: kafka?.topic,
+    sqs: sqs?.queueUrl,
+  }
+  const [kind = '', place] = Object.entries(destinations).find(([, value]) => value) ?? []
+  return `${text(connection)}:${kind}:${text(place)}`
+}
+
+export function targetOf(item: Pick<Task, 'target'>): string {
+  const { queue, worker, webhook } = item.target ?? {}
+  if (queue !== undefined) return messageOf(queue)
+  if (worker === undefined) return text(webhook?.url)
+  const handler = text(worker.handler)
+  return handler === '' ? 'worker' : `worker ${handler}`
+}
+
+export const taskKind: MessageKind = kindOf('Task', {
+  name: 'task',
+  plural: 'tasks',
+  idField: 'taskId',
+  columns: [
+    { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
+    { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
+    { header: 'DUE', cell: (task, show) => waitText(task) || show.time(task.scheduleTime) },
+    { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
+    { header: 'QUEUE', cell: (task) => text(task.queue) },
+    { header: 'TARGET', cell: targetOf },
+    { header: 'NAMESPACE', wide: true, cell: (task) => text(task.namespace) },
+    { header: 'PRIORITY', wide: true, cell: (task) => text(task.priority ?? 0) },
+    { header: 'SCHEDULE', wide: true, cell: (task) => text(task.scheduleId) },
+    { header: 'CREATED', wide: true, cell: (task, show) => show.time(task.createTime) },
+    { header: 'ENDED', wide: true, cell: (task, show) => show.time(task.endTime) },
+    { header: 'SHARD', wide: true, cell: (task) => text(task.shard) },
+    { header: 'LABELS', wide: true, cell: (task) => map(task.labels) },
+    { header: 'ERROR', wide: true, cell: (task) => text(task.lastError?.message) },
+    { header: 'PARENT', wide: true, cell: (task) => text(task.parent?.taskId) },
+    { header: 'EVENTS', wide: true, cell: (task) => text(task.eventCount) },
+  ],
+  details: taskDetails,
+})
+
+/** Among siblings the name says more than the id, which is a hash. */
+export const childKind: MessageKind = {
+  ...taskKind,
+  columns: [
+    { header: 'NAME', cell: (task) => text(object(task['parent'])['name']) },
+    ...taskKind.columns,
+  ],
+}
+
+export const groupKind: MessageKind = {
+  ...taskKind,
+  details: (task: Task, show) => [
+    ['task', text(task.taskId)],
+    ['state', state('TASK_STATE_', task.state, show)],
+    ['reason', enumName('END_REASON_', task.endReason)],
+    ...familyDetails(task, show),
+  ],
+}
+
+const waitOf = ({ awaited, started }: Task) => [awaited, started].find((one) => one?.deadlineTime)
+
+/** Empty unless the task waits for others. It is not due then, whatever its time. */
+export function waitText(task: Task): string {
+  const wait = waitOf(task)
+  if (wait === undefined) return ''
+  const { unfinishedCount, totalCount } = wait
+  return `waits for ${unfinishedCount ? `${unfinishedCount} of ${totalCount}` : 'its seal'}`
+}
+
+function familyDetails(task: Task, show: Show): Details {
+  const { taskId, name, after = [] } = task.parent ?? {}
+  return [
+    ['parent', text(taskId)],
+    ['name', text(name)],
+    ['after', after.map(text).join(', ')],
+    [after.length > 0 ? 'predecessors' : 'children', countsText(task.awaited)],
+    ['has started', countsText(task.started)],
+    ['wait deadline', show.time(waitOf(task)?.deadlineTime)],
+  ]
+}
+
+/** `48 of 50 completed, 2 failed; 5 may fail`. */
+function countsText(group: Message<'GroupProgress'> | undefined): string {
+  if (group === undefined) return ''
+  const { completedCount = 0, totalCount = 0, toleratedFailures = 0, sealed } = group
+  const counts = [
+    `${completedCount} of ${totalCount} completed`,
+    group.failedCount && `${group.failedCount} failed`,
+    group.cancelledCount && `${group.cancelledCount} cancelled or expired`,
+    group.unfinishedCount && `${group.unfinishedCount} unfinished`,
+  ].filter(Boolean)
+  const tolerated = toleratedFailures < 0 ? 'all' : toleratedFailures || 'none'
+  return `${counts.join(', ')}; ${tolerated} may fail${sealed ? '' : '; not sealed'}`
+}
+
+function taskDetails(task: Task, show: Show): Details {
+  const retry = task.retryPolicy ?? {}
+  const error = task.lastError ?? {}
+  const flight = task.inFlightAttempt ?? {}
+  return [
+    ['task', text(task.taskId)],
+    ['namespace', text(task.namespace)],
+    ['state', state('TASK_STATE_', task.state, show)],
+    ['reason', enumName('END_REASON_', task.endReason)],
+    ...familyDetails(task, show),
+    [waitOf(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
+    ['next attempt', show.time(task.nextAttemptTime)],
+    ['ended', show.time(task.endTime)],
+    ['schedule', text(task.scheduleId)],
+    ['nominal time', text(task.nominalTime)],
+    ['target', targetOf(task)],
+    ['queue', text(task.queue)],
+    ['priority', text(task.priority)],
+    ['concurrency key', text(task.concurrencyKey)],
+    ['ordering key', text(task.orderingKey)],
+    ['dedupe key', text(task.dedupe?.key)],
+    ['jitter', duration(task.jitter?.max)],
+    ['callbacks', (task.callbacks ?? []).map(targetOf).join(', ')],
+    ['events', text(task.eventCount)],
+    ['payload', payloadOf(task)],
+    ['labels', map(task.labels)],
+    ['metadata', map(task.metadata)],
+    ['attempts', attemptsText(Number(task.attemptCount ?? 0), Number(retry.maxAttempts))],
+    ['in flight', flight.executor === undefined ? '' : inFlightText(flight, show)],
+    ['progress', progressText(flight)],
+    ['last error', errorText(error)],
+    ['guarantee', enumName('DELIVERY_GUARANTEE_', task.deliveryGuarantee)],
+    ['attempt timeout', duration(task.attemptTimeout)],
+    ['start deadline', duration(task.startDeadline)],
+    ...newerDetails('Task', task),
+    ['created', show.time(task.createTime)],
+    ['changed', show.time(task.updateTime)],
+    ['kept until', show.time(task.expireTime)],
+    ['etag', text(task.etag)],
+    ['shard', text(task.shard)],
+  ]
+}
+
+function attemptsText(count: number, max: number): string {
+  if (!(max > 0)) return `${count} of any number`
+  const uncounted = 'interrupted ones and those before a redrive do not count'
+  return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
+}
+
+/** `12 of 50, reading orders`; empty if nothing was reported. */
+export function progressText(
+  attempt: Partial<Record<'progress' | 'done' | 'total', unknown>>,
+): string {
+  const [done, total] = [Number(attempt.done ?? 0), Number(attempt.total ?? 0)]
+  const counts = total > 0 ? `${done} of ${total}` : done > 0 ? `${done}` : ''
+  return [counts, text(attempt.progress)].filter(Boolean).join(', ')
+}
+
+function inFlightText(flight: Message<'InFlightAttempt'>, show: Show): string {
+  const since = show.time(flight.startTime)
+  return `attempt ${text(flight.attemptNumber)} on ${text(flight.executor)}, sent ${since}`
+}
+
+export function errorText(error: Message<'AttemptError'>): string {
+  const status = Number(error.httpStatus ?? 0)
+  const kind = enumName('FAILURE_KIND_', error.kind)
+  const name = status > 0 ? `HTTP ${status}` : kind
+  return [name, text(error.message)].filter(Boolean).join(': ')
+}
+
+/** Short text is shown in full; anything else only by its size. */
+function payloadOf(task: Task): string {
+  const bytes = Buffer.from(text(task.payload), 'base64')
+  const type = text(task.contentType)
+  if (bytes.length === 0) return ''
+  const shown = bytes.toString()
+  const isText = shown.length <= 200 && !/[^\P{C}\n\r\t]/u.test(shown)
+  const size = `${bytes.length} bytes${type === '' ? '' : ` of ${type}`}`
+  return isText ? `${shown}  (${size})` : size
+}
+
+export const attemptKind: MessageKind = kindOf('Attempt', {
+  name: 'attempt',
+  plural: 'attempts',
+  idField: 'attemptNumber',
+  columns: [
+    { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
+    { header: 'OUTCOME', cell: (one, show) => state('ATTEMPT_OUTCOME_', one.outcome, show) },
+    { header: 'STATUS', cell: statusOf },
+    { header: 'STARTED', cell: (one, show) => show.time(one.startTime) },
+    { header: 'TOOK', cell: tookOf },
+    { header: 'EXECUTOR', cell: (one) => text(one.executor) },
+    { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
+    { header: 'ERROR', cell: (one) => text(one.error?.message) },
+    { header: 'PROGRESS', wide: true, cell: progressText },
+  ],
+})
+
+function statusOf(attempt: Message<'Attempt'>): string {
+  const status = attempt.result?.httpStatus ?? attempt.error?.httpStatus
+  return Number(status ?? 0) === 0 ? '' : text(status)
+}
+
+function tookOf({ startTime, endTime }: Message<'Attempt'>): string {
+  if (startTime === undefined || endTime === undefined) return ''
+  return formatDuration(Math.max(0, Date.parse(text(endTime)) - Date.parse(text(startTime))))
+}
+
+export const nodeColumns: Kind['columns'] = [
+  { header: 'NODE', cell: (node) => text(node['nodeId']) },
+  {
+    header: 'ALIVE',
+    cell: (node, show) =>
+      node['alive'] === true ? show.colour('green', 'yes') : show.colour('red', 'no'),
+  },
+  { header: 'ZONE', cell: (node) => text(node['zone']) },
+  { header: 'ADDRESS', cell: (node) => text(node['clientAddress']) },
+  { header: 'LEADS', cell: (node) => text(node['leaderCount'] ?? 0) },
+  { header: 'REPLICAS', cell: (node) => text(node['replicaCount'] ?? 0) },
+  { header: 'ATTEMPTS', cell: (node) => text(node['attemptCount'] ?? 0) },
+  { header: 'CLOCK', cell: (node) => clockOf(node['clockOffset']) },
+  { header: 'VERSION', cell: (node) => text(node['version']) },
+  { header: 'ADMIN', wide: true, cell: (node) => text(node['adminAddress']) },
+  { header: 'PEER', wide: true, cell: (node) => text(node['peerAddress']) },
+  { header: 'STARTED', wide: true, cell: (node, show) => show.time(node['startTime']) },
+  { header: 'SEEN', wide: true, cell: (node, show) => show.time(node['lastSeenTime']) },
+]
+
+function clockOf(offset: unknown): string {
+  if (offset === undefined) return ''
+  const ms = Number.parseFloat(text(offset)) * 1_000
+  return `${ms < 0 ? '-' : '+'}${Math.abs(Math.round(ms))}ms`
+}
+
+export const shardColumns: Kind['columns'] = [
+  { header: 'SHARD', cell: (shard) => text(shard['shardId'] ?? 0) },
+  { header: 'LEADER', cell: (shard) => text(shard['leaderNodeId'] ?? '-') },
+  {
+    header: 'REPLICAS',
+    cell: (shard) =>
+      list(shard['replicas'])
+        .map((one) => text(one['nodeId']))
+        .join(','),
+  },
+  { header: 'TASKS', cell: (shard) => text(shard['liveTaskCount'] ?? 0) },
+  { header: 'READY', cell: (shard) => text(shard['readyCount'] ?? 0) },
+  { header: 'LEASES', cell: (shard) => text(shard['leaseCount'] ?? 0) },
+  { header: 'TERM', cell: (shard) => text(shard['term']) },
+  { header: 'COMMIT', cell: (shard) => text(shard['commitIndex']) },
+  { header: 'CLOCK', cell: (shard, show) => show.time(shard['clockTime']) },
+]
+
+export const deadLetterKind: MessageKind = kindOf('DeadLetter', {
+  name: 'task',
+  plural: 'dead letters',
+  idField: 'taskId',
+  idIn: 'task',
+  columns: [
+    { header: 'TASK', cell: (letter) => text(letter.task?.taskId) },
+    { header: 'QUEUE', cell: (letter) => text(letter.task?.queue) },
+    { header: 'REASON', cell: (letter) => enumName('DEAD_LETTER_REASON_', letter.reason) },
+    { header: 'SINCE', cell: (letter, show) => show.time(letter.deadLetterTime) },
+    { header: 'ATTEMPTS', cell: (letter) => text(letter.task?.attemptCount ?? 0) },
+    {
+      header: 'ERROR',
+      // The id of a group's member is a hash.
+      cell: ({ task }) =>
+        [text(task?.parent?.name), errorText(task?.lastError ?? {})].filter(Boolean).join(': '),
+    },
+    { header: 'KEPT UNTIL', wide: true, cell: (letter, show) => show.time(letter.expireTime) },
+    { header: 'TARGET', wide: true, cell: (letter) => targetOf(letter.task ?? {}) },
+  ],
+  details: (letter, show) => [
+    ['reason', enumName('DEAD_LETTER_REASON_', letter.reason)],
+    ['since', show.time(letter.deadLetterTime)],
+    ...taskDetails(letter.task ?? {}, show),
+    ...(letter.attempts ?? []).map((attempt): [string, string] => [
+      `attempt ${text(attempt.attemptNumber)}`,
+      `${enumName('ATTEMPT_OUTCOME_', attempt.outcome)} ${errorText(attempt.error ?? {})}`,
+    ]),
+    ...stackDetails(letter.attempts ?? []),
+  ],
+})
+
+/** The stack of the last attempt that has one, a row for each line. */
+function stackDetails(attempts: readonly Message<'Attempt'>[]): Details {
+  const stack = attempts
+    .toSorted((a, b) => Number(b.attemptNumber) - Number(a.attemptNumber))
+    .map((attempt) => attempt.error?.stack)
+    .find(Boolean)
+  const lines = typeof stack === 'string' ? stack.trimEnd().split('\n') : []
+  return lines.map((line, at) => [at === 0 ? 'stack' : '', line])
+}
+
+export const explanationKind: Kind = {
+  name: 'explanation',
+  plural: 'explanations',
+  idField: 'code',
+  columns: [
+    { header: 'TIME', cell: (one, show) => show.time(one['time']) },
+    { header: 'CODE', cell: (one) => text(one['code']) },
+    { header: 'WHY', cell: (one) => text(one['message']) },
+  ],
+}
+
+export const countKind: Kind = {
+  name: 'count',
+  plural: 'counts',
+  idField: 'state',
+  columns: [
+    { header: 'STATE', cell: (one, show) => state('TASK_STATE_', one['state'], show) },
+    { header: 'TASKS', cell: (one) => text(one['count'] ?? 0) },
+  ],
+}
+
+export const resultKind: MessageKind = kindOf('TaskResult', {
+  name: 'result',
+  plural: 'results',
+  idField: 'attemptNumber',
+  columns: [
+    { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
+    { header: 'STATUS', cell: (one) => text(one.httpStatus ?? 0) },
+  ],
+  details: (one, show) => [
+    ['attempt', text(one.attemptNumber)],
+    ['time', show.time(one.time)],
+    ['status', text(one.httpStatus ?? 0)],
+    ['content type', text(one.contentType)],
+    ['truncated', one.truncated === true ? 'yes' : ''],
+    ['data', Buffer.from(text(one.data), 'base64').toString()],
+  ],
+})

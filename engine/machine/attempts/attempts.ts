@@ -1,0 +1,486 @@
+// Ends an attempt when its result is reported or its lease is lost, and decides whether the task
+// completes, fails or is retried. An executor is the node or worker that runs an attempt, and a
+// receiver is the service that a webhook calls. Attempts begin in grants.ts.
+//   ATTEMPT-2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown, the task's
+//       end reason says so.
+
+import { assert } from '#base/assert'
+import { cutText, outputAfter, withOlderLog } from './attempt-output.ts'
+import { cancelIfBelowCancelled, editBarrier, settleWait } from '../groups/barriers.ts'
+import { notifyFailure } from '../tasks/callbacks.ts'
+import type {
+  AttemptResult,
+  CompleteAttempts,
+  Outcome,
+  SparedLeases,
+  TouchedLease,
+  TouchLeases,
+} from '../command.ts'
+import { isCompletedBy, maySucceedLate } from './late-success.ts'
+import { noSession } from './leases.ts'
+import { follows } from '../level.ts'
+import { limits } from '../limits.ts'
+import { failAbandonedGroups } from '../groups/open-groups.ts'
+import type { AttemptRecord, EndReason, Lease, TaskRecord } from '../records/records.ts'
+import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
+import {
+  addExtra,
+  changeTask,
+  dropLease,
+  extendLease,
+  markEnded,
+  nowMs,
+  ok,
+  recordLateSuccess,
+  type State,
+} from '../state.ts'
+import type { AttemptOutcome } from '../records/states.ts'
+import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
+
+export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
+  const outcome = applyReports(state, command.sessionId, command.results, complete)
+  for (const position of outcome.stale) {
+    completeLate(state, command.results[position] as AttemptResult)
+  }
+  return outcome
+}
+
+export function touchLeases(state: State, command: TouchLeases): Outcome {
+  return applyReports(state, command.sessionId, command.items, touch)
+}
+
+/**
+ * Applies each report whose session and fencing token match the task's current lease. The other
+ * reports are returned as stale (LEASE-4).
+ */
+function applyReports<Report extends AttemptResult | TouchedLease>(
+  state: State,
+  sessionId: number,
+  reports: readonly Report[],
+  apply: (state: State, task: LeasedRecord, report: Report) => void,
+): Outcome & { readonly stale: readonly number[] } {
+  const granted: number[] = []
+  const stale: number[] = []
+  for (const [position, report] of reports.entries()) {
+    const held = state.leases.get(report.task)
+    const inForce = held?.sessionId === sessionId && held.token === report.token
+    if (held === undefined || !inForce) {
+      stale.push(position)
+      continue
+    }
+    const task = leasedTask(state, held.key)
+    if (hasEnded(task)) {
+      // The task was cancelled, and kept its lease while the handler was stopping. A result only
+      // shows that the handler has now stopped, so the lease can end (LEASE-7).
+      if ('outcome' in report) dropLease(state, task)
+      stale.push(position)
+      continue
+    }
+    apply(state, task, report)
+    granted.push(position)
+  }
+  return { ...ok(0), granted, stale }
+}
+
+function touch(state: State, task: LeasedRecord, touched: TouchedLease): void {
+  const { lease } = task
+  if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
+    const deadlineMs = lease.deadlineMs + limits.overrunMsMax
+    extendLease(state, task, { ...lease, overrun: 'BEGUN', deadlineMs })
+    return
+  }
+  const { started, progress } = touched
+  const starts = started && task.state === 'CLAIMED'
+  const moves = progress !== undefined && progress !== lease.progress
+  const output = outputAfter(lease.output, touched)
+  // A repeated report changes nothing.
+  if (!starts && !moves && output === lease.output) return
+  changeTask(state, task, starts ? 'RUNNING' : task.state, (t) => {
+    const begun = starts ? { ...lease, startedAtMs: state.atMs } : lease
+    const moved = moves ? { ...begun, progress: cutText(progress, limits.progressCharsMax) } : begun
+    t.lease = output === lease.output ? moved : { ...moved, output }
+  })
+}
+
+function complete(state: State, task: LeasedRecord, result: AttemptResult): void {
+  const { lease } = task
+  const { outcome } = result
+  if (outcome === 'ACCEPTED') {
+    handOver(state, task, lease, result)
+    return
+  }
+  const details = detailsOf(lease, result)
+  const attempt: { -readonly [K in keyof AttemptRecord]: AttemptRecord[K] } = {
+    attempt: lease.attempt,
+    token: lease.token,
+    sessionId: lease.sessionId,
+    nodeId: lease.nodeId,
+    startedAtMs: result.startedAtMs,
+    endedAtMs: result.endedAtMs,
+    outcome,
+    status: result.status,
+    error: cutText(result.error, limits.errorCharsMax),
+    response: cutBytes(result.response, limits.responseBytesMax),
+  }
+  if (details !== undefined) attempt.details = details
+  if (lease.worker !== undefined) attempt.worker = lease.worker
+  if (lease.progress || lease.output) Object.assign(attempt, keptOf(state, lease))
+  switch (outcome) {
+    case 'SUCCEEDED':
+      succeed(state, task, attempt)
+      return
+    case 'FAILED_PERMANENT':
+      endAttempt(state, task, attempt, { to: 'FAILED', reason: 'PERMANENT_ERROR' })
+      return
+    case 'TARGET_DISABLED':
+      endAttempt(state, task, attempt, { to: 'FAILED', reason: 'TARGET_DISABLED' })
+      return
+    case 'FAILED_RETRYABLE':
+    case 'THROTTLED':
+      retryOrFail(state, task, attempt, decide(state, task, result, 'MAX_ATTEMPTS'))
+      return
+    case 'TIMED_OUT':
+    case 'BROKEN_OFF':
+      if (result.isInterrupted === true && follows(state, 'stopsAreFree')) {
+        resume(state, task, attempt, result.backoffMs)
+      } else retryOrFail(state, task, attempt, decide(state, task, result, 'OUTCOME_UNKNOWN'))
+      return
+    case 'NOT_SENT':
+      release(state, task, attempt, { notBeforeMs: state.clockMs })
+      return
+    case 'SNOOZED': {
+      const { backoffMs: waitMs = 0, resetsAttempts, agesAnew } = result
+      const notBeforeMs = state.clockMs + waitMs
+      release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew })
+    }
+  }
+}
+
+/** Applies a result whose lease has ended. Only a success still has an effect (LEASE-9). */
+function completeLate(state: State, result: AttemptResult): void {
+  if (result.key === undefined || result.outcome !== 'SUCCEEDED') return
+  const task = state.tasks.read(result.key)
+  // If the key now belongs to a new task, nothing matches: tokens are never reused (LEASE-2).
+  const attempt = task?.attempts.find(({ token }) => token === result.token)
+  if (task === undefined || attempt === undefined || !maySucceedLate(attempt)) return
+  if (!isCompletedBy(task, attempt) || cancelIfBelowCancelled(state, task)) {
+    recordLateSuccess(state, task, attempt)
+    return
+  }
+  const { details: before, ...kept } = attempt
+  const details = detailsOf(before ?? { grantedAtMs: attempt.startedAtMs }, result)
+  succeed(state, task, {
+    ...kept,
+    ...(details && { details }),
+    outcome: 'SUCCEEDED',
+    endedAtMs: result.endedAtMs,
+    status: result.status,
+    error: '',
+    response: cutBytes(result.response, limits.responseBytesMax),
+    lateSuccessAtMs: state.atMs,
+  })
+}
+
+function succeed(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  if (task.extra?.family?.started !== undefined) join(state, task, attempt)
+  else endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
+}
+
+/**
+ * Records the success of an attempt that started children. The task does not complete until those
+ * children have finished.
+ */
+function join(state: State, task: TaskRecord, attempt: AttemptRecord): void {
+  changeTask(state, task, 'PENDING', (t) => {
+    withAttempt(t, attempt)
+    t.lease = undefined
+    editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
+  })
+  failAbandonedGroups(state, task, attempt.token)
+  settleWait(state, task)
+  // A later run of the task's schedule is replacing it, so it must not keep waiting.
+  if (!hasEnded(task) && task.extra?.isReplaced === true && task.origin !== undefined) {
+    changeTask(state, task, 'CANCELLED', (t) => markEnded(state, t, 'REPLACED'))
+  }
+}
+
+/**
+ * Transfers the lease to a receiver that has accepted the attempt and will report its result later.
+ * If the receiver accepts again, the deadline moves (LEASE-6).
+ */
+function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptResult): void {
+  const deadlineMs = state.clockMs + (result.backoffMs ?? 0)
+  const startedAtMs = lease.startedAtMs ?? result.startedAtMs
+  changeTask(state, task, 'RUNNING', (t) => {
+    t.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }
+  })
+}
+
+/** Builds the result of an attempt whose receiver accepted it and never reported back (LEASE-6). */
+function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lease): AttemptResult {
+  return {
+    task: task.number,
+    token,
+    outcome: 'TIMED_OUT',
+    status: 202,
+    error: 'outcome unknown: the receiver took it over, and did not report in time',
+    response: new Uint8Array(0),
+    startedAtMs: startedAtMs ?? 0,
+    endedAtMs: state.atMs,
+    retryAfterMs: 0,
+    jitter: jitterOf(task),
+    details: { kind: 'TIMEOUT', errorType: '', contentType: '', truncated: false },
+  }
+}
+
+/**
+ * Derives a backoff jitter from the task's number. The state machine has no source of randomness,
+ * but tasks that fail together must not all retry at the same moment.
+ */
+function jitterOf({ number }: TaskRecord): number {
+  return ((number % 65_536) * 40_503) % 65_536
+}
+
+function detailsOf(
+  lease: Pick<Lease, 'grantedAtMs'>,
+  result: AttemptResult,
+): AttemptRecord['details'] {
+  const { details, retryAfterMs } = result
+  if (details === undefined) return undefined
+  return { ...details, grantedAtMs: lease.grantedAtMs, retryAfterMs, nextAttemptAtMs: 0 }
+}
+
+/**
+ * Requeues a task whose executor sent nothing or snoozed it. The attempt is not counted, even for
+ * an AT_MOST_ONCE task, so the task can fail here only by exceeding its maximum age.
+ */
+function release(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  next: { readonly notBeforeMs: number } & Pick<AttemptResult, 'resetsAttempts' | 'agesAnew'>,
+): void {
+  if (task.extra?.isReplaced === true) {
+    endAttempt(state, task, attempt, replaced)
+    return
+  }
+  const uncounted = { ...task, attemptCount: task.attemptCount - 1 }
+  if (next.agesAnew === true) addExtra(uncounted, { agesFromMs: next.notBeforeMs })
+  const decision = decideRetry(uncounted, next.notBeforeMs)
+  if (!decision.again) {
+    endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
+    return
+  }
+  const isPending = attempt.outcome === 'NOT_SENT' && awaitsFirstStart(state, task)
+  changeTask(state, task, isPending ? 'PENDING' : 'RETRYING', (t) => {
+    t.attemptCount -= 1
+    t.lease = undefined
+    t.nextAttemptAtMs = isPending ? dueAtMs(t.definition) : decision.atMs
+    const { token, outcome, worker } = attempt
+    if (worker !== undefined && (outcome === 'SNOOZED' || outcome === 'NOT_SENT')) {
+      addExtra(t, { released: { token, outcome } })
+    }
+    if (outcome === 'SNOOZED') addExtra(t, { snoozeCount: (t.extra?.snoozeCount ?? 0) + 1 })
+    if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
+    if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
+  })
+}
+
+/**
+ * Returns whether the task's start deadline applies again if its current attempt was never sent.
+ */
+function awaitsFirstStart(state: State, { definition, attemptCount, extra }: TaskRecord): boolean {
+  const isFirst = attemptCount === 1 && (extra?.snoozeCount ?? 0) === 0
+  return isFirst && definition.startDeadlineMs > 0 && follows(state, 'deadlinesOutlastReleases')
+}
+
+function decide(
+  state: State,
+  task: TaskRecord,
+  result: AttemptResult,
+  ifOnce: EndReason,
+): RetryDecision {
+  const { guarantee, retry } = task.definition
+  if (guarantee === 'AT_MOST_ONCE') return { again: false, reason: ifOnce }
+  const { jitter, retryAfterMs } = result
+  const attempt = countedAttempts(task)
+  const waitMs = result.backoffMs ?? backoffMs(retry, { attempt, jitter, retryAfterMs })
+  return decideRetry(task, state.clockMs + waitMs)
+}
+
+/**
+ * Ends a lease that has reached its deadline. If `spared` covers the lease, it is extended instead,
+ * because an election or a stall has kept its executor from reporting.
+ */
+export function expireLease(state: State, key: string, spared?: SparedLeases): void {
+  const task = leasedTask(state, key)
+  if (spared !== undefined && task.lease.token <= spared.token && spared.untilMs > state.clockMs) {
+    extendLease(state, task, { ...task.lease, deadlineMs: spared.untilMs })
+  } else loseLease(state, key)
+}
+
+/**
+ * Ends a lease whose executor is gone or has not reported by the deadline. The attempt's outcome is
+ * unknown, unless the entry being applied also carries its success.
+ */
+export function loseLease(state: State, key: string): void {
+  const task = leasedTask(state, key)
+  const { lease } = task
+  const success = follows(state, 'successesPrecedeExpiry')
+    ? state.successes.find(task.number, lease)
+    : undefined
+  if (hasEnded(task)) dropLease(state, task)
+  else if (success !== undefined) complete(state, task, success)
+  else if (lease.sessionId === noSession) complete(state, task, notReported(state, task, lease))
+  else {
+    const decision = afterUnknown(task, state.clockMs + waitAfterLossMs(state, task))
+    const error = follows(state, 'lossesAreExplained') ? lossText(lease) : ''
+    retryOrFail(state, task, { ...attemptEnded(state, lease, 'LEASE_EXPIRED'), error }, decision)
+  }
+}
+
+function lossText({ worker }: Lease): string {
+  const executor = worker === undefined ? 'node' : 'worker'
+  return `outcome unknown: its ${executor} fell silent; it may have crashed, hung or been cut off`
+}
+
+/**
+ * Computes the retry delay after a lost lease. The first loss is blamed on the executor, so the
+ * task is retried at once. After a second loss in a row the task itself may be crashing its
+ * workers, so it backs off.
+ */
+function waitAfterLossMs(state: State, task: LeasedRecord): number {
+  const attempt = countedAttempts(task)
+  const isAgain = attempt > 1 && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
+  if (!isAgain || task.lease.worker === undefined || !follows(state, 'lossesBackOff')) return 0
+  return backoffMs(task.definition.retry, { attempt, jitter: jitterOf(task), retryAfterMs: 0 })
+}
+
+function afterUnknown(task: TaskRecord, notBeforeMs: number): RetryDecision {
+  const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
+  return isOnce ? { again: false, reason: 'OUTCOME_UNKNOWN' } : decideRetry(task, notBeforeMs)
+}
+
+/**
+ * Retries an attempt that was interrupted because its node or worker was shutting down. The attempt
+ * is recorded, but does not count against the retry policy.
+ */
+function resume(state: State, task: TaskRecord, attempt: AttemptRecord, waitMs = 0): void {
+  const uncounted = { attemptsBefore: (task.extra?.attemptsBefore ?? 0) + 1 }
+  const excused = { ...task }
+  addExtra(excused, uncounted)
+  const decision = afterUnknown(excused, state.clockMs + waitMs)
+  if (!decision.again || task.extra?.isReplaced === true) {
+    retryOrFail(state, task, attempt, decision)
+    return
+  }
+  changeTask(state, task, 'RETRYING', (t) => {
+    awaitRetry(t, attempt, decision.atMs)
+    addExtra(t, uncounted)
+  })
+}
+
+function retryOrFail(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  decision: RetryDecision,
+): void {
+  if (task.extra?.isReplaced === true) {
+    endAttempt(state, task, attempt, replaced)
+    return
+  }
+  if (!decision.again) {
+    endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
+    return
+  }
+  changeTask(state, task, 'RETRYING', (t) => awaitRetry(t, attempt, decision.atMs))
+  notifyFailure(state, task)
+}
+
+/** Records the attempt, drops the lease and sets the retry time. Call it inside `changeTask`. */
+function awaitRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
+  const { details } = attempt
+  const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
+  withAttempt(task, timed === undefined ? attempt : { ...attempt, details: timed })
+  task.lease = undefined
+  task.nextAttemptAtMs = atMs
+}
+
+interface AttemptEnd {
+  readonly to: 'COMPLETED' | 'FAILED' | 'CANCELLED'
+  readonly reason: EndReason
+}
+
+/**
+ * The end of a task that is being replaced by a later one and whose last attempt did not succeed.
+ */
+const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
+
+function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
+  changeTask(state, task, end.to, (t) => {
+    withAttempt(t, attempt)
+    t.lease = undefined
+    markEnded(state, t, end.reason)
+  })
+  const counts = attempt.outcome !== 'NOT_SENT' && attempt.outcome !== 'SNOOZED'
+  if (end.to !== 'COMPLETED' && counts) notifyFailure(state, task)
+}
+
+/** Builds the record of an attempt that ended without a reported result. */
+export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome): AttemptRecord {
+  return {
+    attempt: lease.attempt,
+    token: lease.token,
+    sessionId: lease.sessionId,
+    nodeId: lease.nodeId,
+    startedAtMs: lease.grantedAtMs,
+    endedAtMs: state.atMs,
+    outcome,
+    status: 0,
+    error: '',
+    response: new Uint8Array(0),
+    ...(lease.worker === undefined ? {} : { worker: lease.worker }),
+    ...keptOf(state, lease),
+  }
+}
+
+/** Returns the handler's progress and output, which the attempt's record keeps for any outcome. */
+function keptOf(state: State, lease: Lease): Pick<AttemptRecord, 'progress' | 'output'> {
+  const { progress, output } = lease
+  const keepsProgress = Boolean(progress) && follows(state, 'attemptsKeepProgress')
+  return { ...(keepsProgress && { progress }), ...(output && { output }) }
+}
+
+/** Appends an attempt to the task's bounded history. Call it inside `changeTask`. */
+export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
+  const { attempts } = task
+  const last = attempts.at(-1)
+  if (last === undefined) task.attempts = [attempt]
+  // A late success replaces the record that was written when the same attempt was given up.
+  else if (attempt.lateSuccessAtMs !== undefined)
+    task.attempts = [...attempts.slice(0, -1), attempt]
+  else {
+    const all = [...attempts.slice(0, -1), asOlder(last), attempt]
+    task.attempts = all.slice(-limits.attemptsKeptMax)
+  }
+}
+
+/** Truncates an attempt's response and log. Only the last attempt keeps them in full. */
+function asOlder(attempt: AttemptRecord): AttemptRecord {
+  const response = cutBytes(attempt.response, limits.olderResponseBytesMax)
+  const cut = response === attempt.response ? attempt : { ...attempt, response }
+  return attempt.output === undefined ? cut : { ...cut, output: withOlderLog(attempt.output) }
+}
+
+type LeasedRecord = TaskRecord & { readonly lease: Lease }
+
+function leasedTask(state: State, key: string): LeasedRecord {
+  const task = state.tasks.read(key)
+  assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
+  return task as LeasedRecord
+}
+
+function cutBytes(bytes: Uint8Array, max: number): Uint8Array {
+  return bytes.length <= max ? bytes : bytes.slice(0, max)
+}

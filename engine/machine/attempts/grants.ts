@@ -1,0 +1,131 @@
+// Grants leases, which begin attempts, and ends tasks that have waited too long for a lease. The
+// leader chooses the tasks and who runs them. Each choice is checked against the task's record when
+// the command is applied.
+//   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
+
+import { assert } from '#base/assert'
+import { cutText } from './attempt-output.ts'
+import { cancelIfBelowCancelled } from '../groups/barriers.ts'
+import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
+import { follows } from '../level.ts'
+import { limits } from '../limits.ts'
+import { failIfInDoubt } from '../tasks/lost-period.ts'
+import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
+import { requeue } from '../dispatch/queue-assignment.ts'
+import type { SessionRecord, TaskRecord } from '../records/records.ts'
+import { liveSession } from './sessions.ts'
+import { addExtra, changeTask, markEnded, ok, type State } from '../state.ts'
+import { ageBeginsMs, isReady, isTooOld, missedStart } from '../tasks/task-rules.ts'
+
+export function grantLeases(state: State, command: GrantLeases): Outcome {
+  const session = liveSession(state, command.sessionId)
+  const granted: number[] = []
+  command.keys.forEach((key, position) => {
+    // A successful grant has already removed the key from the ready queue, so only a refused key
+    // needs cleaning up.
+    if (session !== undefined && tryGrant(state, key, session, command)) granted.push(position)
+    else settleTaken(state, key)
+  })
+  if (session === undefined) return { ok: false, code: 'SESSION_NOT_FOUND', version: 0 }
+  return { ...ok(0), granted }
+}
+
+function tryGrant(
+  state: State,
+  key: string,
+  session: SessionRecord,
+  command: GrantLeases,
+): boolean {
+  const task = state.tasks.read(key)
+  if (task === undefined || !isReady(task, state.clockMs)) return false
+  if (cancelIfBelowCancelled(state, task)) return false
+  if (failIfInDoubt(state, task)) return false
+  if (missedStart(task, state.clockMs)) {
+    expireTask(state, task)
+    return false
+  }
+  if (isOutOfTurn(state, task, state.clockMs)) return false
+  const token = state.appliedIndex
+  const lastToken = task.attempts.at(-1)?.token ?? 0
+  // The task's previous attempt was granted and ended within this same entry. A second grant would
+  // reuse its fencing token (LEASE-2).
+  if (lastToken === token) return false
+  assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
+  const { definition } = task
+  const { id, nodeId } = session
+  const { start, worker } = command
+  const deadlineMs = state.clockMs + definition.attemptTimeoutMs + limits.leaseGraceMs
+  const agesAnew = startsLate(state, task)
+  changeTask(state, task, start ? 'RUNNING' : 'CLAIMED', (t) => {
+    if (agesAnew) addExtra(t, { agesFromMs: state.clockMs })
+    const attempt = t.attemptCount + 1
+    t.attemptCount = attempt
+    t.nextAttemptAtMs = 0
+    const lease = { sessionId: id, nodeId, token, attempt, grantedAtMs: state.atMs, deadlineMs }
+    t.lease = worker === undefined ? lease : { ...lease, worker }
+    if (command.mayOverrun === true) t.lease = { ...t.lease, overrun: 'ALLOWED' }
+  })
+  return true
+}
+
+/**
+ * Returns whether the first attempt is so late that the task's maximum age should count from now. A
+ * pause, an outage or a backlog must not use up the time that was meant for retries. A delay of up
+ * to a tenth of the maximum age is ignored, which saves most tasks an extra stored field.
+ */
+function startsLate(state: State, task: TaskRecord): boolean {
+  const { maxAgeMs } = task.definition.retry
+  if (task.state !== 'PENDING' || maxAgeMs === 0) return false
+  return (state.clockMs - ageBeginsMs(task)) * 10 > maxAgeMs && follows(state, 'ageBeginsAtStart')
+}
+
+export function expireTasks(state: State, command: ExpireTasks): Outcome {
+  const expired: number[] = []
+  for (const [position, key] of command.keys.entries()) {
+    const task = state.tasks.read(key)
+    if (task !== undefined && missedStart(task, state.clockMs)) {
+      expireTask(state, task)
+      expired.push(position)
+    }
+    settleTaken(state, key)
+  }
+  return { ...ok(0), granted: expired }
+}
+
+export function endWaits(state: State, command: EndWaits): Outcome {
+  const ended: number[] = []
+  for (const [position, key] of command.keys.entries()) {
+    const task = state.tasks.read(key)
+    if (task !== undefined && endWait(state, task, command.notes[position] ?? '')) {
+      ended.push(position)
+    }
+    settleTaken(state, key)
+  }
+  return { ...ok(0), granted: ended }
+}
+
+function endWait(state: State, task: TaskRecord, endNote: string): boolean {
+  const isMissed = missedStart(task, state.clockMs)
+  if (!isMissed && !isTooOld(task, state.clockMs)) return false
+  if (failIfInDoubt(state, task)) return true
+  changeTask(state, task, isMissed ? 'EXPIRED' : 'FAILED', (t) => {
+    markEnded(state, t, isMissed ? 'START_DEADLINE' : 'MAX_AGE')
+    addExtra(t, { endNote: cutText(endNote, limits.errorCharsMax) })
+  })
+  return true
+}
+
+function expireTask(state: State, task: TaskRecord): void {
+  if (failIfInDoubt(state, task)) return
+  changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
+}
+
+/**
+ * Clears the "taken" mark that the leader put on a key when it proposed this command. If the task
+ * is still ready, it returns to the ready queue.
+ */
+function settleTaken(state: State, key: string): void {
+  if (!state.ready.settle(key)) return
+  const task = state.tasks.read(key)
+  if (task !== undefined && isReady(task, state.clockMs)) requeue(state.ready, task)
+}

@@ -1,0 +1,54 @@
+// A success is late if its node or worker reports it after the shard has given the attempt up, for
+// example because the lease expired. This file decides what such a report means, and attempts.ts
+// applies it.
+//   LEASE-9. A late success completes its task if the task still waits for the next attempt. If
+//       that attempt has been granted, or the task has ended, the success is only recorded on its
+//       own attempt. It never changes a final state.
+
+import type { AttemptRecord, TaskRecord } from '../records/records.ts'
+import type { AttemptOutcome } from '../records/states.ts'
+import { isWaiting } from '../tasks/task-rules.ts'
+
+const unknownOutcomes: readonly AttemptOutcome[] = ['LEASE_EXPIRED', 'TIMED_OUT', 'BROKEN_OFF']
+
+/** Whether the attempt ended with an unknown result, and none has been reported since. */
+export function maySucceedLate({ outcome, details, lateSuccessAtMs }: AttemptRecord): boolean {
+  if (lateSuccessAtMs !== undefined || outcome === 'SUCCEEDED') return false
+  // A retry rule may have turned a timeout into a permanent failure.
+  return unknownOutcomes.includes(outcome) || outcome === 'CANCELLED' || details?.kind === 'TIMEOUT'
+}
+
+/** Whether a late success of this attempt completes the task. */
+export function isCompletedBy(task: TaskRecord, attempt: AttemptRecord): boolean {
+  // A retry that is blocked by a redriven child or predecessor also counts as waiting, because the
+  // same success would have completed the task if it had arrived in time.
+  if (!isWaiting(task)) return false
+  return attempt.token === task.attempts.at(-1)?.token && !mayHaveHadOtherContent(task, attempt)
+}
+
+/** Finds an attempt that did the task's work, but was reported too late to complete the task. */
+export function findUncountedSuccess(task: TaskRecord): AttemptRecord | undefined {
+  return task.attempts.findLast(
+    (attempt) =>
+      attempt.lateSuccessAtMs !== undefined &&
+      attempt.outcome !== 'SUCCEEDED' &&
+      !mayHaveHadOtherContent(task, attempt),
+  )
+}
+
+/** Whether a redrive would repeat work that is known to have succeeded. */
+export function isKnownDone(task: TaskRecord): boolean {
+  // If the last attempt is recorded as a success, the task failed because of its children. A
+  // redrive then only waits for them again, and repeats no work.
+  return task.attempts.at(-1)?.outcome !== 'SUCCEEDED' && findUncountedSuccess(task) !== undefined
+}
+
+/**
+ * Returns whether the task's content may have been replaced since the attempt. A debounced edit
+ * gives a retrying task new content, and restarts its attempt count and its age. If a success of
+ * the old content completed the task, that edit would never be delivered.
+ */
+function mayHaveHadOtherContent({ extra }: TaskRecord, { attempt }: AttemptRecord): boolean {
+  if (extra?.reservation === undefined) return false
+  return extra.agesFromMs !== undefined && attempt <= extra.attemptsBefore
+}

@@ -1,0 +1,167 @@
+// An in-memory index of the attempts in flight, derived from the `lease` field of task records. It
+// finds leases by task and by the session of the node or worker that holds them. It also counts
+// them by scope: a namespace, queue or key to which a concurrency limit can apply. Leases begin in
+// grants.ts and end in attempts.ts.
+//   LEASE-1. A task has at most one lease.
+//   LEASE-2. A task's token only grows: it is the log index of the grant, which no leader
+//       can reuse and which needs no counter.
+//   LEASE-3. Only a command ends a lease: a result, a cancel, the close of its session, or an
+//       AdvanceClock that passes its expiry.
+//   LEASE-4. A result counts only under the lease in force: same task, session and token. The
+//       one exception is a success that no later attempt has overtaken (LEASE-9).
+//   LEASE-5. The index can be rebuilt from the records at any moment.
+//   LEASE-6. A webhook's receiver can take a lease over, to report the result later. Such a lease
+//       has no session. It outlives the node that sent the attempt, and ends with a report under
+//       its token or at its deadline.
+//   LEASE-7. A worker's lease outlasts the cancellation of its task, until the worker reports or
+//       the lease is lost: a handler that is still stopping counts for limits and ordering keys.
+//   LEASE-10. Two handlers of one task do not run at the same time. If the worker reports the end
+//       of a handler that has timed out, the lease outlasts the timeout until the worker reports or
+//       falls silent, but by no more than `limits.overrunMsMax`. This time is called the overrun.
+
+import { assert } from '#base/assert'
+import { compareNumbers } from '#base/order'
+import { SlotMap } from '#base/slot-map'
+import { limits } from '../limits.ts'
+import type { LeasedTask } from '../machine.ts'
+import { childKey, QueueNamer, type QueueNames } from '../qualified-name.ts'
+import type { Lease, TaskRecord } from '../records/records.ts'
+import { orderOf } from '../tasks/task-rules.ts'
+
+/** The session id of a lease that its receiver has taken over (LEASE-6). */
+export const noSession = 0
+
+/**
+ * When the attempt times out, or when its overrun ends once that has begun. The lease lasts longer,
+ * so that a result can still be recorded.
+ */
+export function timeoutAtMs(lease: Pick<Lease, 'sessionId' | 'deadlineMs'>): number {
+  return lease.deadlineMs - (lease.sessionId === noSession ? 0 : limits.leaseGraceMs)
+}
+
+interface Held extends LeasedTask {
+  readonly scopes: readonly string[]
+}
+
+export class LeaseIndex {
+  readonly #byTask = new SlotMap<number, Held>()
+  readonly #bySession = new Map<number, Set<number>>()
+  /**
+   * The number of leases in each scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
+   */
+  readonly #byScope = new Map<string, number>()
+  /** The leader may count each lease in one more scope; `#alsoAt` records that scope by task. */
+  #scopeOf: (task: TaskRecord) => string | undefined = () => undefined
+  readonly #alsoAt = new Map<number, string>()
+  readonly #queues = new QueueNamer()
+
+  get size(): number {
+    return this.#byTask.size
+  }
+
+  /** Returns the lease of the task with this number. */
+  get(task: number): Held | undefined {
+    return this.#byTask.get(task)
+  }
+
+  add(task: TaskRecord): void {
+    const { lease, key, number } = task
+    assert(lease !== undefined, 'the task has a lease')
+    assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', () => key)
+    const { sessionId, token, attempt, deadlineMs } = lease
+    const scopes = scopesOf(task, this.#queues.of(key, task.definition.queue))
+    this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, scopes })
+    for (const scope of scopes) this.#byScope.set(scope, this.countAt(scope) + 1)
+    this.#addExtraScope(task)
+    const ofSession = this.#bySession.get(sessionId)
+    if (ofSession === undefined) this.#bySession.set(sessionId, new Set([number]))
+    else ofSession.add(number)
+  }
+
+  remove(task: number): void {
+    const held = this.#byTask.get(task)
+    assert(held !== undefined, 'the lease is in the index', () => task)
+    this.#byTask.delete(task)
+    for (const scope of held.scopes) this.#leave(scope)
+    const also = this.#alsoAt.get(task)
+    if (also !== undefined) this.#leave(also)
+    this.#alsoAt.delete(task)
+    const ofSession = this.#bySession.get(held.sessionId)
+    ofSession?.delete(task)
+    if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
+  }
+
+  #leave(scope: string): void {
+    const left = this.countAt(scope) - 1
+    if (left === 0) this.#byScope.delete(scope)
+    else this.#byScope.set(scope, left)
+  }
+
+  #addExtraScope(task: TaskRecord): void {
+    const scope = this.#scopeOf(task)
+    if (scope === undefined) return
+    this.#alsoAt.set(task.number, scope)
+    this.#byScope.set(scope, this.countAt(scope) + 1)
+  }
+
+  /** Replaces the function that names each lease's extra scope. Reads every leased task. */
+  setExtraScope(
+    scopeOf: (task: TaskRecord) => string | undefined,
+    read: (key: string) => TaskRecord | undefined,
+  ): void {
+    for (const scope of this.#alsoAt.values()) this.#leave(scope)
+    this.#alsoAt.clear()
+    this.#scopeOf = scopeOf
+    for (const { key } of this.#byTask.values()) {
+      const task = read(key)
+      if (task !== undefined) this.#addExtraScope(task)
+    }
+  }
+
+  countOf(sessionId: number): number {
+    return this.#bySession.get(sessionId)?.size ?? 0
+  }
+
+  /** Returns the number of leases in a namespace, a queue, or a concurrency key of a queue. */
+  countAt(scope: string): number {
+    return this.#byScope.get(scope) ?? 0
+  }
+
+  /** Returns the key of some leased task in the scope. This scans all leases. */
+  firstAt(scope: string): string | undefined {
+    if (this.countAt(scope) === 0) return undefined
+    for (const { key, scopes } of this.#byTask.values()) if (scopes.includes(scope)) return key
+    return undefined
+  }
+
+  /** Returns a session's leases, sorted by task number. */
+  of(sessionId: number): LeasedTask[] {
+    const numbers = [...(this.#bySession.get(sessionId) ?? [])].sort(compareNumbers)
+    return numbers.map((number) => {
+      const held = this.#byTask.get(number)
+      assert(held !== undefined, 'LEASE-5: both sides of the index agree')
+      return held
+    })
+  }
+
+  /** Returns all leases, in an order that may differ between replicas. */
+  unordered(): Iterable<LeasedTask> {
+    return this.#byTask.values()
+  }
+
+  /** Returns all leases sorted by task number, for invariant checks. */
+  all(): Held[] {
+    return [...this.#byTask.values()].sort((a, b) => a.number - b.number)
+  }
+}
+
+function scopesOf(task: TaskRecord, names: QueueNames): readonly string[] {
+  const { extra } = task.definition
+  if (extra === undefined) return names
+  const scopes = [...names]
+  const [, queue] = names
+  if (extra.concurrencyKey !== undefined) scopes.push(childKey(queue, extra.concurrencyKey))
+  const order = orderOf(task)
+  if (order !== undefined) scopes.push(order)
+  return scopes
+}

@@ -1,0 +1,271 @@
+// The operations by which a shard's leader finds due work. They move due timers from the timing
+// wheel into the ready lanes (one queue per priority), and hand out tasks from there. The leader
+// can move a task that it has taken to a wait list, which holds it back until it is released.
+//
+// Timers and queued keys are only hints. They are checked against the records when they are taken,
+// and again when the grant is applied. Nothing here changes replicated state, so the queues may
+// differ between replicas.
+
+import { isKnownStale } from '../timers/clock.ts'
+import type { DueRow } from '../machine.ts'
+import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
+import { enqueueTask, heldPosition, requeue } from './queue-assignment.ts'
+import type { DueSample, LongestWaiting } from './ready.ts'
+import type { TaskRecord } from '../records/records.ts'
+import type { ScheduleRecord } from '../records/schedule-records.ts'
+import type { State } from '../state.ts'
+import {
+  dueExtraOf,
+  isReady,
+  isWaiting,
+  laneOf,
+  levelsGained,
+  scheduleDueMs,
+  timerOfSchedule,
+  timerOfTask,
+  workLane,
+} from '../tasks/task-rules.ts'
+import type { TimingWheel } from '../timers/timing-wheel.ts'
+
+/** Timers due within this time are checked first, so that stale ones do not wake the leader. */
+const checkAheadMs = 1_000
+
+export function nextDueMs(state: State, withRemovals: boolean): number | undefined {
+  const first = nextOf(state, state.timers.fire)
+  // A timer that the clock has passed needs no further entry, only `collectDue`.
+  const fire = first > state.clockMs ? first : Infinity
+  const expiry = nextOf(state, state.timers.expiry)
+  const removal = withRemovals ? nextRemovalMs(state) : Infinity
+  // A task blocked by its ordering key is still due, so the clock must reach its time.
+  const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
+  const dueMs = Math.min(fire, expiry, removal, aside, state.sessions.earliestExpiryMs())
+  return dueMs === Infinity ? undefined : dueMs
+}
+
+export function nextRemovalMs(state: State): number {
+  return nextOf(state, state.timers.removal)
+}
+
+function nextOf(state: State, wheel: TimingWheel): number {
+  for (;;) {
+    const row = wheel.peek(state.clockMs + checkAheadMs)
+    if (row === undefined) return wheel.nextDueMs() ?? Infinity
+    if (!isKnownStale(state, row)) return row.dueMs
+    wheel.pop(row.dueMs)
+  }
+}
+
+export function collectDue(state: State, limit: number, asOfMs = state.clockMs): number {
+  for (let collected = 0; collected < limit; collected += 1) {
+    const row = state.timers.fire.pop(asOfMs)
+    if (row === undefined) return collected
+    if (isKnownStale(state, row)) continue
+    if (row.kind === 'SCHEDULE') state.dueSchedules.add(row.key, 0)
+    else enqueueInOrder(state, withExtra(state, row), asOfMs)
+  }
+  return limit
+}
+
+/** Fills in `extra` from the record, if that is in memory. Rows written by older builds lack it. */
+function withExtra(state: State, row: DueRow): DueRow {
+  if (row.extra !== undefined) return row
+  const task = state.tasks.readMemory(row.key)
+  return task === undefined ? row : { ...row, extra: dueExtraOf(task) }
+}
+
+export function takeReady(
+  state: State,
+  limit: number,
+  asOfMs = state.clockMs,
+  agingMsOf?: (task: TaskRecord) => number,
+): TaskRecord[] {
+  const taken: TaskRecord[] = []
+  // If all ready tasks are taken, their order does not matter.
+  const aging = state.ready.size > limit ? agingMsOf : undefined
+  while (taken.length < limit) {
+    const lanes = lanesInOrder(state, { asOfMs, agingMsOf: aging })
+    if (lanes.length === 0) break
+    // The outer loop picks up tasks that were moved to their proper lane.
+    for (const lane of lanes) takeFromLane(state, { lane, limit, asOfMs }, taken)
+  }
+  return taken
+}
+
+interface Aging {
+  readonly asOfMs: number
+  readonly agingMsOf: ((task: TaskRecord) => number) | undefined
+  /** The wait list whose lanes are ordered. If absent, the ready lanes are ordered. */
+  readonly waitList?: string
+}
+
+/**
+ * Returns the non-empty lanes, most urgent first. With priority aging, a lane's urgency grows with
+ * the wait of its oldest task, so that no lane starves.
+ */
+function lanesInOrder(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
+  const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
+  if (agingMsOf === undefined || lanes.length < 2) return lanes
+  const urgencies = lanes.map((lane) => {
+    const task = firstOf(state, lane, waitList)
+    return { lane, urgency: lane + (task ? levelsGained(task, asOfMs, agingMsOf(task)) : 0) }
+  })
+  urgencies.sort((a, b) => b.urgency - a.urgency || a.lane - b.lane)
+  return urgencies.map(({ lane }) => lane)
+}
+
+export function firstOf(state: State, lane: number, waitList?: string): TaskRecord | undefined {
+  const key = state.ready.peek(lane, waitList)
+  return key === undefined ? undefined : state.tasks.read(key)
+}
+
+function takeFromLane(
+  state: State,
+  { lane, limit, asOfMs }: { lane: number; limit: number; asOfMs: number },
+  taken: TaskRecord[],
+): void {
+  while (taken.length < limit) {
+    const key = state.ready.take(lane)
+    if (key === undefined) return
+    const task = state.tasks.read(key)
+    if (task === undefined || !isReady(task, asOfMs)) {
+      // The hint was stale: the task is gone, no longer waiting, or due at a later time.
+      state.ready.forget(key)
+      if (task !== undefined) returnTimer(state, task)
+    } else if (isMisplaced(task, lane)) {
+      // A stale timer with the task's old priority or target put it into the wrong lane.
+      state.ready.forget(key)
+      enqueueTask(state.ready, task)
+    } else if (isOutOfTurn(state, task, asOfMs)) {
+      holdForTurn(state, task)
+    } else {
+      taken.push(task)
+    }
+  }
+}
+
+function isMisplaced({ definition }: TaskRecord, lane: number): boolean {
+  const own = laneOf(definition)
+  return own < lane || (own === workLane && lane !== workLane)
+}
+
+export function takeWork(state: State, limit: number, asOfMs = state.clockMs): TaskRecord[] {
+  const taken: TaskRecord[] = []
+  takeFromLane(state, { lane: workLane, limit, asOfMs }, taken)
+  return taken
+}
+
+export function dueSample(state: State, limit: number): DueSample {
+  collectDue(state, limit)
+  return state.ready.sample(limit)
+}
+
+export function longestWaiting(
+  state: State,
+  isWanted: (queue: string) => boolean,
+  limit: number,
+): LongestWaiting {
+  collectDue(state, limit)
+  return state.ready.longestWaiting(isWanted, limit)
+}
+
+export function putBackReady(state: State, key: string): void {
+  const task = state.tasks.read(key)
+  if (task !== undefined && isReady(task, state.clockMs)) {
+    requeue(state.ready, task)
+  } else {
+    state.ready.settle(key)
+    if (task !== undefined) returnTimer(state, task)
+  }
+}
+
+export function holdReady(state: State, key: string, waitList: string): void {
+  const task = state.tasks.read(key)
+  if (task === undefined) state.ready.forget(key)
+  else state.ready.hold(key, waitList, heldPosition(task))
+}
+
+export function takeHeld(
+  state: State,
+  waitList: string,
+  limit: number,
+  asOfMs = state.clockMs,
+): TaskRecord[] {
+  const taken: TaskRecord[] = []
+  for (const lane of state.ready.lanes(waitList)) {
+    while (taken.length < limit) {
+      const key = state.ready.takeHeld(waitList, lane)
+      if (key === undefined) break
+      const task = state.tasks.read(key)
+      if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
+      else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
+      else taken.push(task)
+    }
+  }
+  return taken
+}
+
+/** Drops a key that a stale timer brought onto a wait list, although its task is not ready. */
+function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
+  state.ready.forget(key)
+  if (task !== undefined) returnTimer(state, task)
+}
+
+export function releaseHeld(
+  state: State,
+  waitList: string,
+  limit: number,
+  agingMsOf: Aging['agingMsOf'],
+): number {
+  let released = 0
+  for (const lane of lanesInOrder(state, { asOfMs: state.clockMs, agingMsOf, waitList })) {
+    released += state.ready.release({ waitList, lane }, limit - released)
+  }
+  return released
+}
+
+/**
+ * Puts a waiting task's timer back into the wheel. The leader may collect a timer ahead of the
+ * clock, and the entry that should have advanced the clock may then be dropped. A duplicate timer
+ * is harmless, because timers are checked against their records.
+ */
+function returnTimer(state: State, task: TaskRecord): void {
+  if (isWaiting(task)) state.timers.set(timerOfTask(task))
+}
+
+export function takeDueSchedules(
+  state: State,
+  limit: number,
+  asOfMs = state.clockMs,
+): ScheduleRecord[] {
+  const taken: ScheduleRecord[] = []
+  while (taken.length < limit) {
+    const key = state.dueSchedules.take(0)
+    if (key === undefined) return taken
+    const schedule = state.schedules.read(key)
+    if (schedule !== undefined && isDue(schedule, asOfMs)) taken.push(schedule)
+    else {
+      state.dueSchedules.forget(key)
+      if (schedule !== undefined) returnScheduleTimer(state, schedule)
+    }
+  }
+  return taken
+}
+
+export function putBackSchedule(state: State, key: string): void {
+  const schedule = state.schedules.read(key)
+  if (schedule !== undefined && isDue(schedule, state.clockMs)) state.dueSchedules.putBack(key, 0)
+  else {
+    state.dueSchedules.settle(key)
+    if (schedule !== undefined) returnScheduleTimer(state, schedule)
+  }
+}
+
+function returnScheduleTimer(state: State, schedule: ScheduleRecord): void {
+  const row = timerOfSchedule(schedule)
+  if (row !== undefined) state.timers.set(row)
+}
+
+function isDue(schedule: ScheduleRecord, asOfMs: number): boolean {
+  const dueMs = scheduleDueMs(schedule)
+  return dueMs > 0 && dueMs <= asOfMs
+}

@@ -1,0 +1,101 @@
+// Keeps the timers of the waiting tasks of each ordering key, sorted by scheduled time and then by
+// creation. Tasks with the same ordering key run one at a time, in this order.
+//   ORDER-7. An attempt begins only if no task with the same key is in flight or waits ahead of it.
+//       Every replica checks this in grants.ts, whatever the leader assumed.
+//   ORDER-8. A task between two attempts is always listed here, because it is loaded at startup. A
+//       task before its first attempt is listed by the time it is due, because its timer has been
+//       loaded from disk by then. So all replicas agree about every due task.
+
+import { assert } from '#base/assert'
+import type { DueRow, Turn } from '../machine.ts'
+
+type Waiting = DueRow & { readonly extra: { readonly turn: Turn } }
+
+export class Order {
+  readonly #waiting = new Map<string, Waiting[]>()
+  /** The latest due time of any task that was parked behind another. */
+  lastDueMs = 0
+
+  /** Inserts a task's timer. Adding the same timer again changes nothing. */
+  add(row: DueRow): void {
+    if (!hasTurn(row)) return
+    const { among } = row.extra.turn
+    const rows = this.#waiting.get(among)
+    if (rows === undefined) {
+      this.#waiting.set(among, [row])
+      return
+    }
+    const at = indexIn(rows, row)
+    if (rows[at]?.number === row.number) rows[at] = row
+    else rows.splice(at, 0, row)
+  }
+
+  remove(row: DueRow): void {
+    if (!hasTurn(row)) return
+    const { among } = row.extra.turn
+    const rows = this.#waiting.get(among) ?? []
+    const at = indexIn(rows, row)
+    if (rows[at]?.number === row.number) rows.splice(at, 1)
+    if (rows.length === 0) this.#waiting.delete(among)
+  }
+
+  /** Whether another task waits ahead of this one. */
+  isBehind(turn: Turn, number: number, clockMs: number): boolean {
+    return this.ahead(turn, number, clockMs) !== undefined
+  }
+
+  /** The first task that waits ahead of this one. */
+  ahead({ among, atMs }: Turn, number: number, clockMs: number): DueRow | undefined {
+    for (const row of this.#waiting.get(among) ?? []) {
+      if (!isBefore(row, atMs, number)) return undefined
+      // A task that is not due yet may be loaded on some replicas only, so none may count it.
+      if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row
+    }
+    return undefined
+  }
+
+  /** The key's waiting tasks, in order. */
+  of(among: string): readonly DueRow[] {
+    return this.#waiting.get(among) ?? []
+  }
+
+  has(row: DueRow): boolean {
+    if (!hasTurn(row)) return false
+    const rows = this.#waiting.get(row.extra.turn.among) ?? []
+    const found = rows[indexIn(rows, row)]
+    return found?.number === row.number && found.dueMs === row.dueMs
+  }
+
+  checkInvariants(): void {
+    for (const [among, rows] of this.#waiting) {
+      assert(rows.length > 0, 'a key is known while tasks of it wait', () => among)
+      for (const [at, row] of rows.entries()) {
+        const next = rows[at + 1]
+        if (next === undefined) continue
+        const isSorted = isBefore(row, next.extra.turn.atMs, next.number)
+        assert(isSorted, 'ORDER-7: tasks of a key are in order', () => among)
+      }
+    }
+  }
+}
+
+function hasTurn(row: DueRow): row is Waiting {
+  return row.extra?.turn !== undefined
+}
+
+function isBefore({ extra, number }: Waiting, atMs: number, thanNumber: number): boolean {
+  const { turn } = extra
+  return turn.atMs < atMs || (turn.atMs === atMs && number < thanNumber)
+}
+
+/** Binary search for the row's index or insertion point. */
+function indexIn(rows: readonly Waiting[], { extra, number }: Waiting): number {
+  const { atMs } = extra.turn
+  let [from, until] = [0, rows.length]
+  while (from < until) {
+    const middle = (from + until) >> 1
+    if (isBefore(rows[middle] as Waiting, atMs, number)) from = middle + 1
+    else until = middle
+  }
+  return from
+}

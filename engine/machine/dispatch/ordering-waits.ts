@@ -1,0 +1,96 @@
+// Enforces ordering keys: tasks with the same key run one at a time, in order. A due task that is
+// blocked by an earlier one is parked on a wait list, and is moved to the ready queue when its turn
+// comes. The sorted lists themselves are in ordering-keys.ts.
+
+import type { LeaseIndex } from '../attempts/leases.ts'
+import type { DueRow } from '../machine.ts'
+import type { Order } from './ordering-keys.ts'
+import { enqueue, heldPosition, heldPositionOf } from './queue-assignment.ts'
+import type { ReadyLanes } from './ready.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { dueExtraOf, timerOfTask } from '../tasks/task-rules.ts'
+import type { Timers } from '../timers/timers.ts'
+import { waitListKey } from './wait-list.ts'
+
+/** The part of a shard's state that decides which task may start. */
+export interface QueueState {
+  clockMs: number
+  readonly leases: LeaseIndex
+  readonly timers: Timers
+  readonly ready: ReadyLanes
+  readonly order: Order
+}
+
+const orderWaitList = waitListKey({ type: 'order' })
+
+/**
+ * Adds a task's new timer to the list of its ordering key. A first attempt that is too far in the
+ * future to be held in memory is registered later, when its timer is loaded from disk.
+ */
+export function registerOrder(state: QueueState, row: DueRow): void {
+  const turn = row.extra?.turn
+  if (turn === undefined) return
+  if (turn.isBetween || row.dueMs < state.timers.boundMs) state.order.add(row)
+}
+
+export function restoreHolder(state: QueueState, task: TaskRecord): void {
+  if (task.lease === undefined) registerOrder(state, timerOfTask(task))
+  else state.leases.add(task)
+}
+
+/**
+ * Returns whether another task with the same ordering key is in flight or comes first (ORDER-7).
+ */
+export function isOutOfTurn(state: QueueState, task: TaskRecord, clockMs: number): boolean {
+  if (task.definition.extra?.orderingKey === undefined) return false
+  const turn = dueExtraOf(task)?.turn
+  if (turn === undefined) return false
+  return state.leases.countAt(turn.among) > 0 || state.order.isBehind(turn, task.number, clockMs)
+}
+
+/** Returns the key of the task that blocks this one, so that users can be shown why it waits. */
+export function taskAhead(state: QueueState, task: TaskRecord): string | undefined {
+  const turn = dueExtraOf(task)?.turn
+  if (turn === undefined) return undefined
+  const underWay = state.leases.firstAt(turn.among)
+  return underWay ?? state.order.ahead(turn, task.number, state.clockMs)?.key
+}
+
+/** Sends a due row to the ready lanes or, if it is blocked, to the wait list. */
+export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): void {
+  const turn = row.extra?.turn
+  if (turn === undefined) {
+    enqueue(state.ready, row)
+    return
+  }
+  // The timer is stale: the task has a different timer now, or none.
+  if (!state.order.has(row)) return
+  const isFree = state.leases.countAt(turn.among) === 0
+  if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row)
+  else {
+    state.ready.park(row.key, orderWaitList, heldPositionOf(row))
+    state.order.lastDueMs = Math.max(state.order.lastDueMs, row.dueMs)
+  }
+}
+
+/** Parks a task that the leader took from the ready queue and then found to be blocked. */
+export function holdForTurn(state: QueueState, task: TaskRecord): void {
+  state.ready.hold(task.key, orderWaitList, heldPosition(task))
+  state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
+}
+
+/**
+ * Wakes the next task of the ordering key `among` if it may start now. Call this after any task
+ * with that key has changed.
+ */
+export function wakeNext(state: QueueState, among: string | undefined): void {
+  if (among === undefined || state.leases.countAt(among) > 0) return
+  for (const row of state.order.of(among)) {
+    if (state.ready.waitListOf(row.key) === orderWaitList) {
+      state.ready.unhold(row.key)
+      enqueue(state.ready, row)
+      return
+    }
+    if (row.extra?.turn?.isBetween === true || row.dueMs <= state.clockMs) return
+  }
+}

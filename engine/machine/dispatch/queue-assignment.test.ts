@@ -1,0 +1,18 @@
+// If this breaks, one tenant's few tasks wait for all of another one's.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { DueRow } from '../machine.ts'
+import { enqueue } from './queue-assignment.ts'
+import { ReadyLanes } from './ready.ts'
+
+test('due tasks take turns by their fairness key', () => {
+  const ready = new ReadyLanes(1)
+  for (const id of ['a1', 'a2', 'a3', 'b1']) {
+    const extra = { queue: 'mail', fairnessKey: id.charAt(0), weight: 1 }
+    const row: DueRow = { kind: 'FIRE', key: `n/${id}`, dueMs: 0, number: 1, priority: 0, extra }
+    enqueue(ready, row)
+  }
+  const taken = Array.from({ length: 4 }, () => ready.take(0))
+  assert.deepEqual(taken, ['n/a1', 'n/b1', 'n/a2', 'n/a3'])
+})

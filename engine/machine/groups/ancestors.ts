@@ -1,0 +1,74 @@
+// Walks the links of a task family, which is a root task and all its descendants. It finds a task's
+// ancestors, and decides whether another task still needs its record. A task's followers are the
+// siblings that run after it.
+//   GROUP-4. A task's record is kept while an ancestor is unfinished or FAILED, while a follower
+//       may still read its result, and while the task or an ancestor has unfinished children.
+
+import { groupOf } from '../records/family-records.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { hasEnded } from '../tasks/task-rules.ts'
+
+/** A reader of the shard's tasks. */
+export interface Relatives {
+  read(key: string): TaskRecord | undefined
+}
+
+export function parentOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
+  const link = task.extra?.family?.link
+  if (link === undefined) return undefined
+  const parent = tasks.read(link.parentKey)
+  return parent?.number === link.parentNumber ? parent : undefined
+}
+
+/** Returns the task's ancestors, from its parent up to the root. */
+export function ancestorsOf(tasks: Relatives, task: TaskRecord): TaskRecord[] {
+  const ancestors: TaskRecord[] = []
+  for (let one = parentOf(tasks, task); one; one = parentOf(tasks, one)) ancestors.push(one)
+  return ancestors
+}
+
+/**
+ * Reads the child that is stored under `key`. Task ids can be reused, so a child of an earlier
+ * parent with the same id is ignored. That parent had a different task number.
+ */
+export function childAt(
+  tasks: Relatives,
+  key: string,
+  parentNumber: number,
+): TaskRecord | undefined {
+  const child = tasks.read(key)
+  return child?.extra?.family?.link?.parentNumber === parentNumber ? child : undefined
+}
+
+export function isBelowCancelled(tasks: Relatives, task: TaskRecord): boolean {
+  if (task.extra?.family?.link === undefined) return false
+  return ancestorsOf(tasks, task).some(
+    ({ state, extra }) => state === 'CANCELLED' || extra?.family?.sweep !== undefined,
+  )
+}
+
+/**
+ * Returns the task that prevents the removal of this task's record, if there is one. It may be the
+ * task itself, an ancestor or a follower (GROUP-4).
+ */
+export function keeperOf(tasks: Relatives, task: TaskRecord): TaskRecord | undefined {
+  const family = task.extra?.family
+  if (family === undefined) return undefined
+  if (hasWorkBelow(task) || (!hasEnded(task) && family.lastChild !== '')) return task
+  const ancestor = ancestorsOf(tasks, task).findLast((one) => mayGoOn(one) || hasWorkBelow(one))
+  const { link } = family
+  if (ancestor !== undefined || link === undefined || task.state !== 'COMPLETED') return ancestor
+  const followers = link.followers.map((key) => childAt(tasks, key, link.parentNumber))
+  return followers.find((follower) => follower !== undefined && mayGoOn(follower))
+}
+
+export function mayGoOn(task: TaskRecord): boolean {
+  return !hasEnded(task) || task.state === 'FAILED'
+}
+
+function hasWorkBelow({ extra }: TaskRecord): boolean {
+  const family = extra?.family
+  if (family === undefined) return false
+  const unfinished = (groupOf(family)?.unfinished ?? 0) + (family.started?.unfinished ?? 0)
+  return unfinished > 0 || family.sweep !== undefined
+}

@@ -1,0 +1,52 @@
+// A sweep cancels the descendants of a cancelled task. It cancels as many as the log entry's work
+// budget allows, and sets a timer to continue. That way a million descendants do not stall a
+// replica, and a new leader has no unfinished job to take over.
+//   GROUP-3. No descendant of a cancelled task begins an attempt, even if the sweep has not reached
+//       it yet.
+
+import { childAt } from './ancestors.ts'
+import type { Sweep } from '../records/family-records.ts'
+import { setReminder } from '../tasks/idempotency.ts'
+import { follows } from '../level.ts'
+import type { ReservationRecord, TaskRecord } from '../records/records.ts'
+import { amendTask, type State } from '../state.ts'
+import { cancelNow } from '../tasks/task-commands.ts'
+import { hasEnded } from '../tasks/task-rules.ts'
+
+const byParent = { hash: 0, reason: '', end: 'PARENT_CANCELLED' } as const
+/** The key suffix of a reservation record that serves as a sweep's timer. */
+const timerSuffix = '@sweep'
+
+/**
+ * Begins or continues a sweep. The newest children are cancelled first, so a child is cancelled
+ * before the siblings that it waits for.
+ */
+export function sweepChildren(state: State, parent: TaskRecord): void {
+  const family = parent.extra?.family
+  let next = family?.sweep?.next ?? family?.lastChild ?? ''
+  if (next === '') return
+  while (next !== '' && state.expiriesLeft > 0) {
+    state.expiriesLeft -= 1
+    const child = childAt(state.tasks, next, parent.number)
+    next = child?.extra?.family?.link?.previous ?? ''
+    if (child === undefined || child.state === 'CANCELLED') continue
+    // A child that has failed, or was forced to run early, may have unfinished children of its own.
+    if (hasEnded(child)) sweepChildren(state, child)
+    else cancelNow(state, child, byParent)
+  }
+  const rest: Sweep = { next, dueMs: Math.max(state.clockMs, 1) }
+  amendTask(state, parent, { sweep: next === '' ? undefined : rest })
+  // A record has only one timer (TASK-2). The parent's lease uses it until the handler has stopped,
+  // which may take hours (LEASE-7). So a reservation that expires at once serves as a second timer.
+  if (next !== '' && parent.lease !== undefined && follows(state, 'sweepsIgnoreLeases')) {
+    setReminder(state, { key: parent.key + timerSuffix, task: parent.key }, rest.dueMs)
+  }
+}
+
+/** Continues the sweep, if any, for which an expired reservation was the timer. */
+export function resumeSweep(state: State, { key, task }: ReservationRecord): void {
+  const parent = key.endsWith(timerSuffix) ? state.tasks.read(task) : undefined
+  if (parent?.extra?.family?.sweep !== undefined && key === task + timerSuffix) {
+    sweepChildren(state, parent)
+  }
+}

@@ -1,0 +1,122 @@
+// If this breaks: replicas disagree about a family, a tally is wrong, a member runs early, below a
+// cancelled task or never, or a digest loses or doubles an event.
+// Run: slow
+// Covers: engine/machine/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { defined } from '#base/assert'
+import { TallyRecount } from './recount.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { hasEnded } from '../tasks/task-rules.ts'
+import { randomGroupBatch } from '../testing/random-groups.ts'
+import {
+  assertAllEnd,
+  assertReplicasAgree,
+  type Entry,
+  forEachSeed,
+  playRandomly,
+  type World,
+} from '../testing/replica-pair.ts'
+
+const seeds = Number(process.env['SEEDS'] ?? 200)
+
+type Tasks = ReadonlyMap<string, TaskRecord>
+
+test('families and digests keep their rules on all replicas, and every wait ends', () => {
+  const met = new Set<string>()
+  forEachSeed(seeds, (world) => {
+    const digests = new Map<string, number[]>()
+    const afterEntry = (entry: Entry): void => {
+      const tasks = tasksOf(world)
+      const recount = new TallyRecount()
+      for (const task of tasks.values()) {
+        recount.add(task)
+        if (task.extra?.family !== undefined) checkMember(world, tasks, task)
+        met.add(task.extra?.family?.sweep ? 'sweep' : task.endReason)
+      }
+      assert.equal(recount.fault(), undefined)
+      checkEvents(world.seen, tasks, entry, digests)
+      for (const outcome of entry.outcomes) if (!outcome.ok) met.add(outcome.fault ?? outcome.code)
+      world.seen = tasks
+    }
+    playRandomly(world, afterEntry, (prng, leader) =>
+      randomGroupBatch(prng, leader, [...world.seen.values()]),
+    )
+    assertReplicasAgree(world)
+    assertAllEnd(world)
+  })
+  const wanted = `sweep DEPENDENCY_FAILED WAIT_TIMEOUT PARENT_CANCELLED STALE_LEASE NO_GROUP SEALED
+    ORDERED CANCELLED_ABOVE NAME_TAKEN LEFTOVER NO_PREDECESSOR AFTER_DEADLINE STILL_FAILING
+    STILL_NEEDED`
+  assert.deepEqual(
+    wanted.split(/\s+/).filter((name) => !met.has(name)),
+    [],
+  )
+})
+
+function tasksOf({ leader: { machine }, seen }: World): Map<string, TaskRecord> {
+  const tasks = new Map(seen)
+  for (const [key, task] of machine.dirtyTasks()) {
+    if (task === undefined) tasks.delete(key)
+    else tasks.set(key, { ...task })
+  }
+  return tasks
+}
+
+function checkMember({ seen, log }: World, tasks: Tasks, task: TaskRecord): void {
+  const { key, state, lease, number } = task
+  const { before, started, sweep } = defined(task.extra?.family, 'it is a member')
+  const was = seen.get(key)?.number === number ? seen.get(key) : undefined
+  const isCancelled = (one: TaskRecord): boolean => one.state === 'CANCELLED'
+  if (lease?.token === log.length) {
+    assert.ok(!was || !lineOf(seen, was).some(isCancelled), `GROUP-3: ${key} began`)
+    assert.match(before?.state ?? 'PASSED', /PASSED|FORCED/, `GROUP-2: ${key} began`)
+    assert.equal(started?.state ?? 'OPEN', 'OPEN', `${key} began again after its success`)
+  }
+  if (state === 'COMPLETED') assert.match(started?.state ?? 'PASSED', /PASSED|FORCED/, key)
+  if (hasEnded(task)) return
+  assert.equal(sweep, undefined, `${key} has no timer for its sweep`)
+  const line = lineOf(tasks, task)
+  const isSwept = line.some(({ extra }) => extra?.family?.sweep)
+  assert.ok(isSwept || !line.some(isCancelled), `GROUP-3: the cancel has missed ${key}`)
+  for (const barrier of [before, started]) {
+    assert.ok(barrier?.state !== 'SEALED' || barrier.unfinished > 0, `${key} waits for nothing`)
+  }
+  if (before?.state !== 'PASSED' || was?.extra?.family?.before?.state === 'PASSED') return
+  if (task.attemptCount > 0) return
+  const { unfinished, failed, cancelled, toleratedFailures } = before
+  const isTolerated = toleratedFailures === -1 || failed + cancelled <= toleratedFailures
+  assert.ok(unfinished === 0 && isTolerated, `GROUP-2: ${key} passed`)
+}
+
+/** The task and its ancestors. */
+function lineOf(tasks: Tasks, task: TaskRecord): TaskRecord[] {
+  const link = task.extra?.family?.link
+  const parent = link && tasks.get(link.parentKey)
+  return parent && parent.number === link?.parentNumber ? [task, ...lineOf(tasks, parent)] : [task]
+}
+
+/** `digests`: the events that were acknowledged as part of each. */
+function checkEvents(
+  before: Tasks,
+  tasks: Tasks,
+  entry: Entry,
+  digests: Map<string, number[]>,
+): void {
+  for (const [at, command] of entry.batch.commands.entries()) {
+    if (command.type !== 'CollectEvent') continue
+    const outcome = entry.outcomes[at]
+    assert.ok(outcome?.ok)
+    const [key, event] = [outcome.existingTask ?? command.key, command.requestHash]
+    const [first] = [...digests].find(([, events]) => events.includes(event)) ?? []
+    assert.equal(first ?? key, key, 'COLLECT-1: a repetition gets the first answer')
+    if (first !== undefined) continue
+    assert.equal(before.get(key)?.attempts.length ?? 0, 0, `COLLECT-2: ${key} was tried`)
+    digests.set(key, [...(digests.get(key) ?? []), event])
+  }
+  for (const [key, events] of digests) {
+    const stored = tasks.get(key)?.extra?.collected?.events.map(([byte]) => byte)
+    if (tasks.has(key)) assert.deepEqual(stored, events, `COLLECT-1: ${key}`)
+  }
+}

@@ -1,0 +1,235 @@
+// Applies the commands that create child tasks. CreateGroup creates a group, a parent that waits
+// for its children before it runs. AddChildren adds children to a group, or to a task whose running
+// attempt starts them. The parent counts its children in a barrier, which is sealed once all have
+// been added. A child may run after some siblings, its predecessors, and is then their follower.
+//   GROUP-5. A command adds all of its children or none. A child that already exists under its name
+//       is treated as a repeated request.
+//   GROUP-6. A child follows only siblings that were added before it, so there are no cycles.
+
+import { defined } from '#base/assert'
+import { ancestorsOf, childAt, isBelowCancelled, keeperOf } from './ancestors.ts'
+import { settleWait } from './barriers.ts'
+import type { AddChildren, CreateGroup, GroupFault, NewChild, Outcome } from '../command.ts'
+import {
+  type Barrier,
+  columnOf,
+  type Family,
+  groupOf,
+  noFamily,
+  type Stage,
+  totalOf,
+  type WaitPolicy,
+} from '../records/family-records.ts'
+import { wasCreated, withRequest } from '../tasks/idempotency.ts'
+import { follows } from '../level.ts'
+import { limits } from '../limits.ts'
+import { mayStartAgain } from '../tasks/lost-period.ts'
+import { trackOpenGroups } from './open-groups.ts'
+import type { TaskDefinition, TaskRecord } from '../records/records.ts'
+import { linkChild } from './siblings.ts'
+import { amendTask, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
+import { previousOutcome } from '../tasks/task-commands.ts'
+import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from '../tasks/task-rules.ts'
+
+/** The parent and the barrier to which children are added. */
+interface Place {
+  readonly parentNumber: number
+  readonly definition: TaskDefinition
+  readonly family: Family
+  readonly stage: Stage
+  readonly barrier: Barrier
+}
+
+export function createGroup(state: State, command: CreateGroup): Outcome {
+  const { key, definition, requestHash: hash, children } = command
+  const existing = state.tasks.read(key)
+  if (existing !== undefined) {
+    const { version } = existing
+    const exists = { ok: false, code: 'TASK_EXISTS', version, state: existing.state } as const
+    return previousOutcome(existing, hash) ?? exists
+  }
+  if (wasCreated(state, key, hash)) return ok(0, true)
+  const barrier = newBarrier(state, command.policy)
+  const family = { ...noFamily, before: barrier }
+  const parentNumber = state.nextNumber
+  const place: Place = { parentNumber, definition, family, stage: 'before', barrier }
+  const fresh = freshChildren(state, place, children)
+  if ('ok' in fresh) return fresh
+  const requests = withRequest([], { hash, version: 1, attempt: 0 })
+  const extra = { ...plainTask, family }
+  const parent = insertTask(state, { key, definition, requests, origin: undefined, extra })
+  return adopt(state, parent, place, { fresh, seals: command.seals })
+}
+
+export function addChildren(state: State, command: AddChildren): Outcome {
+  const parent = state.tasks.read(command.key)
+  if (parent === undefined) return { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
+  const place = placeIn(state, parent, command)
+  if ('ok' in place) return place
+  const fresh = freshChildren(state, place, command.children)
+  if ('ok' in fresh) return fresh
+  if (place.barrier.state !== 'OPEN') {
+    if (fresh.length > 0) return refusal('SEALED')
+    trackOpenGroups(state, parent, command)
+    return ok(parent.version, true)
+  }
+  if (hasEnded(parent)) return { ok: false, code: 'TASK_ENDED', version: parent.version }
+  if (isBelowCancelled(state.tasks, parent)) return refusal('CANCELLED_ABOVE')
+  // A child that is itself a group needs one more level of depth for its own children.
+  const levels = fresh.some(({ group }) => group !== undefined) ? 2 : 1
+  const depth = ancestorsOf(state.tasks, parent).length + levels
+  if (depth > limits.familyDepthMax) return refusal('TOO_DEEP')
+  const seals = command.seals && place.stage === 'before'
+  const outcome = adopt(state, parent, place, { fresh, seals })
+  trackOpenGroups(state, parent, command)
+  return outcome
+}
+
+function placeIn(state: State, parent: TaskRecord, command: AddChildren): Place | Outcome {
+  const { number: parentNumber, definition, version, lease } = parent
+  const family = parent.extra?.family ?? noFamily
+  const { token, policy } = command
+  if (token === 0) {
+    const barrier = groupOf(family)
+    if (barrier === undefined) return refusal('NO_GROUP')
+    return { parentNumber, definition, family, stage: 'before', barrier }
+  }
+  if (lease?.token !== token) return { ok: false, code: 'STALE_LEASE', version }
+  // A task with an ordering key cannot start children. It would either block its key until they
+  // have all finished, or be overtaken by the next task.
+  if (definition.extra?.orderingKey !== undefined) return refusal('ORDERED')
+  const earlier = family.started ?? newBarrier(state, strictPolicy)
+  const barrier = { ...earlier, ...policy, sinceMs: nowMs(state) }
+  return { parentNumber, definition, family, stage: 'started', barrier }
+}
+
+const strictPolicy: WaitPolicy = { toleratedFailures: 0, timeoutMs: limits.waitTimeoutMsDefault }
+
+/**
+ * Validates the children, and returns those that do not exist yet, or a refusal. It changes no
+ * state, so a refused command adds nothing (GROUP-5).
+ */
+function freshChildren(
+  state: State,
+  { parentNumber, definition, family, barrier }: Place,
+  children: readonly NewChild[],
+): NewChild[] | Outcome {
+  const fresh = new Map<string, NewChild>()
+  const isSibling = (key: string): boolean =>
+    fresh.has(key) || childAt(state.tasks, key, parentNumber) !== undefined
+  const deadlineMs = waitDeadlineMs(definition, barrier)
+  let { edgeCount } = family
+  for (const [at, child] of children.entries()) {
+    if (fresh.has(child.key)) return refusal('NAME_TAKEN', at)
+    const found = state.tasks.read(child.key)
+    const link = found?.extra?.family?.link
+    if (link?.parentNumber === parentNumber) {
+      if (child.keepsExisting || link.contentHash === child.contentHash) continue
+      return refusal('NAME_TAKEN', at)
+    }
+    const heldBy = found && findLeftoverKeeper(state, found)?.key
+    if (heldBy !== undefined) return { ...refusal('LEFTOVER', at), heldBy }
+    if (!child.after.every(isSibling)) return refusal('NO_PREDECESSOR', at)
+    if (dueAtMs(child.definition) >= deadlineMs) return refusal('AFTER_DEADLINE', at)
+    edgeCount += child.after.length
+    if (edgeCount > limits.edgesPerParentMax) return refusal('TOO_MANY_EDGES', at)
+    fresh.set(child.key, child)
+  }
+  if (totalOf(barrier) + fresh.size > limits.childrenMax) return refusal('TOO_MANY_CHILDREN')
+  return [...fresh.values()]
+}
+
+/**
+ * Checks whether a child that is left over from an earlier parent with the same id can be removed.
+ * Returns the task that prevents this, which may be the child itself.
+ */
+function findLeftoverKeeper(state: State, task: TaskRecord): TaskRecord | undefined {
+  return hasEnded(task) && task.lease === undefined ? keeperOf(state.tasks, task) : task
+}
+
+function adopt(
+  state: State,
+  parent: TaskRecord,
+  place: Place,
+  { fresh, seals }: { readonly fresh: readonly NewChild[]; readonly seals: boolean },
+): Outcome {
+  const { stage, barrier, parentNumber } = place
+  const { key: parentKey } = parent
+  const isInDoubt = mayStartAgain(state, parent, stage)
+  let { lastChild: previous, edgeCount } = place.family
+  const waiters: TaskRecord[] = []
+  const depth = ancestorsOf(state.tasks, parent).length + 1
+  for (const child of fresh) {
+    const { key, definition, name, contentHash } = child
+    const leftover = state.tasks.read(key)
+    if (leftover !== undefined) removeTask(state, leftover)
+    const { before, after } = linkPredecessors(state, place, child)
+    const plain = { parentKey, parentNumber, stage, name, contentHash, previous, after, followers }
+    const isRanked = follows(state, 'childrenAreRanked')
+    const link = isRanked ? { ...plain, rank: rankChild(state, child, depth) } : plain
+    linkChild(state, key, link)
+    const extra = { ...plainTask, family: { ...noFamily, link, before, isInDoubt } }
+    const task = insertTask(state, { key, definition, requests: [], origin: undefined, extra })
+    if (after.length > 0) waiters.push(task)
+    previous = key
+    edgeCount += after.length
+  }
+  const unfinished = barrier.unfinished + fresh.length
+  const grown: Barrier = { ...barrier, unfinished, state: seals ? 'SEALED' : 'OPEN' }
+  amendTask(state, parent, { [stage]: grown, lastChild: previous, edgeCount })
+  // End waits only after all children are linked. Ending a wait can fail a child, and its end is
+  // processed later. A follower that was linked in between would count that failure twice.
+  for (const waiter of [...waiters, parent]) settleWait(state, waiter)
+  return { ...ok(parent.version), changedCount: fresh.length }
+}
+
+const followers: readonly string[] = []
+
+/**
+ * Computes a child's rank, which must be lower than the ranks of all tasks that it waits for. Each
+ * depth has a range of ranks that fits its longest possible chain of predecessors, and a chain
+ * counts down from the top of that range.
+ */
+function rankChild(state: State, { after }: NewChild, depth: number): number {
+  const highest = depth * (limits.edgesPerParentMax + 1)
+  const ranks = after.map((key) => state.tasks.read(key)?.extra?.family?.link?.rank ?? highest)
+  return Math.min(highest + 1, ...ranks) - 1
+}
+
+/**
+ * Registers the child as a follower of each of its predecessors. Returns the child's barrier and
+ * the predecessors' names.
+ */
+function linkPredecessors(
+  state: State,
+  { definition, barrier }: Place,
+  child: NewChild,
+): { readonly before: Barrier | undefined; readonly after: readonly string[] } {
+  if (child.after.length === 0) {
+    return { before: child.group && newBarrier(state, child.group), after: [] }
+  }
+  // Children continue after their parent has timed out, so this wait must outlast the parent's.
+  const parentMs = Math.max(barrier.timeoutMs, waitDeadlineMs(definition, barrier) - nowMs(state))
+  const outlasts = follows(state, 'followersOutlastParents')
+  const timeoutMs = parentMs + (outlasts ? limits.waitTimeoutMsDefault : 0)
+  const policy = { toleratedFailures: child.runsIfFailed ? -1 : 0, timeoutMs }
+  const before = { ...newBarrier(state, policy), state: 'SEALED' as const }
+  const after = child.after.map((key) => {
+    const predecessor = defined(state.tasks.read(key), 'GROUP-6: a predecessor came first')
+    const link = defined(predecessor.extra?.family?.link, 'a predecessor is a child')
+    amendTask(state, predecessor, { link: { ...link, followers: [...link.followers, child.key] } })
+    before[columnOf(predecessor.state)] += 1
+    return link.name
+  })
+  return { before, after }
+}
+
+function newBarrier(state: State, { toleratedFailures, timeoutMs }: WaitPolicy): Barrier {
+  const tally = { unfinished: 0, completed: 0, failed: 0, cancelled: 0 }
+  return { toleratedFailures, timeoutMs, state: 'OPEN', sinceMs: nowMs(state), ...tally }
+}
+
+function refusal(fault: GroupFault, position?: number): Extract<Outcome, { ok: false }> {
+  const refused = { ok: false, code: 'GROUP_REFUSED', version: 0, fault } as const
+  return position === undefined ? refused : { ...refused, position }
+}

@@ -1,0 +1,100 @@
+// Counts a shard's tasks by namespace, queue and stored state. The counts are persisted in the
+// shard's meta row. READY is not counted, because a task becomes ready by the clock alone, without
+// a change to its record.
+//   COUNT-1. Every task is counted once, under its queue and state as they are now.
+
+import { AssertionFailure } from '#base/assert'
+import { sortedTextKeys } from '#base/order'
+import { keyPrefix, namespaceOf } from '../qualified-name.ts'
+import type { QueueCounts, TaskRecord } from './records.ts'
+import { countedStates, type TaskState, taskStates } from './states.ts'
+
+interface Counter {
+  /** The prefix of the namespace's task keys, `namespace/`. */
+  readonly prefix: string
+  readonly queue: string
+  readonly counts: number[]
+}
+
+export class TaskCounts {
+  readonly #byNamespace = new Map<string, Map<string, Counter>>()
+  /**
+   * The counter that was used last. Consecutive changes mostly concern the same queue, so this
+   * saves extracting the namespace from the key.
+   */
+  #last: Counter | undefined
+
+  constructor(stored: readonly QueueCounts[]) {
+    for (const { namespace, queue, counts } of stored) {
+      this.#make(namespace, queue).counts.splice(0, counts.length, ...counts)
+    }
+  }
+
+  add(task: { readonly key: string }, queue: string, state: TaskState): void {
+    adjust(this.#of(task.key, queue), state, 1)
+  }
+
+  /** Counts a change of state within one queue. This common case needs only one lookup. */
+  move(task: TaskRecord, from: TaskState): void {
+    const counter = this.#of(task.key, task.definition.queue)
+    adjust(counter, from, -1)
+    adjust(counter, task.state, 1)
+  }
+
+  remove(task: { readonly key: string }, queue: string, state: TaskState): void {
+    adjust(this.#of(task.key, queue), state, -1)
+  }
+
+  of(namespace: string, queue: string): readonly number[] | undefined {
+    return this.#byNamespace.get(namespace)?.get(queue)?.counts
+  }
+
+  /** Returns the counts sorted by namespace and queue, and forgets the queues that are empty. */
+  snapshot(): QueueCounts[] {
+    const rows: QueueCounts[] = []
+    for (const namespace of sortedTextKeys(this.#byNamespace)) {
+      const queues = this.#byNamespace.get(namespace) as Map<string, Counter>
+      for (const queue of sortedTextKeys(queues)) {
+        const { counts } = queues.get(queue) as Counter
+        if (counts.every((count) => count === 0)) this.#drop(namespace, queue)
+        else rows.push({ namespace, queue, counts: [...counts] })
+      }
+    }
+    return rows
+  }
+
+  #of(key: string, queue: string): Counter {
+    const last = this.#last
+    if (last !== undefined && last.queue === queue && key.startsWith(last.prefix)) return last
+    const namespace = namespaceOf(key)
+    const found = this.#byNamespace.get(namespace)?.get(queue) ?? this.#make(namespace, queue)
+    this.#last = found
+    return found
+  }
+
+  #make(namespace: string, queue: string): Counter {
+    const counter = { prefix: keyPrefix(namespace), queue, counts: countedStates.map(() => 0) }
+    const queues = this.#byNamespace.get(namespace)
+    if (queues === undefined) this.#byNamespace.set(namespace, new Map([[queue, counter]]))
+    else queues.set(queue, counter)
+    return counter
+  }
+
+  #drop(namespace: string, queue: string): void {
+    const queues = this.#byNamespace.get(namespace)
+    queues?.delete(queue)
+    if (queues?.size === 0) this.#byNamespace.delete(namespace)
+    this.#last = undefined
+  }
+}
+
+function adjust({ prefix, queue, counts }: Counter, state: TaskState, by: 1 | -1): void {
+  const at = taskStates[state].record
+  const count = (counts[at] as number) + by
+  if (count < 0) {
+    throw new AssertionFailure(
+      `COUNT-1: only a counted task is removed: ${prefix}${queue} ${state}`,
+    )
+  }
+  counts[at] = count
+}

@@ -1,0 +1,87 @@
+// An occurrence of a schedule that has to wait for earlier runs is kept in the schedule's buffer.
+// It has a task id but no task record yet. This file lets clients read and cancel it by that id.
+//   SCHEDULE-14. A buffered occurrence that is cancelled becomes a CANCELLED task and never starts.
+
+import { follows } from '../level.ts'
+import { occurrenceKey, scheduleKeyIn } from './occurrence-name.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { type BufferedRun, lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
+import { changeSchedule, insertTask, removeTask, type State } from '../state.ts'
+import { initialTask, plainTask } from '../tasks/task-rules.ts'
+
+interface Records {
+  readTask(key: string): TaskRecord | undefined
+  readSchedule(key: string): ScheduleRecord | undefined
+}
+
+/**
+ * Returns whether an occurrence was skipped, expired or replaced before any of its work began. A
+ * backfill may replace such a record.
+ */
+export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRecord): boolean {
+  if (state !== 'SKIPPED' && state !== 'EXPIRED' && endReason !== 'REPLACED') return false
+  // An attempt that was snoozed or given back is not counted, but it may have done some work.
+  return attemptCount === 0 && !extra?.snoozeCount && !extra?.family?.lastChild
+}
+
+/** Builds the record that a buffered occurrence will have. Its number is 0 until it is stored. */
+export function previewBufferedRun(schedule: ScheduleRecord, buffered: BufferedRun): TaskRecord {
+  const { key: scheduleKey, number: scheduleNumber } = schedule
+  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs } = buffered
+  const run = { scheduleNumber, source, missedCount, firstMissedMs, skipReason: 'NONE' } as const
+  const fields = {
+    key: occurrenceKey(scheduleKey, nominalMs),
+    definition: { ...(buffered.definition ?? schedule.template), fireAtMs },
+    requests: [],
+    origin: { scheduleKey, nominalMs, run },
+  }
+  return initialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
+}
+
+export function isBufferedRun(task: TaskRecord): boolean {
+  return task.number === 0 && task.state === 'PENDING'
+}
+
+/**
+ * Reads a task, or builds a preview of the buffered occurrence with that key. A buffered backfill
+ * takes precedence over the record that it is going to replace.
+ */
+export function readTaskOrBufferedRun(records: Records, key: string): TaskRecord | undefined {
+  const task = records.readTask(key)
+  if (task !== undefined && !wasPassedOver(task)) return task
+  const scheduleKey = scheduleKeyIn(key)
+  const schedule = scheduleKey === undefined ? undefined : records.readSchedule(scheduleKey)
+  if (schedule === undefined) return task
+  const run = lifeOf(schedule).buffer.find(
+    ({ nominalMs }) => occurrenceKey(schedule.key, nominalMs) === key,
+  )
+  return run === undefined ? task : previewBufferedRun(schedule, run)
+}
+
+/** Reads the target of a cancel or a delete. Call `storeIfBuffered` before changing it. */
+export function readCancellable(state: State, key: string): TaskRecord | undefined {
+  if (!follows(state, 'bufferedRunsCanBeCancelled')) return state.tasks.read(key)
+  const records: Records = {
+    readTask: (taskKey) => state.tasks.read(taskKey),
+    readSchedule: (scheduleKey) => state.schedules.read(scheduleKey),
+  }
+  return readTaskOrBufferedRun(records, key)
+}
+
+/**
+ * Stores a task record for a buffered occurrence. The caller must cancel the task in the same
+ * command, which then removes the occurrence from the buffer.
+ */
+export function storeIfBuffered(state: State, task: TaskRecord): TaskRecord {
+  if (!isBufferedRun(task) || task.origin === undefined) return task
+  const passedOver = state.tasks.read(task.key)
+  if (passedOver !== undefined) removeTask(state, passedOver)
+  const schedule = state.schedules.read(task.origin.scheduleKey) as ScheduleRecord
+  changeSchedule(state, schedule, (s) => {
+    const life = lifeOf(s)
+    const { runs, cancelled } = life.counts
+    s.firedCount += 1
+    s.life = { ...life, counts: { ...life.counts, runs: runs + 1, cancelled: cancelled + 1 } }
+  })
+  return insertTask(state, { ...task, extra: { ...plainTask, slot: 'AWAITED' } })
+}

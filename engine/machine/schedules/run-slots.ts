@@ -1,0 +1,119 @@
+// A schedule has `concurrentRunsMax` slots, and each unfinished run occupies one. This file decides
+// whether a slot is free, and takes a run back into its schedule when it is redriven (restarted
+// after it failed). A schedule's `life` is its policies and run-time state.
+//   SCHEDULE-13. A redriven run occupies a slot like any other. If none is free it waits in the
+//       schedule's buffer, from which no overlap policy drops it.
+
+import type { Outcome } from '../command.ts'
+import { stageOf } from '../records/family-records.ts'
+import { follows } from '../level.ts'
+import { limits } from '../limits.ts'
+import { editedDueMs, keepDoubt } from '../tasks/lost-period.ts'
+import type { TaskRecord } from '../records/records.ts'
+import {
+  type BufferedRun,
+  lifeOf,
+  type ScheduleLife,
+  type ScheduleRecord,
+} from '../records/schedule-records.ts'
+import { addExtra, changeSchedule, changeTask, nowMs, type State } from '../state.ts'
+
+export function changeLife(
+  state: State,
+  schedule: ScheduleRecord,
+  change: Partial<ScheduleLife>,
+): void {
+  changeSchedule(state, schedule, (s) => {
+    s.life = { ...lifeOf(s), ...change }
+  })
+}
+
+export function hasFreeSlot({ runningCount, stopping, policy }: ScheduleLife): boolean {
+  return runningCount + (stopping?.length ?? 0) < policy.concurrentRunsMax
+}
+
+/** Finds the schedule that created a run. A later schedule with the same id does not match. */
+export function scheduleOf(state: State, { origin }: TaskRecord): ScheduleRecord | undefined {
+  if (origin?.run === undefined) return undefined
+  const schedule = state.schedules.read(origin.scheduleKey)
+  return schedule?.number === origin.run.scheduleNumber ? schedule : undefined
+}
+
+export function removeFromBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
+  const buffer = lifeOf(schedule).buffer.filter((run) => run.nominalMs !== nominalMs)
+  changeLife(state, schedule, { buffer })
+}
+
+/** Refuses a redrive that would make the schedule's record grow beyond its bound. */
+export function refuseIfTooManyWait(state: State, task: TaskRecord): Outcome | undefined {
+  const life = scheduleOf(state, task)?.life
+  if (life === undefined || !mustWait(life, task)) return undefined
+  const { length } = life.buffer.filter((run) => run.isRedriven === true)
+  if (length < limits.redrivesWaitingMax) return undefined
+  return { ok: false, code: 'RESOURCE_BUSY', version: task.version }
+}
+
+/** Gives a redriven run a slot, or a place in the buffer. It is called inside `changeTask`. */
+export function rejoinSchedule(state: State, task: TaskRecord): void {
+  if (task.origin === undefined || !follows(state, 'redrivesTakeSlots')) return
+  // The occurrence that was replacing this run no longer needs its slot. If the mark stayed, the
+  // next failure would cancel the run instead of retrying it.
+  if (task.extra?.isReplaced === true) addExtra(task, { isReplaced: undefined })
+  if (task.extra?.slot !== undefined) addExtra(task, { slot: undefined })
+  const schedule = scheduleOf(state, task)
+  if (schedule === undefined) return
+  const life = lifeOf(schedule)
+  const { nominalMs } = task.origin
+  if (!mustWait(life, task)) {
+    addExtra(task, { slot: 'TAKEN' })
+    occupySlot(state, schedule, nominalMs)
+    return
+  }
+  // A restore from a backup uses this time to decide whether the run may already have started.
+  const fireAtMs = Math.max(task.definition.fireAtMs, nowMs(state))
+  task.definition = { ...task.definition, fireAtMs }
+  addExtra(task, { slot: 'AWAITED' })
+  // Like a manual run, it starts even if the schedule is paused or has used up its runs.
+  const run: BufferedRun = {
+    nominalMs,
+    fireAtMs,
+    source: 'MANUAL',
+    missedCount: 0,
+    firstMissedMs: 0,
+    isRedriven: true,
+  }
+  changeLife(state, schedule, { buffer: [...life.buffer, run], endedAtMs: 0 })
+}
+
+/**
+ * Returns whether a redriven run has to wait for a slot. A run that only goes back to waiting for
+ * its children does not, since it has no attempt to hold back.
+ */
+function mustWait(life: ScheduleLife, task: TaskRecord): boolean {
+  return life.policy.overlap !== 'ALLOW_ALL' && !hasFreeSlot(life) && stageOf(task) === undefined
+}
+
+/** Ends the wait of a redriven run, whether or not a slot is free. */
+export function startRedrivenRun(state: State, task: TaskRecord): void {
+  const schedule = scheduleOf(state, task)
+  if (schedule !== undefined && task.origin !== undefined) {
+    removeFromBuffer(state, schedule, task.origin.nominalMs)
+    occupySlot(state, schedule, task.origin.nominalMs)
+  }
+  keepDoubt(state, task)
+  changeTask(state, task, 'PENDING', (t) => {
+    addExtra(t, { slot: 'TAKEN' })
+    // The wait must not use up its start deadline or its maximum age.
+    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    t.nextAttemptAtMs = editedDueMs(state, t.definition)
+  })
+}
+
+function occupySlot(state: State, schedule: ScheduleRecord, nominalMs: number): void {
+  const { runs, runningCount } = lifeOf(schedule)
+  changeLife(state, schedule, {
+    runs: [...runs, nominalMs].slice(-limits.runsListedMax),
+    runningCount: runningCount + 1,
+    endedAtMs: 0,
+  })
+}

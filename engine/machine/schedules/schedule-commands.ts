@@ -1,0 +1,430 @@
+// Applies the commands that define, step, pause, resume, trigger and remove schedules. The leader
+// computes a schedule's times, and proposes a step that lists which due occurrences run and which
+// are skipped. schedule-runs.ts applies the overlap policies. A schedule's `life` is its policies
+// and run-time state.
+//   SCHEDULE-4. A step applies only if the schedule's version, its next time and the end of its
+//       last run are those that the step was computed for. So no occurrence is missed or doubled,
+//       even across a change of leader.
+//   SCHEDULE-5. Occurrences due under the old definition are handled by the command that replaces
+//       it.
+
+import type {
+  ConditionalWrite,
+  DefineSchedule,
+  Outcome,
+  PauseSchedule,
+  RemoveSchedule,
+  ResumeSchedule,
+  ScheduleStep,
+  StepItem,
+  StepSchedule,
+  TriggerSchedule,
+} from '../command.ts'
+import { settleEnded } from '../tasks/task-ends.ts'
+import { awaitsSlot } from '../records/family-records.ts'
+import {
+  rememberCreation,
+  remembered,
+  rememberRequest,
+  wasCreated,
+  withRequest,
+} from '../tasks/idempotency.ts'
+import { putBackSchedule } from '../dispatch/leader-view.ts'
+import { follows } from '../level.ts'
+import { limits } from '../limits.ts'
+import { occurrenceKey } from './occurrence-name.ts'
+import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
+import { changeLife, startRedrivenRun } from './run-slots.ts'
+import {
+  freshLife,
+  lifeOf,
+  type ScheduleLife,
+  type ScheduleRecord,
+  type TimeSpan,
+} from '../records/schedule-records.ts'
+import {
+  drain,
+  exhaust,
+  followsHeldRun,
+  isOwn,
+  isUsedUp,
+  offerRun,
+  reviseSchedule,
+  settleEnd,
+  skip,
+  skipOffer,
+} from './schedule-runs.ts'
+import {
+  assertDefinition,
+  changeSchedule,
+  changeTask,
+  insertSchedule,
+  nowMs,
+  ok,
+  removeSchedule,
+  type State,
+  takeNumber,
+} from '../state.ts'
+import { cancelNow, previousOutcome, versionRefusal } from '../tasks/task-commands.ts'
+import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
+
+const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
+
+// ------------------------------------------------------------------------------------------- steps
+
+export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome {
+  const schedule = state.schedules.read(key)
+  if (schedule === undefined) return notFound
+  const isTaken = !schedule.paused && isCurrent(schedule, step)
+  if (isTaken) takeStep(state, schedule, step)
+  settleSchedule(state, key)
+  const { version } = schedule
+  return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
+}
+
+/**
+ * Clears the "taken" mark that the leader put on a due schedule when it proposed this command. If
+ * the schedule is still due, it is queued again.
+ */
+function settleSchedule(state: State, key: string): void {
+  if (state.dueSchedules.settle(key)) putBackSchedule(state, key)
+}
+
+/** Returns whether the step was computed for the schedule's current state (SCHEDULE-4). */
+function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
+  const life = lifeOf(schedule)
+  if (schedule.version !== step.expectedVersion) return false
+  if (schedule.nextNominalMs !== step.expectedNextMs) return false
+  if (life.policy.followsRuns && life.lastEndMs !== step.expectedEndMs) return false
+  if (life.isExhausted) return false
+  const leadsOn = step.nextNominalMs === 0 || step.nextNominalMs > step.settledMs
+  return leadsOn && step.settledMs >= life.settledMs
+}
+
+function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
+  let lastNominalMs = schedule.lastNominalMs
+  if (step.isHeld === true) changeLife(state, schedule, { heldUntilMs: step.settledMs })
+  for (const item of step.items) {
+    if (lifeOf(schedule).isExhausted) break
+    lastNominalMs = item.type === 'run' ? item.nominalMs : item.lastMs
+    if (item.type === 'skip') skip(state, schedule, item)
+    else offerItem(state, schedule, item)
+    // Process ended runs after each item, so that the result does not depend on how the leader
+    // grouped occurrences into steps.
+    settleEnded(state)
+  }
+  changeSchedule(state, schedule, (s) => {
+    const life = lifeOf(s)
+    s.lastNominalMs = lastNominalMs
+    s.nextNominalMs = life.isExhausted ? 0 : step.nextNominalMs
+    s.life = { ...life, ...steppedLife(state, life, step) }
+  })
+  settleEnd(state, schedule)
+}
+
+function offerItem(
+  state: State,
+  schedule: ScheduleRecord,
+  item: Extract<StepItem, { type: 'run' }>,
+): void {
+  const life = lifeOf(schedule)
+  // Clear `heldUntilMs` once the runs that a pause delayed have ended. Otherwise a later backfill
+  // or redrive of an old time would be mistaken for such a run.
+  if (life.heldUntilMs !== undefined && !followsHeldRun(life, item)) {
+    changeLife(state, schedule, { heldUntilMs: undefined })
+  }
+  const { overlap } = life.policy
+  const answer = offerRun(state, schedule, { ...item, overlap })
+  if (item.source !== 'CATCHUP' || answer === 'EXISTS') return
+  const { counts } = lifeOf(schedule)
+  changeLife(state, schedule, { counts: { ...counts, missed: counts.missed + 1 } })
+}
+
+function steppedLife(state: State, life: ScheduleLife, step: ScheduleStep): Partial<ScheduleLife> {
+  const { settledMs, nextNominalMs, awaitsEnd, backlog } = step
+  const pauses = life.pauses.filter(({ untilMs }) => untilMs > settledMs)
+  if (life.isExhausted) return { settledMs, pauses, backlog: undefined }
+  // The next time may depend on the end of a run. If no run is left whose end could wake the
+  // schedule, the leader must evaluate it now.
+  const isIdle = awaitsEnd && life.runningCount === 0 && life.buffer.length === 0
+  const lookAtMs = isIdle ? Math.max(state.clockMs, 1) : step.lookAtMs
+  const isExhausted = nextNominalMs === 0 && !awaitsEnd && lookAtMs === 0
+  return { settledMs, awaitsEnd, lookAtMs, backlog, pauses, isExhausted }
+}
+
+// ------------------------------------------------------------------------------------- definitions
+
+export function defineSchedule(state: State, command: DefineSchedule): Outcome {
+  assertDefinition(command.template)
+  const { key, expectedVersion } = command
+  const existing = state.schedules.read(key)
+  if (existing === undefined) return expectedVersion === 0 ? create(state, command) : notFound
+  const refused = refusal(existing, command)
+  if (refused !== undefined) return refused
+  if (expectedVersion !== 0) return redefine(state, existing, command)
+  return { ok: false, code: 'SCHEDULE_EXISTS', version: existing.version }
+}
+
+function create(state: State, command: DefineSchedule): Outcome {
+  const { key, spec, template, skippedSpec, policy, pause, nextNominalMs, awaitsEnd } = command
+  if (wasCreated(state, key, command.requestHash)) return ok(0, true)
+  const atMs = nowMs(state)
+  const schedule: ScheduleRecord = {
+    key,
+    number: takeNumber(state),
+    version: 1,
+    spec,
+    template,
+    paused: pause !== undefined,
+    nextNominalMs,
+    lastNominalMs: 0,
+    firedCount: 0,
+    createdAtMs: state.atMs,
+    updatedAtMs: state.atMs,
+    requests: withRequest([], { hash: command.requestHash, version: 1, attempt: 0 }),
+    life: {
+      ...freshLife,
+      policy,
+      skippedSpec,
+      settledMs: command.settledMs,
+      awaitsEnd,
+      isExhausted: nextNominalMs === 0 && !awaitsEnd,
+      pause: pause === undefined ? undefined : { ...pause, atMs, untilMs: 0 },
+    },
+  }
+  insertSchedule(state, schedule)
+  settleEnd(state, schedule)
+  return ok(1)
+}
+
+function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedule): Outcome {
+  const { version } = schedule
+  const { step, lastOccurrence } = command
+  if (step !== undefined) {
+    if (!isCurrent(schedule, step)) return { ok: false, code: 'STALE_OCCURRENCE', version }
+    takeStep(state, schedule, step)
+  } else if (lastOccurrence !== undefined && lastOccurrence.nominalMs !== schedule.lastNominalMs) {
+    // A run has started since the update was planned. The new times might repeat it.
+    return { ok: false, code: 'STALE_OCCURRENCE', version }
+  }
+  const { spec, template, skippedSpec, policy, requestHash: hash, settledMs } = command
+  reviseSchedule(state, schedule, hash, (s) => {
+    const life = { ...lifeOf(s), policy }
+    const { nextNominalMs, awaitsEnd } = isUsedUp(life) ? noMore : command
+    s.spec = spec
+    s.template = template
+    s.nextNominalMs = nextNominalMs
+    s.life = {
+      ...life,
+      skippedSpec,
+      settledMs: Math.max(life.settledMs, settledMs),
+      awaitsEnd,
+      lookAtMs: awaitsEnd && life.runningCount === 0 ? Math.max(state.clockMs, 1) : 0,
+      isExhausted: nextNominalMs === 0 && !awaitsEnd,
+      backlog: undefined,
+      pauses: [],
+      ...(lastOccurrence && { lastOccurrence, settledMs }),
+    }
+  })
+  if (isUsedUp(lifeOf(schedule)) && follows(state, 'loweredMaximumEndsBuffer')) {
+    exhaust(state, schedule)
+  }
+  const changed = command.updatesRuns ? updateRuns(state, schedule, template) : noRuns
+  drain(state, schedule)
+  settleEnd(state, schedule)
+  return { ...ok(schedule.version), ...changed }
+}
+
+const noMore = { nextNominalMs: 0, awaitsEnd: false }
+const noRuns = { changedCount: 0 }
+
+interface Changed {
+  readonly changedCount: number
+  readonly inFlightAttempt?: number
+  readonly inFlightTask?: string
+}
+
+/**
+ * Gives the new template to unfinished scheduled and catch-up runs. An attempt in flight keeps the
+ * old template.
+ */
+function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
+  let changed: Changed = noRuns
+  for (const task of runsOf(state, schedule)) {
+    if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
+    changed = { ...inFlightOf(task), ...changed }
+    // A run that began as at-most-once has no retry, whatever the new template says.
+    const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
+    if (!isWaiting(task) && !(mayBeRetried && follows(state, 'retriesTakeTemplate'))) continue
+    const { fireAtMs } = task.definition
+    changeTask(state, task, task.state, (t) => {
+      t.definition = { ...template, fireAtMs }
+    })
+    changed = { ...changed, changedCount: changed.changedCount + 1 }
+  }
+  return changed
+}
+
+function inFlightOf(task: TaskRecord): Partial<Changed> {
+  const { lease } = task
+  if (lease === undefined) return {}
+  return { inFlightAttempt: lease.attempt, inFlightTask: task.key }
+}
+
+/** The unfinished runs that have records, including redriven ones that wait for a slot. */
+function runsOf(state: State, schedule: ScheduleRecord): TaskRecord[] {
+  const tasks: TaskRecord[] = []
+  const { runs, buffer } = lifeOf(schedule)
+  const redriven = buffer.filter((run) => run.isRedriven === true).map((run) => run.nominalMs)
+  for (const nominalMs of [...runs, ...redriven]) {
+    const task = state.tasks.read(occurrenceKey(schedule.key, nominalMs))
+    if (task !== undefined && !hasEnded(task)) tasks.push(task)
+  }
+  return tasks
+}
+
+// ------------------------------------------------------------------------------- pauses, removal
+
+export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
+  const schedule = state.schedules.read(command.key)
+  if (schedule === undefined) return notFound
+  const refused = refusal(schedule, command)
+  if (refused !== undefined) return refused
+  const { reason, by, untilMs, requestHash: hash } = command
+  reviseSchedule(state, schedule, hash, (s) => {
+    const life = lifeOf(s)
+    // Pausing again replaces the reason and the end, but keeps the start.
+    const atMs = life.pause?.atMs ?? nowMs(state)
+    s.paused = true
+    s.life = { ...life, pause: { reason, by, atMs, untilMs } }
+  })
+  return ok(schedule.version)
+}
+
+export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
+  const schedule = state.schedules.read(command.key)
+  if (schedule === undefined) return notFound
+  const refused = refusal(schedule, command)
+  if (refused !== undefined || !schedule.paused) {
+    settleSchedule(state, command.key)
+    return refused ?? ok(schedule.version, true)
+  }
+  const { atMs, catchUp, isManual, requestHash: hash } = command
+  reviseSchedule(state, schedule, hash, (s) => {
+    const life = lifeOf(s)
+    const span = { fromMs: life.pause?.atMs ?? atMs, untilMs: atMs }
+    s.paused = false
+    s.life = {
+      ...life,
+      pause: undefined,
+      pauses: catchUp ? life.pauses : withSpan(life.pauses, span),
+      ...(isManual ? { failuresForgiven: life.failuresInRow } : {}),
+    }
+  })
+  drain(state, schedule)
+  settleEnd(state, schedule)
+  settleSchedule(state, command.key)
+  return ok(schedule.version)
+}
+
+function withSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
+  if (span.untilMs <= span.fromMs) return [...spans]
+  const [first, second, ...rest] = [...spans, span]
+  if (first === undefined || second === undefined) return [span]
+  if (rest.length + 2 <= limits.pausesKeptMax) return [first, second, ...rest]
+  return [{ fromMs: first.fromMs, untilMs: second.untilMs }, ...rest]
+}
+
+/**
+ * Removes a schedule and skips its buffered runs. Existing tasks stay, unless the command cancels
+ * them.
+ */
+export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
+  const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
+  const before = remembered(state, key, hash)
+  if (before !== undefined) return repeatedRemoval(before)
+  const schedule = state.schedules.read(key)
+  if (schedule === undefined) return notFound
+  const { version } = schedule
+  const refused = versionRefusal(schedule, expectedVersion)
+  if (refused !== undefined) {
+    settleSchedule(state, key)
+    return refused
+  }
+  const { buffer } = lifeOf(schedule)
+  const runs = runsOf(state, schedule)
+  changeLife(state, schedule, { buffer: [] })
+  for (const run of buffer) skipOffer(state, schedule, run, 'SCHEDULE_ENDED')
+  let changed: Changed = noRuns
+  for (const task of cancelsRuns ? runs : []) {
+    changed = { ...inFlightOf(task), ...changed, changedCount: changed.changedCount + 1 }
+    cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
+  }
+  removeSchedule(state, schedule)
+  // Start the redriven runs that were waiting for a slot. Without the schedule they would wait
+  // forever.
+  for (const task of runs.filter(awaitsSlot)) startRedrivenRun(state, task)
+  const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = key } = changed
+  rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled: changedCount })
+  // An update can create a missing schedule. So a late retry of any of the schedule's requests
+  // could recreate it, however old the schedule is.
+  const { requests } = schedule
+  rememberCreation(state, { key, createdAtMs: state.atMs, requests }, command.creationMemoryMs)
+  return { ...ok(version), ...changed }
+}
+
+/** Rebuilds the response that a repeated request got when it first removed the schedule. */
+function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
+  const changed = { ...ok(0, true), changedCount: cancelled }
+  return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }
+}
+
+// ------------------------------------------------------------------------------------ manual runs
+
+export function triggerSchedule(state: State, command: TriggerSchedule): Outcome {
+  const schedule = state.schedules.read(command.key)
+  if (schedule === undefined) return notFound
+  const { version } = schedule
+  const { requestHash: hash, expectedVersion, isExact, source, definition } = command
+  const life = lifeOf(schedule)
+  const previous = hash === 0 ? [] : life.triggers.filter((request) => request.hash === hash)
+  if (previous.length > 0) {
+    const runs = previous.map(({ nominalMs }) => ({ nominalMs, answer: 'EXISTS' as const }))
+    return { ...ok(version, true), runs }
+  }
+  const refused = versionRefusal(schedule, expectedVersion)
+  if (refused !== undefined) return refused
+  if (definition !== undefined) assertDefinition(definition)
+  const overlap = command.overlap ?? life.policy.overlap
+  const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs }) => {
+    const nominalMs = isExact ? wantedMs : freeTime(state, schedule, wantedMs)
+    const offer = { nominalMs, fireAtMs, source, overlap, definition }
+    const answer = offerRun(state, schedule, offer)
+    settleEnded(state)
+    return { nominalMs, answer }
+  })
+  if (hash !== 0) {
+    const made = runs.map(({ nominalMs }) => ({ hash, nominalMs }))
+    const triggers = [...lifeOf(schedule).triggers, ...made].slice(-limits.idempotencyRecordsMax)
+    changeLife(state, schedule, { triggers })
+  }
+  settleEnd(state, schedule)
+  return { ...ok(version), runs }
+}
+
+/** The first millisecond from `fromMs` on that no other run uses as its nominal time. */
+function freeTime(state: State, schedule: ScheduleRecord, fromMs: number): number {
+  const { buffer } = lifeOf(schedule)
+  for (let tries = 0; tries < limits.nominalTriesMax; tries += 1) {
+    const nominalMs = fromMs + tries
+    const isWaitingRun = buffer.some((run) => run.nominalMs === nominalMs)
+    const key = occurrenceKey(schedule.key, nominalMs)
+    if (!isWaitingRun && state.tasks.read(key) === undefined) return nominalMs
+  }
+  return fromMs
+}
+
+function refusal(schedule: ScheduleRecord, command: ConditionalWrite): Outcome | undefined {
+  const { requestHash, expectedVersion } = command
+  return previousOutcome(schedule, requestHash) ?? versionRefusal(schedule, expectedVersion)
+}

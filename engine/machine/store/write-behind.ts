@@ -1,0 +1,81 @@
+// Write-behind: change sets for the shell to flush, and loading the due index into the wheels.
+//   WHEEL-7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
+
+import { differsFromRecord } from '../timers/clock.ts'
+import type { ChangeSet, DueRow, RecordChange } from '../machine.ts'
+import { registerOrder } from '../dispatch/ordering-waits.ts'
+import type { ShardMeta } from '../records/records.ts'
+import type { State } from '../state.ts'
+import { isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from '../tasks/task-rules.ts'
+
+export function metaOf(state: State): ShardMeta {
+  const sessions = Array.from(state.sessions.byId.values(), (session) => ({ ...session }))
+  return {
+    appliedIndex: state.appliedIndex,
+    appliedTerm: state.appliedTerm,
+    clockMs: state.clockMs,
+    nextNumber: state.nextNumber,
+    digestHigh: state.digest.high,
+    digestLow: state.digest.low,
+    taskCount: state.taskCount,
+    sessions: sessions.sort((a, b) => a.id - b.id),
+    counts: state.counts.snapshot(),
+    ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
+    ...(state.level === 0 ? {} : { level: state.level }),
+    ...(state.lostPeriod && { lostPeriod: state.lostPeriod }),
+  }
+}
+
+export function takeChanges(state: State): ChangeSet {
+  const changes: RecordChange[] = [
+    ...state.tasks.freeze(),
+    ...state.schedules.freeze(),
+    ...state.reservations.freeze(),
+  ]
+  return { meta: metaOf(state), changes }
+}
+
+export function changesWritten(state: State): void {
+  state.tasks.written()
+  state.schedules.written()
+  state.reservations.written()
+}
+
+export function beginLoad(state: State, untilMs: number): void {
+  state.timers.beginLoad(untilMs)
+  for (const task of state.tasks.changedRecords()) {
+    const timer = timerOfTask(task)
+    state.timers.load(timer)
+    registerOrder(state, timer)
+  }
+  for (const schedule of state.schedules.changedRecords()) {
+    const timer = timerOfSchedule(schedule)
+    if (timer !== undefined) state.timers.load(timer)
+  }
+  for (const reservation of state.reservations.changedRecords()) {
+    const timer = timerOfReservation(reservation)
+    if (timer !== undefined) state.timers.load(timer)
+  }
+}
+
+export function addLoaded(state: State, rows: readonly DueRow[]): void {
+  for (const row of rows) {
+    if (isContradicted(state, row)) continue
+    state.timers.load(row)
+    if (row.extra?.turn === undefined) continue
+    // A flush since the load began may have outdated the row, which must not block others for ever.
+    const task = state.tasks.read(row.key)
+    if (task !== undefined && isTimerOf(task, row)) registerOrder(state, row)
+  }
+}
+
+/**
+ * Whether a newer record has another timer. If a record changed during the load but kept its timer,
+ * the row must be loaded, or the timer is lost.
+ */
+function isContradicted(state: State, row: DueRow): boolean {
+  const { kind, key } = row
+  const { tasks, schedules, reservations } = state
+  const overlay = kind === 'SCHEDULE' ? schedules : kind === 'RESERVATION' ? reservations : tasks
+  return overlay.isChanged(key) && differsFromRecord(state, row)
+}

@@ -1,0 +1,297 @@
+// Pure functions of one record: a task's legal transitions, its visible state, and its timer.
+//   TASK-1. A task has one terminal result, which never changes. The only exception is the redrive
+//       of a FAILED task, which is counted (`redriveCount`) and continues with higher attempt
+//       numbers and tokens.
+//   TASK-2. A record has exactly one timer, a pure function of the record.
+
+import { awaitsSlot, type Barrier, barrierOf, isBlocked } from '../records/family-records.ts'
+import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from '../machine.ts'
+import { namespaceOf, siblingKey } from '../qualified-name.ts'
+import type {
+  DefinitionExtra,
+  ReservationRecord,
+  TaskDefinition,
+  TaskExtra,
+  TaskRecord,
+} from '../records/records.ts'
+import type { ScheduleRecord } from '../records/schedule-records.ts'
+import { type TaskState, taskStates, type VisibleTaskState } from '../records/states.ts'
+
+export const priorityMax = 9
+/** The lane of all tasks that workers pull. The worker matcher applies their priorities. */
+export const workLane = 10
+
+/** From each state, the states a change may lead to. All else is our bug and asserts. */
+const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
+  // It completes from here when the children that it started are over.
+  PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'],
+  // A late success completes it, or lets it wait for the children that it started (LEASE-9).
+  RETRYING: ['PENDING', 'RETRYING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED'],
+  CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
+  RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
+  COMPLETED: [],
+  FAILED: ['PENDING'],
+  CANCELLED: [],
+  EXPIRED: [],
+  SKIPPED: [],
+}
+
+export type InitialFields = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
+
+/** A task's first record. */
+export function initialTask(
+  { key, definition, requests, origin }: InitialFields,
+  { number, atMs }: { readonly number: number; readonly atMs: number },
+): TaskRecord {
+  return {
+    key,
+    number,
+    state: 'PENDING',
+    version: 1,
+    definition,
+    createdAtMs: atMs,
+    updatedAtMs: atMs,
+    nextAttemptAtMs: dueAtMs(definition),
+    attemptCount: 0,
+    lease: undefined,
+    attempts: [],
+    endedAtMs: 0,
+    endReason: 'NONE',
+    requests,
+    origin,
+  }
+}
+
+export function isLegal(from: TaskState, to: TaskState): boolean {
+  return transitions[from].includes(to)
+}
+
+export function hasEnded(task: { readonly state: TaskState }): boolean {
+  return taskStates[task.state].isTerminal
+}
+
+/** The defaults of a task without `extra`. */
+export const plainTask: TaskExtra = {
+  endNote: '',
+  snoozeCount: 0,
+  redriveCount: 0,
+  attemptsBefore: 0,
+  reservation: undefined,
+  cause: undefined,
+}
+
+export const plainDefinition: DefinitionExtra = {
+  jitterMs: 0,
+  callbacks: [],
+  basicSpec: new Uint8Array(0),
+}
+
+/** When the first attempt is due, jitter included. */
+export function dueAtMs(definition: TaskDefinition): number {
+  return definition.fireAtMs + (definition.extra?.jitterMs ?? 0)
+}
+
+/** The time from which `maxAgeMs` counts: the due time, a late start or a snooze's end. */
+export function ageBeginsMs({ definition, extra }: TaskRecord): number {
+  return Math.max(dueAtMs(definition), extra?.agesFromMs ?? 0)
+}
+
+/** Whether the task is waiting out a snooze by its worker or receiver. */
+export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolean {
+  return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
+}
+
+/** Priority aging: how many levels a due task has risen by waiting. */
+export function levelsGained(task: TaskRecord, clockMs: number, agingMs: number): number {
+  return Math.floor(Math.max(0, clockMs - task.nextAttemptAtMs) / agingMs)
+}
+
+/** Attempts that count for the retry policy. */
+export function countedAttempts(task: TaskRecord): number {
+  return task.attemptCount - (task.extra?.attemptsBefore ?? 0)
+}
+
+/** Waits for an attempt, due or not, or for other tasks. */
+export function isWaiting(task: TaskRecord): boolean {
+  return task.state === 'PENDING' || task.state === 'RETRYING'
+}
+
+export function isReady(task: TaskRecord, clockMs: number): boolean {
+  return isWaiting(task) && task.nextAttemptAtMs <= clockMs && !isBlocked(task)
+}
+
+export function waitDeadlineMs(definition: TaskDefinition, barrier: Barrier): number {
+  return Math.max(barrier.sinceMs, dueAtMs(definition)) + barrier.timeoutMs
+}
+
+/** The length of a digest's payload, with its commas and brackets; 0 for other tasks. */
+export function collectedBytes({ extra }: Pick<TaskRecord, 'extra'>): number {
+  return extra?.collected?.events.reduce((bytes, event) => bytes + event.length + 1, 1) ?? 0
+}
+
+/** The bytes that go to the task's executor. */
+export function contentBytes(task: TaskRecord): number {
+  const event = task.extra?.cause?.task
+  return task.definition.spec.length + collectedBytes(task) + (event ? contentBytes(event) : 0)
+}
+
+/** It waited too long for its first attempt. */
+export function missedStart(task: TaskRecord, clockMs: number): boolean {
+  const { startDeadlineMs } = task.definition
+  if (startDeadlineMs === 0 || task.state !== 'PENDING' || isBlocked(task)) return false
+  return clockMs > dueAtMs(task.definition) + startDeadlineMs
+}
+
+/** It is due, and no attempt may start any more: the maximum age of its retry policy is over. */
+export function isTooOld(task: TaskRecord, clockMs: number): boolean {
+  const { maxAgeMs } = task.definition.retry
+  return maxAgeMs > 0 && isReady(task, clockMs) && clockMs > ageBeginsMs(task) + maxAgeMs
+}
+
+export function stateAt(task: TaskRecord, clockMs: number): VisibleTaskState {
+  return isReady(task, clockMs) ? 'READY' : task.state
+}
+
+function timerKind(task: TaskRecord): TimerKind {
+  if (isWaiting(task)) return isBlocked(task) ? 'WAIT' : 'FIRE'
+  if (task.lease !== undefined) return 'LEASE'
+  return task.extra?.family?.sweep === undefined ? 'RETENTION' : 'SWEEP'
+}
+
+/** Every record has a timer (TASK-2). A wait without a deadline has one in the year 6429. */
+const neverMs = 2 ** 47
+
+export function timerDueMs(task: TaskRecord): number {
+  if (isWaiting(task)) {
+    if (awaitsSlot(task)) return neverMs
+    const barrier = barrierOf(task)
+    return barrier === undefined ? task.nextAttemptAtMs : waitDeadlineMs(task.definition, barrier)
+  }
+  if (task.lease !== undefined) return task.lease.deadlineMs
+  const sweep = task.extra?.family?.sweep
+  return sweep === undefined ? retainedUntilMs(task) : sweep.dueMs
+}
+
+/** When an ended task is removed, unless its family still needs it then. */
+export function retainedUntilMs(task: TaskRecord): number {
+  return Math.max(task.endedAtMs + retentionMsOf(task), task.extra?.family?.keptUntilMs ?? 0)
+}
+
+/** How long the task stays readable in its terminal state. */
+export function retentionMsOf({ definition, state }: TaskRecord): number {
+  const own = definition.extra?.retentions?.find((retention) => retention.state === state)
+  return own?.ms ?? definition.retentionMs
+}
+
+/** Tasks for workers have their own lane, so that they never wait behind pushed tasks. */
+export function laneOf({ priority, extra }: TaskDefinition): number {
+  return extra?.handler === undefined ? priority : workLane
+}
+
+/**
+ * Gives timers their shape in V8, with doubles, before the first is made. Without it, the profile
+ * of `bench burst` shows `TryMigrateInstance` under each grant. Only the export keeps it alive.
+ */
+export const timerShape: DueRow = { dueMs: 0.5, number: 0.5, kind: 'FIRE', priority: 0, key: '' }
+
+export function timerOfTask(task: TaskRecord): DueRow {
+  const kind = timerKind(task)
+  const isFire = kind === 'FIRE'
+  const row = {
+    dueMs: timerDueMs(task),
+    number: task.number,
+    kind,
+    priority: isFire ? laneOf(task.definition) : 0,
+    key: task.key,
+  }
+  const extra = isFire ? dueExtraOf(task) : undefined
+  return extra === undefined ? row : { ...row, extra }
+}
+
+/** Undefined for most tasks, which costs nothing. */
+export function dueExtraOf(task: TaskRecord): DueExtra | undefined {
+  const { queue, extra, fireAtMs: atMs } = task.definition
+  if (extra === undefined) return undefined
+  const { fairness, concurrencyKey = '' } = extra
+  const { key: fairnessKey, weight } = fairness ?? { key: concurrencyKey, weight: 1 }
+  const among = orderOf(task)
+  if (among === undefined) return fairnessKey === '' ? undefined : { queue, fairnessKey, weight }
+  const turn = { among, atMs, isBetween: task.state === 'RETRYING' }
+  return { queue, fairnessKey, weight, turn }
+}
+
+/** The ordering key, qualified by namespace and queue. */
+export function orderOf({ key, definition }: TaskRecord): string | undefined {
+  const orderingKey = definition.extra?.orderingKey
+  if (orderingKey === undefined) return undefined
+  return `${siblingKey(key, definition.queue)}\n${orderingKey}`
+}
+
+/** Whether the row's task holds a lease, or blocks its ordering key between attempts. */
+export function isHolder({ kind, extra }: DueRow): boolean {
+  return kind === 'LEASE' || extra?.turn?.isBetween === true
+}
+
+/** When the leader has to look at a schedule; 0: never. */
+export function scheduleDueMs({ paused, life, nextNominalMs }: ScheduleRecord): number {
+  if (paused) return life?.pause?.untilMs ?? 0
+  if (life === undefined) return nextNominalMs
+  if (life.endedAtMs > 0) {
+    const { deleteAfterMs } = life.policy
+    return deleteAfterMs === undefined ? 0 : life.endedAtMs + deleteAfterMs
+  }
+  if (life.lookAtMs === 0) return nextNominalMs
+  return nextNominalMs === 0 ? life.lookAtMs : Math.min(nextNominalMs, life.lookAtMs)
+}
+
+/** A schedule that waits for nothing has no timer. */
+export function timerOfSchedule(schedule: ScheduleRecord): DueRow | undefined {
+  const dueMs = scheduleDueMs(schedule)
+  if (dueMs === 0) return undefined
+  const { number, key } = schedule
+  return { dueMs, number, kind: 'SCHEDULE', priority: 0, key }
+}
+
+/** A reservation that lasts until its task ends has no timer. */
+export function timerOfReservation(reservation: ReservationRecord): DueRow | undefined {
+  const { untilMs: dueMs, number, key } = reservation
+  return dueMs === 0 ? undefined : { dueMs, number, kind: 'RESERVATION', priority: 0, key }
+}
+
+export function storedPartOf(task: TaskRecord): StoredTaskPart {
+  const { number, state, endedAtMs, definition, extra } = task
+  return { number, state, endedAtMs, definition, extra }
+}
+
+/** A task's row in the dead-letter index; undefined: it is no dead letter. */
+export function deadRowOf(key: string, task: StoredTaskPart | undefined): DeadRow | undefined {
+  if (task?.state !== 'FAILED') return undefined
+  const { number, endedAtMs, definition } = task
+  return { namespace: namespaceOf(key), queue: definition.queue, endedAtMs, number }
+}
+
+export function isSameRow(a: DueRow | undefined, b: DueRow | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  return isSameTime(a, b) && isSameExtra(a.extra, b.extra)
+}
+
+function isSameTime(a: DueRow, b: DueRow): boolean {
+  if (a.dueMs !== b.dueMs || a.number !== b.number) return false
+  return a.kind === b.kind && a.priority === b.priority && a.key === b.key
+}
+
+/** Whether the row is the task's timer. Rows of older builds lack the work lane and `extra`. */
+export function isTimerOf(task: TaskRecord, row: DueRow): boolean {
+  const own = timerOfTask(task)
+  const found = own.priority === workLane ? { ...row, priority: workLane } : row
+  return isSameTime(own, found) && (row.extra === undefined || isSameExtra(own.extra, row.extra))
+}
+
+function isSameExtra(a: DueExtra | undefined, b: DueExtra | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  if (a.queue !== b.queue || a.fairnessKey !== b.fairnessKey || a.weight !== b.weight) return false
+  const [own, other] = [a.turn, b.turn]
+  if (own === undefined || other === undefined) return own === other
+  if (own.among !== other.among || own.atMs !== other.atMs) return false
+  return own.isBetween === other.isBetween
+}

@@ -1,0 +1,307 @@
+// Collects, on a shard's leader, the facts from which the list of problems and the notifications
+// are derived: late and failing queues, paused schedules, missed runs and unhealthy receivers. One
+// response covers all namespaces and notification rules, so checking the cluster costs one call per
+// shard however many queues there are.
+//   PROBLEM-2. A response is built from counters, from state that the leader tracks in memory, and
+//       from a bounded number of reads. It says where it is incomplete.
+
+import { type Clock, nextTurn } from '#base/clock'
+import { scheduleKeyOf } from '#engine/shard/ended-runs'
+import type { DueTally } from '#engine/shard/query/due-tally'
+import type { TaskSource } from '#engine/shard/query/task-scan'
+import type { QueueRateTracker } from '#engine/shard/queue-rates'
+import {
+  countedStates,
+  idOf,
+  joinKey,
+  keyPrefix,
+  type Machine,
+  type MachineEvent,
+  namespaceOf,
+  parseWaitList,
+  siblingKey,
+  workerWaitListsIn,
+} from '#machine'
+import type { ReceiverStats } from '../limits/receiver-stats.ts'
+import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
+import { type Missed, MissedTally } from '#engine/shard/stats/missed-tally'
+import { limitedBy } from './queue-stats.ts'
+import {
+  type FailingSchedule,
+  type PausedGroup,
+  type ScheduleGroup,
+  ScheduleTroubles,
+} from '#engine/shard/stats/schedule-troubles'
+import type { HoldReason, WaitReasons } from './task-hold.ts'
+
+export const conditionLimits = {
+  /**
+   * The maximum number of due tasks read per response. If more queues than this have due tasks, the
+   * response is incomplete.
+   */
+  dueReadsMax: 2_000,
+  /** How long each request waits for a new leader's first scan of its schedules and missed runs. */
+  catchUpMsMax: 1_000,
+  /** The maximum number of queues for which a response lists open circuit breakers, or limits. */
+  blockedQueuesMax: 200,
+} as const
+
+/** The request. Both it and the response are sent between nodes. */
+export interface ConditionsQuery {
+  /** The namespaces (`namespace/`) and queues (`namespace/queue`) to report on. */
+  readonly scopes: readonly string[]
+  readonly readsDue: boolean
+  /** Whether to report paused and failing schedules, and missed runs. */
+  readonly readsSchedules: boolean
+  readonly readsDetails?: boolean
+}
+
+export interface ShardConditions {
+  /** One row for each queue that has something to report. */
+  readonly queues: readonly QueueRow[]
+  readonly paused: readonly PausedGroup[]
+  /** An upper bound on the lateness of the due tasks that were not examined. */
+  readonly unseenLateMs: number
+  /** False while the first scan is running, so `paused`, `failing` and `missed` are incomplete. */
+  readonly hasAllPaused: boolean
+  /** Version 0.5.0 sends neither this field nor the following ones. */
+  readonly failing?: readonly ScheduleGroup<FailingSchedule>[]
+  readonly missed?: readonly Missed[]
+  readonly details?: readonly QueueDetails[]
+  readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
+}
+
+/**
+ * A queue's counts. It is a tuple, because a response may have thousands. `started` and `failed`
+ * count the attempts of the last minute.
+ */
+export type QueueRow = readonly [
+  queue: string,
+  dead: number,
+  retrying: number,
+  started: number,
+  failed: number,
+  lateMs: number,
+  /** A host with an open circuit breaker that tasks wait for, or ''. */
+  blockedHost: string,
+]
+
+/** Further facts about a queue that has due, retrying or dead tasks. */
+export interface QueueDetails extends QueueSamples {
+  readonly queue: string
+  /** The number of due tasks. Above `tallyLimits.keysMax` it is an estimate. */
+  readonly dueCount: number
+  readonly limitedBy: readonly HoldReason[]
+  /** The number of due tasks that wait for a worker, for each handler. */
+  readonly handlers: readonly (readonly [handler: string, count: number])[]
+}
+
+interface ConditionSource extends TaskSource {
+  readonly rates: QueueRateTracker
+  readonly reasons: WaitReasons
+  readonly written: () => Promise<void>
+}
+
+/**
+ * The state that a leader updates from events. The first request creates it, so that other replicas
+ * do not pay for it.
+ */
+interface Followed {
+  readonly schedules: ScheduleTroubles
+  readonly missed: MissedTally
+  readonly reading: AsyncGenerator<void>
+}
+
+const deadAt = countedStates.indexOf('FAILED')
+const retryingAt = countedStates.indexOf('RETRYING')
+
+export class ConditionReader {
+  private readonly clock: Clock
+  private readonly dueTally: DueTally
+  private followed: Followed | undefined
+  private samples: FailureSamples | undefined
+
+  constructor(clock: Clock, dueTally: DueTally) {
+    this.clock = clock
+    this.dueTally = dueTally
+  }
+
+  /**
+   * Drops the tracked state when leadership changes. A follower that installs a snapshot misses
+   * events, so each new leadership must scan again.
+   */
+  reset(): void {
+    this.followed = undefined
+    this.samples = undefined
+  }
+
+  note(machine: Machine, events: readonly MachineEvent[]): void {
+    const { followed, samples } = this
+    if (followed === undefined && samples === undefined) return
+    for (const event of events) {
+      const { type, key, queue } = event
+      const hasFailed = type === 'TASK_FAILED' || type === 'TASK_RETRYING'
+      if (hasFailed) samples?.invalidate(siblingKey(key, queue))
+      if (followed !== undefined) follow(followed, machine, event)
+    }
+  }
+
+  async answer(source: ConditionSource, query: ConditionsQuery): Promise<ShardConditions> {
+    const scopes = new Set(query.scopes)
+    const isWatched = (queue: string): boolean =>
+      scopes.has(queue) || scopes.has(keyPrefix(namespaceOf(queue)))
+    const followed = query.readsSchedules
+      ? (this.followed ??= startFollowing(source, this.clock))
+      : undefined
+    const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
+    const nowMs = this.clock.wallMs()
+    const due = query.readsDue ? oldestDue(source.machine, isWatched) : undefined
+    const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
+    // A queue that retains no finished tasks may have recent attempts but no stored task.
+    const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
+    const blocked = blockedHosts(source, isWatched)
+    const queues = names.flatMap((queue): QueueRow[] => {
+      const [namespace, id] = [namespaceOf(queue), idOf(queue)]
+      const counts = source.machine.countsOf(namespace, id) ?? []
+      const { started, failed } = source.rates.of(namespace, id, nowMs)
+      const lateMs = Math.max(0, nowMs - (due?.byQueue.get(queue) ?? nowMs))
+      const [dead, retrying] = [counts[deadAt] ?? 0, counts[retryingAt] ?? 0]
+      const host = blocked.get(queue) ?? ''
+      if (dead + retrying + started + failed + lateMs === 0 && host === '') return []
+      return [[queue, dead, retrying, started, failed, lateMs, host]]
+    })
+    const namespaces = query.readsDetails === true ? [...new Set(names.map(namespaceOf))] : []
+    return {
+      queues,
+      unseenLateMs: Math.max(0, nowMs - (due?.unseenFromMs ?? 0)),
+      hasAllPaused,
+      ...(followed?.schedules.groups(isWatched) ?? { paused: [] }),
+      missed: followed?.missed.rows(source.machine, isWatched, nowMs) ?? [],
+      receivers: namespaces.map((namespace) => [namespace, source.reasons.receiversOf(namespace)]),
+      details: query.readsDetails === true ? await this.detailsOf(source, queues) : [],
+    }
+  }
+
+  /**
+   * Continues the first scan for a limited time, and returns whether it is complete. Concurrent
+   * calls advance the same scan.
+   */
+  private async catchUp(followed: Followed): Promise<boolean> {
+    const untilMs = this.clock.monotonicMs() + conditionLimits.catchUpMsMax
+    try {
+      while ((await followed.reading.next()).done !== true) {
+        if (this.clock.monotonicMs() >= untilMs) return false
+        await nextTurn(this.clock)
+      }
+    } catch (error) {
+      // A generator that has thrown reports `done`, so drop it and let the next call start over.
+      if (this.followed === followed) this.followed = undefined
+      throw error
+    }
+    return this.followed === followed
+  }
+
+  private async detailsOf(
+    source: ConditionSource,
+    rows: readonly QueueRow[],
+  ): Promise<QueueDetails[]> {
+    const samples = (this.samples ??= new FailureSamples())
+    const handlers = waitingHandlers(source.machine)
+    const late = rows.filter((row) => row[5] > 0).sort((a, b) => b[5] - a[5])
+    const limits = new Map(
+      late
+        .slice(0, conditionLimits.blockedQueuesMax)
+        .map(([queue]) => [queue, limitedBy(source.machine, queue, source.reasons)]),
+    )
+    const due = late.length === 0 ? undefined : await this.dueTally.look()
+    await samples.refresh(
+      source,
+      rows.map(([queue, dead, retrying]) => ({ queue, dead, retrying })),
+    )
+    return rows.flatMap(([queue, dead, retrying, , , lateMs]) => {
+      if (dead + retrying + lateMs === 0) return []
+      const { pending = 0, retrying: again = 0 } = due?.get(queue) ?? {}
+      return {
+        queue,
+        dueCount: lateMs === 0 ? 0 : Math.max(1, pending + again),
+        limitedBy: limits.get(queue) ?? [],
+        handlers: handlers.get(queue) ?? [],
+        ...samples.of(queue),
+      }
+    })
+  }
+}
+
+function startFollowing(source: ConditionSource, clock: Clock): Followed {
+  const [schedules, missed] = [new ScheduleTroubles(), new MissedTally()]
+  async function* read(): AsyncGenerator<void> {
+    await source.written()
+    yield* missed.readStored(source, clock.wallMs())
+    yield* schedules.readStored(source)
+  }
+  return { schedules, missed, reading: read() }
+}
+
+function follow({ schedules, missed }: Followed, machine: Machine, event: MachineEvent): void {
+  const { type, key } = event
+  if (type === 'TASK_EXPIRED' || type === 'TASK_SKIPPED') {
+    const task = machine.readTask(key)
+    if (task?.state === event.state && task !== undefined) missed.note(task)
+  } else if (type === 'TASK_FAILED' || type === 'TASK_COMPLETED') {
+    const schedule = scheduleKeyOf(key)
+    if (schedule === undefined) return
+    if (type === 'TASK_FAILED') schedules.note(machine, schedule, key)
+    else if (schedules.has(schedule)) schedules.note(machine, schedule)
+  } else if (event.state === undefined && type.startsWith('SCHEDULE_')) schedules.note(machine, key)
+}
+
+/** Counts the tasks that wait for a worker, by `namespace/queue` and handler. */
+function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
+  const found = new Map<string, [string, number][]>()
+  for (const { key, queue, handler } of workerWaitListsIn(machine.waitLists())) {
+    const handlers = found.get(queue) ?? []
+    found.set(queue, handlers)
+    handlers.push([handler, machine.heldCount(key)])
+  }
+  return found
+}
+
+/**
+ * Finds the oldest due time in each queue. A sample of all due tasks would not do, because one
+ * queue's backlog would hide the other queues.
+ */
+function oldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
+  const { dueReadsMax } = conditionLimits
+  const { keys, cutAt } = machine.longestWaiting(isWatched, dueReadsMax)
+  const byQueue = new Map<string, number>()
+  for (const key of keys) {
+    const task = machine.readTask(key)
+    if (task === undefined || machine.stateOf(task) !== 'READY') continue
+    const queue = siblingKey(key, task.definition.queue)
+    byQueue.set(queue, Math.min(byQueue.get(queue) ?? Infinity, task.nextAttemptAtMs))
+  }
+  if (keys.length >= dueReadsMax || machine.uncollectedCount() > 0)
+    return { byQueue, unseenFromMs: 0 }
+  const cutsMs = cutAt.map((key) => machine.readTask(key)?.nextAttemptAtMs ?? 0)
+  return { byQueue, unseenFromMs: Math.min(...cutsMs) }
+}
+
+/**
+ * Finds, for each `namespace/queue`, a host with an open circuit breaker that its tasks wait for.
+ */
+function blockedHosts(
+  { machine, reasons }: ConditionSource,
+  isWatched: (queue: string) => boolean,
+) {
+  const found = new Map<string, string>()
+  for (const waitList of machine.waitLists()) {
+    if (found.size >= conditionLimits.blockedQueuesMax) break
+    const list = parseWaitList(waitList)
+    if (list.type !== 'host' || reasons.hostReasonAt(list.breaker) !== 'SILENT') continue
+    const { queue } = list
+    if (found.has(queue) || !isWatched(queue)) continue
+    const delay = reasons.hostDelaysOf(queue).find(({ reason }) => reason === 'SILENT')
+    if (delay !== undefined) found.set(queue, idOf(delay.host))
+  }
+  return found
+}

@@ -1,0 +1,274 @@
+// A shard's part in limiting how many finished tasks are retained. A limit applies to a "scope": a
+// queue's finished tasks, its dead letters, or a schedule's runs. This file finds the scopes that
+// may be over their limit ("crowds") and their oldest tasks, which api/queues/trimmer.ts then
+// removes. The counts of queues are exact and need no scan.
+
+import { type Clock, nextTurn } from '#base/clock'
+import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
+import { memoized } from '#engine/kernel/caches'
+import { decodeSchedule } from '../codec/schedule-spec.ts'
+import { deadQueueHash } from '../dead-letter-index.ts'
+import { type EndedRuns, scheduleKeyOf } from '../ended-runs.ts'
+import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
+import type { TaskSource } from '../query/task-scan.ts'
+import {
+  hasEnded,
+  joinKey,
+  keeperOf,
+  keyPrefix,
+  type Machine,
+  splitKey,
+  type TaskRecord,
+  type TaskState,
+  taskStates,
+  terminalStates,
+} from '#machine'
+import { apiLimits } from '#proto'
+import { keys, scanIndex } from '#storage'
+
+export const retainedLimits = {
+  /** The maximum number of scopes that a shard lists in one response. */
+  crowdsMax: 200,
+  /** The maximum number of index rows that one search for the oldest tasks reads. */
+  rowsMax: 5_000,
+  /** The maximum number of cached scan positions in the index. */
+  rememberedMax: 1_000,
+  /**
+   * A schedule is recounted only once its newly ended runs reach this percentage of its limit,
+   * because counting reads one row per run.
+   */
+  schedulePercent: 1,
+  /** How many schedules are checked per turn of the event loop. `schedulesMax` is per request. */
+  schedulesPerTurn: 50,
+  schedulesMax: 5_000,
+} as const
+
+/** Requests and answers are sent between nodes, so their field names are fixed. */
+export type RetainedRequest =
+  /** Lists scopes that may exceed their limit. One that does is listed by at least one shard. */
+  | { readonly type: 'crowds'; readonly shardCount: number }
+  | { readonly type: 'oldest'; readonly place: RetentionScope; readonly limit: number }
+
+export interface RetainedTask {
+  readonly key: string
+  readonly version: number
+  readonly endedMs: number
+}
+
+export interface RetainedTasks {
+  readonly crowds: readonly RetentionScope[]
+  /** The number of this shard's finished tasks in the scope. */
+  readonly count: number
+  /** The limit over all shards, or Infinity if there is none. */
+  readonly max: number
+  /** The oldest tasks that may be removed by now, in order of their end times. */
+  readonly oldest: readonly RetainedTask[]
+}
+
+interface Moment extends TaskSource {
+  /**
+   * The wall-clock time. The shard's own clock would not do, since it stops while nothing is due.
+   */
+  readonly nowMs: number
+  readonly clock: Clock
+  readonly isPostponed: boolean
+  /** Resolves when everything applied is on disk. */
+  readonly written: () => Promise<void>
+}
+
+const retentionOf = memoized((spec: Uint8Array) => decodeSchedule(spec).message.retention)
+
+export class RetainedScan {
+  private readonly bounds: RetentionCounts
+  private readonly runs: EndedRuns
+  /** Where the next scan of each index term starts, so that unfinished tasks are not read again. */
+  private readonly cursors = new Map<number, number>()
+
+  constructor(bounds: RetentionCounts, runs: EndedRuns) {
+    this.bounds = bounds
+    this.runs = runs
+  }
+
+  /** Answers a request. It may be called only while this replica is the leader. */
+  async answer(source: Moment, request: RetainedRequest): Promise<RetainedTasks> {
+    if (request.type === 'oldest') {
+      return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
+    }
+    return { crowds: await this.crowds(source, request.shardCount), count: 0, max: 0, oldest: [] }
+  }
+
+  private async crowds(source: Moment, shardCount: number): Promise<RetentionScope[]> {
+    const { machine, clock, isPostponed } = source
+    // Trimming is postponed during a load peak. Dead letters are checked anyway, since a queue may
+    // have to stop when it has too many.
+    const types = isPostponed ? (['dead'] as const) : (['dead', 'queue'] as const)
+    const found: RetentionScope[] = []
+    for (const { namespace, queue: id, counts } of machine.counts()) {
+      for (const type of types) {
+        const scope = { type, namespace, id }
+        const count = countOf(counts, type)
+        // A scope cannot be full unless some shard holds at least an equal share of its limit.
+        if (count > 0 && count * shardCount >= this.bounds.maxOf(scope)) found.push(scope)
+      }
+      if (found.length >= retainedLimits.crowdsMax) return found
+    }
+    if (isPostponed) return found
+    const { schedulesMax, schedulesPerTurn, schedulePercent } = retainedLimits
+    for (const [at, key] of this.runs.oldest(schedulesMax).entries()) {
+      if ((at + 1) % schedulesPerTurn === 0) await nextTurn(clock)
+      const scope: RetentionScope = { type: 'schedule', ...splitKey(key) }
+      const max = this.maxOf(machine, scope)
+      if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)
+      else if (this.runs.hasReached(key, (max * schedulePercent) / 100)) found.push(scope)
+      if (found.length >= retainedLimits.crowdsMax) return found
+    }
+    return found
+  }
+
+  private maxOf(machine: Machine, scope: RetentionScope): number {
+    const schedule = machine.readSchedule(joinKey(scope.namespace, scope.id))
+    return schedule === undefined ? Infinity : this.bounds.maxOf(scope, retentionOf(schedule.spec))
+  }
+
+  private async oldest(
+    source: Moment,
+    scope: RetentionScope,
+    limit: number,
+  ): Promise<Omit<RetainedTasks, 'crowds'>> {
+    const { machine } = source
+    const { type, namespace, id } = scope
+    if (type === 'schedule') {
+      this.runs.forget(joinKey(namespace, id))
+      const { count, oldest } = await oldestRuns(source, scope, limit)
+      const max = this.maxOf(machine, scope)
+      // The remaining excess runs are too recent to remove. Keep the schedule marked for another
+      // check, because no later run may end to trigger one.
+      this.runs.add(joinKey(namespace, id), count - max - oldest.length)
+      return { count, oldest, max }
+    }
+    const count = countOf(machine.countsOf(namespace, id) ?? [], type)
+    const found = type === 'dead' ? await oldestDead(source, scope, limit) : []
+    if (type === 'queue') {
+      for (const term of termsOfQueue(scope)) {
+        found.push(...(await this.oldestAt(source, { term, scope, limit })))
+      }
+    }
+    found.sort((a, b) => a.endedMs - b.endedMs)
+    return { count, oldest: found.slice(0, limit), max: this.bounds.maxOf(scope) }
+  }
+
+  private async oldestAt(
+    source: Moment,
+    query: { readonly term: number; readonly scope: RetentionScope; readonly limit: number },
+  ): Promise<RetainedTask[]> {
+    const { store, group } = source
+    const { term, scope, limit } = query
+    const found: RetainedTask[] = []
+    const { rowsMax: limitRows, rememberedMax } = retainedLimits
+    const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
+    let [first, last, rows] = [undefined as number | undefined, 0, 0]
+    for await (const page of scanIndex(store, { ...range, limitRows })) {
+      for (const row of page) {
+        const key = keys.indexEntryOf(row.key)
+        if (key === undefined) continue
+        rows += 1
+        last = key.number
+        const task = finishedOf(source, row.value, scope)
+        if (task === undefined || task.number !== key.number) continue
+        first ??= key.number
+        if (found.length < limit && isRemovable(source, task)) found.push(retainedTask(task))
+      }
+      if (found.length >= limit) break
+    }
+    if (this.cursors.size >= rememberedMax) this.cursors.clear()
+    // Skipped tasks may have ended since, so the scan wraps around at the end of the index.
+    const isOver = first === undefined && rows < limitRows
+    this.cursors.set(term, isOver ? 0 : (first ?? last + 1))
+    return found
+  }
+}
+
+/**
+ * Returns the index terms that cover a queue's finished tasks. Each term lists its tasks in order
+ * of creation. The queue `default` has no term, so those of the final states are used.
+ */
+function termsOfQueue({ namespace, id }: RetentionScope): number[] {
+  if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
+  return terminalStates.map((state) => indexTermOf.state(namespace, state))
+}
+
+async function oldestDead(
+  source: Moment,
+  scope: RetentionScope,
+  limit: number,
+): Promise<RetainedTask[]> {
+  const { store, group } = source
+  const range = keys.deadRange(group, deadQueueHash(scope.namespace, scope.id))
+  const found: RetainedTask[] = []
+  for await (const page of scanIndex(store, { ...range, reverse: true, limitRows: limit })) {
+    for (const row of page) {
+      const task = finishedOf(source, row.value, scope)
+      if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(retainedTask(task))
+    }
+  }
+  return found
+}
+
+/** Counts a schedule's finished runs from their keys, and finds the oldest by nominal time. */
+async function oldestRuns(
+  source: Moment,
+  { namespace, id }: RetentionScope,
+  limit: number,
+): Promise<Pick<RetainedTasks, 'count' | 'oldest'>> {
+  const { store, group, machine } = source
+  // Records that were just removed must not be counted again.
+  await source.written()
+  const scheduleKey = joinKey(namespace, id)
+  const from = keys.taskKey(group, `${scheduleKey}@`)
+  // A run's key continues with its time, and ':' sorts after all digits. This excludes the runs'
+  // children, which sort later and may number millions.
+  const until = keys.taskKey(group, `${scheduleKey}@:`)
+  const oldest: RetainedTask[] = []
+  let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
+  for await (const page of store.scan({ from, until })) {
+    for (const row of page) {
+      const key = keys.parseKey(row.key)
+      if (key?.type !== 'task' || scheduleKeyOf(key.key) !== scheduleKey) continue
+      count += 1
+      if (oldest.length >= limit) continue
+      const task = machine.readTask(key.key)
+      if (task !== undefined && hasEnded(task) && isRemovable(source, task))
+        oldest.push(retainedTask(task))
+    }
+  }
+  return { count, oldest }
+}
+
+function finishedOf(
+  { machine }: TaskSource,
+  row: Uint8Array,
+  scope: RetentionScope,
+): TaskRecord | undefined {
+  const key = keys.decodeLeaseValue(row)
+  if (!key.startsWith(keyPrefix(scope.namespace))) return undefined
+  const task = machine.readTask(key)
+  return task?.definition.queue === scope.id && hasEnded(task) ? task : undefined
+}
+
+/**
+ * Returns whether a finished task may be removed. It must stay while another task of its group
+ * still needs it (GROUP-4), and long enough for a retried request to find it.
+ */
+function isRemovable({ nowMs, machine }: Moment, task: TaskRecord): boolean {
+  if (keeperOf({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
+  return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
+}
+
+function retainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): RetainedTask {
+  return { key, version, endedMs }
+}
+
+function countOf(counts: readonly number[], type: 'dead' | 'queue'): number {
+  const states: readonly TaskState[] = type === 'dead' ? ['FAILED'] : terminalStates
+  return states.reduce((sum, state) => sum + (counts[taskStates[state].record] ?? 0), 0)
+}
