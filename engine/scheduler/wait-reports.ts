@@ -1,7 +1,9 @@
-// Routes other nodes' attempt results that start a backoff through the leader scheduler's entry.
-// A node has one report in flight per shard, so the number of nodes bounds the queue.
-//   LEADER-10. The wait after an attempt counts from the time of its report. The shard clock stands
-//       still while nothing is due, but a scheduler entry advances it first (LEADER-4, LEADER-5).
+// Queues other nodes' attempt results that start a wait, such as a retry's backoff, for the leader
+// scheduler's next log entry instead of proposing them directly. A node has one report in flight
+// per shard, so the number of nodes bounds the queue.
+//   LEADER-10. The wait after an attempt counts from the time of its report. The shard's replicated
+//       clock stops while nothing is due, so a direct proposal would count from a stale time. A
+//       scheduler entry advances the clock first (LEADER-4, LEADER-5).
 
 import type { Clock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'

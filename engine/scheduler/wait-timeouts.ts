@@ -1,9 +1,11 @@
-// Wait timeouts: proposes to end tasks that have waited too long for a host, a pause or a limit.
+// Proposes, on a shard's leader, to end due tasks that have waited too long for a host, a pause or
+// a limit.
 //   LIMIT-11. A task that waits for a host ends at its start deadline, whatever the host does, and
 //       at its retry policy's maximum age while the host's circuit breaker is open. A task that was
 //       already too old when it began to wait, after a pause or an outage, gets its full age again.
 //   LIMIT-16. A task that a pause or a limit holds back ends at its start deadline too. Otherwise
-//       nobody would hear of it, and its schedule would skip later runs, until its turn came.
+//       its expiry would go unreported, and its schedule would skip later runs, until the task was
+//       released.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
@@ -18,7 +20,7 @@ import {
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
-/** Tasks that one entry ends. */
+/** The maximum number of tasks that one log entry ends. */
 export const endsPerEntryMax = 256
 /** A task past its maximum age whose host is slow but responding is rechecked after this time. */
 const lookAgainMs = 60_000
@@ -37,7 +39,7 @@ export class WaitTimeouts {
     this.hosts = hosts
   }
 
-  /** Called when a task begins to wait in this list. */
+  /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
     const endMs = isWaitList(waitList, 'host') ? endOfWait(task, asOfMs) : startDeadlineOf(task)
     if (endMs === Infinity) return
@@ -93,7 +95,7 @@ function startDeadlineOf({ definition, state }: TaskRecord): number {
   return isUntried ? dueAtMs(definition) + definition.startDeadlineMs : Infinity
 }
 
-/** The last moment at which the task may still wait for its host; Infinity: there is no limit. */
+/** Returns the last moment at which the task may still wait for its host, or Infinity. */
 function endOfWait(task: TaskRecord, asOfMs: number): number {
   const { retry } = task.definition
   const startMs = startDeadlineOf(task)

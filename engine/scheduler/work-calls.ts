@@ -1,17 +1,25 @@
-// Requests and answers between a worker gateway (api/workers/) and a shard's leader
-// (worker-matcher.ts). Property names are a wire format.
+// The requests and responses between a worker gateway (api/workers/), which is the node that pull
+// workers connect to, and a shard's leader (worker-matcher.ts). A gateway awaits work, leases it,
+// and "touches" it to renew sessions and report progress or results. Property names are a wire
+// format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { AttemptOutput, TaskRecord } from '#machine'
 
-/** Worker session ids lie above all process session ids, so none looks like a dead process. */
+/**
+ * The lowest session id of a worker. All session ids of node processes are lower, so a worker's
+ * session is never mistaken for that of a node's earlier process.
+ */
 export const workerSessionsFrom: number = 2 ** 52
 
 export function isWorkerSession(sessionId: number): boolean {
   return sessionId >= workerSessionsFrom
 }
 
-/** A queue and its handlers (empty: all). A task without a handler matches every interest. */
+/**
+ * A queue and the handlers that a worker serves in it. An empty list means all handlers. A task
+ * without a handler matches any list.
+ */
 export interface Interest {
   readonly namespace: string
   readonly queue: string
@@ -21,35 +29,35 @@ export interface Interest {
 export interface HeldTask {
   readonly key: string
   readonly token: number
-  /** Reported by the authenticated receiver of a webhook. */
+  /** True if the report comes from the authenticated receiver of a webhook, not from a worker. */
   readonly byReceiver?: true
-  /** Its worker was asked to end it. */
+  /** True if the worker has already been asked to stop this attempt. */
   readonly isAsked?: boolean
 }
 
-/** How many arrivals of work a gateway has seen in one leader's term. */
+/** A gateway's position in the work that has arrived: a count of arrivals in one leader's term. */
 export interface WorkMark {
   readonly term: number
   readonly arrivals: number
 }
 
-/** Long poll: returns when work arrives after `after`, or when one of the leases ends. */
+/** A long poll. It returns when work arrives after `after`, or when one of the leases ends. */
 export interface AwaitWorkRequest {
   readonly interests: readonly Interest[]
-  /** Held by the gateway's workers. */
+  /** The leases that the gateway's workers hold. */
   readonly leases: readonly HeldTask[]
-  /** Undefined: all waiting work counts as new. */
+  /** The mark from the previous response. If it is undefined, all waiting work counts as new. */
   readonly after: WorkMark | undefined
   readonly waitMs: number
 }
 
-/** REPLACED: a later occurrence waits for the attempt's end. */
+/** Why an attempt must stop. REPLACED means that a schedule's later run waits for it to end. */
 export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'TIMED_OUT' | 'LEASE_LOST' | 'REPLACED'
 
 /** Why a worker has to stop a handler. */
 export interface Stop {
   readonly reason: GoneReason
-  /** The lease lasts until the worker reports. A leader of 0.5.0 leaves it out for REPLACED. */
+  /** True if the lease lasts until the worker reports. A 0.5.0 leader omits it for REPLACED. */
   readonly isHeld?: boolean
 }
 
@@ -60,7 +68,7 @@ export interface AwaitWorkAnswer {
   readonly mark: WorkMark
 }
 
-/** Tasks for one worker, at most `count`. */
+/** A request for up to `count` tasks for one worker. */
 export interface WorkOrder {
   readonly sessionId: number
   readonly nodeId: number
@@ -68,22 +76,25 @@ export interface WorkOrder {
   readonly worker: string
   readonly interests: readonly Interest[]
   readonly count: number
-  /** The worker reports when a handler has ended, even after its timeout (LEASE-10). */
+  /**
+   * True if the worker reports a handler's end even after its timeout. The lease is then kept past
+   * the timeout, so that the next attempt does not overlap it (LEASE-10).
+   */
   readonly mayOverrun?: boolean | undefined
 }
 
 export interface LeaseWorkRequest {
   readonly orders: readonly WorkOrder[]
-  /** Approximate size bound, if lower than an answer's; the last task may exceed it. */
+  /** Lowers the approximate size limit of the response. The last task may exceed it. */
   readonly bytesMax?: number
 }
 
 export interface LeaseWorkAnswer {
-  /** Each task's lease names its session. */
+  /** The leased tasks. The session in each task's lease shows which worker it is for. */
   readonly tasks: readonly TaskRecord[]
-  /** More may wait: a bound was met first. */
+  /** True if a size or count limit was reached, so more tasks may be waiting. */
   readonly isCut: boolean
-  /** Shard time of the answer. */
+  /** The shard's replicated clock at the time of the response. */
   readonly clockMs: number
 }
 
@@ -91,7 +102,7 @@ export interface TouchedTask extends HeldTask {
   readonly started: boolean
   readonly progress?: string | undefined
   readonly output?: AttemptOutput | undefined
-  /** Only the leader itself sets this. */
+  /** Marks the attempt as past its timeout. Only the leader itself sets this. */
   readonly hasTimedOut?: boolean
 }
 
@@ -100,10 +111,10 @@ export interface ReportedTask extends HeldTask {
 }
 
 export interface TouchWorkRequest {
-  /** To be renewed. */
+  /** The worker sessions to renew. */
   readonly sessions: readonly {
     readonly id: number
-    /** The new TTL; absent: unchanged. */
+    /** The new TTL. If it is absent, the TTL stays the same. */
     readonly ttlMs?: number | undefined
   }[]
   readonly touches: readonly TouchedTask[]
@@ -116,14 +127,17 @@ export interface StandingLease extends HeldTask {
 }
 
 export interface TouchWorkAnswer {
-  /** The current task of each touch, then of each result. */
+  /** The current task record for each of the request's touches, and then for each result. */
   readonly tasks: readonly (TaskRecord | undefined)[]
   readonly sessions: readonly {
     readonly isAlive: boolean
     readonly ttlMs: number
     readonly leases: readonly StandingLease[]
   }[]
-  /** Whether the lease was valid; also true for a result that was already recorded. */
+  /**
+   * Whether each touch's lease was valid. `results` says the same for results, and is also true for
+   * one that was already recorded.
+   */
   readonly touches: readonly boolean[]
   readonly results: readonly boolean[]
   readonly clockMs: number

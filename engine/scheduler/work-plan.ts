@@ -9,7 +9,9 @@ import type { GroupHandle } from '#raft/host'
 
 export interface LeaderContext {
   readonly handle: GroupHandle
-  /** A function, because installing a snapshot replaces the machine. */
+  /**
+   * Returns the shard's state machine. It is a function because a snapshot replaces the machine.
+   */
   readonly machine: () => Machine
   readonly clock: Clock
   /** Runs the leader scheduler soon. */
@@ -18,7 +20,7 @@ export interface LeaderContext {
   readonly wakeAt: (wallMs: number) => void
 }
 
-/** Approximate bytes of a report or grant in an entry, without its texts. */
+/** The approximate size of one report or grant in a log entry, without its strings. */
 export const itemBytes = 96
 
 export interface WorkPlan {
@@ -28,12 +30,12 @@ export interface WorkPlan {
   readonly settle: (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
 }
 
-/** A plan of a few small commands. */
+/** Creates a plan from commands that are small enough for their size to be ignored. */
 export function planOf(commands: readonly Command[], settle?: WorkPlan['settle']): WorkPlan {
   return { commands: commands.map(commandToFields), bytes: 0, settle: settle ?? (() => {}) }
 }
 
-/** Several plans as one; undefined: there are none. */
+/** Merges plans into one, in order. Returns undefined if there are none. */
 export function joined(parts: readonly (WorkPlan | undefined)[]): WorkPlan | undefined {
   const plans = parts.filter((part) => part !== undefined)
   if (plans.length < 2) return plans[0]
@@ -50,7 +52,10 @@ export function joined(parts: readonly (WorkPlan | undefined)[]): WorkPlan | und
   }
 }
 
-/** The tasks that a GrantLeases command leased (LEADER-2). If it failed, they are requeued. */
+/**
+ * Returns the tasks that an applied GrantLeases command leased, which may now be handed to their
+ * executor (LEADER-2). If the command failed, it requeues the tasks.
+ */
 export function settleGrant(
   machine: Machine,
   tasks: readonly TaskRecord[],
@@ -63,7 +68,7 @@ export function settleGrant(
   }
   return (outcome.granted ?? []).flatMap((position) => {
     const task = read(machine, tasks[position]?.key ?? '')
-    // A cancellation may share the entry.
+    // A later command of the same entry may have cancelled the task.
     return task?.lease === undefined || task.state === 'CANCELLED' ? [] : [task]
   })
 }

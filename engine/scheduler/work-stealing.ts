@@ -11,11 +11,11 @@ import { WaitReports } from './wait-reports.ts'
 import { itemBytes, joined, type LeaderContext, settleGrant, type WorkPlan } from './work-plan.ts'
 
 export const stealLimits = {
-  /** Tasks that one entry grants to other nodes. */
+  /** The maximum number of tasks that one log entry grants to other nodes. */
   grantsPerEntryMax: 256,
-  /** Rough bytes of the tasks in one answer; the last few may go beyond. */
+  /** The approximate size limit for the tasks in one response. The last few may exceed it. */
   answerBytesMax: 4 << 20,
-  /** Tasks taken between two checks of the answer's size. */
+  /** The number of tasks taken between two checks of the response's size. */
   tasksPerSizeCheck: 4,
 } as const
 
@@ -31,9 +31,12 @@ type StealCall = PendingCall<StealRequest, StealAnswer>
 export class WorkStealingSource {
   private readonly options: WorkStealingOptions
   private readonly calls: CallQueue<StealCall>
-  /** The longest TTL of a session opened here in this term (LEADER-5). */
+  /**
+   * The longest TTL of a session opened here in this term. The scheduler needs it to protect
+   * sessions from clock jumps (LEADER-5).
+   */
   longestTtlMs = 0
-  /** Results of stolen attempts. */
+  /** The queue for results of stolen attempts that must share the scheduler's entry. */
   readonly reports: WaitReports
 
   constructor(options: WorkStealingOptions) {
@@ -51,7 +54,7 @@ export class WorkStealingSource {
     this.reports.follow()
   }
 
-  /** More is due than this node can run. */
+  /** True if more tasks are due than this node can run. */
   get hasBacklog(): boolean {
     return (
       this.options.handle.isLeader && this.options.machine().readyCount > 0 && this.options.isFull()

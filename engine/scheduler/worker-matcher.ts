@@ -1,5 +1,7 @@
-// Worker matcher: matches a shard's due tasks with the workers of all gateways (api/workers/).
-// Owns: pending calls and long polls. None of it is durable: a new leader starts empty.
+// Matches a shard's due tasks with pull workers, on the shard's leader. Workers connect to a
+// gateway on any node (api/workers/). Gateways long-poll for work (`await`), lease it (`lease`),
+// and send renewals, progress and results (`touch`). Leases and touches wait here for the leader
+// scheduler's next log entry. Nothing in this file is durable: a new leader starts empty.
 //   LEADER-6. A gateway sees a task only after its grant is committed and applied here (LEADER-2).
 
 import type { Holds } from '#engine/catalog/holds'
@@ -38,27 +40,27 @@ import { planTouch } from './worker-updates.ts'
 import { workerWaitListOf, WorkerWaitLists } from './worker-wait-lists.ts'
 
 export const workLimits = {
-  /** Tasks that one entry grants to workers. */
+  /** The maximum number of tasks that one log entry grants to workers. */
   grantsPerEntryMax: 256,
-  /** Rough bytes of the tasks in one answer; a last one may go beyond. */
+  /** The approximate size limit for the tasks in one response. The last task may exceed it. */
   answerBytesMax: 4 << 20,
-  /** Tasks examined for one order, including those that turn out to be held back. */
+  /** The maximum number of tasks examined for one worker, including those that are held back. */
   looksPerOrderMax: 1_000,
-  /** Calls that wait for an entry; beyond it gateways are refused. */
+  /** The maximum number of calls that wait for an entry. Beyond it, gateways are refused. */
   callsWaitingMax: 10_000,
-  /** Rough bytes of reports in one entry. */
+  /** The approximate size limit for the reports in one log entry. */
   reportBytesPerEntryMax: 1 << 20,
-  /** Long polls that wait for work; beyond it the oldest is answered. */
+  /** The maximum number of waiting long polls. Beyond it, the oldest is answered early. */
   pollsMax: 1_000,
 } as const
 
 export interface WorkerMatcherOptions extends LeaderContext {
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
-  /** Rates and concurrency of queues and keys. */
+  /** The rate and concurrency limits of queues and keys. */
   readonly limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>
-  /** Throttling of concurrency keys; absent: responses never throttle a key. */
+  /** Throttles concurrency keys. If this is absent, a worker's response never throttles a key. */
   readonly keys?: ResourceQueues
-  /** Uniform in [0, 65536): the jitter of retries. */
+  /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
   readonly agingMsOf: (namespace: string, queue: string) => number
 }
@@ -70,7 +72,7 @@ type TouchCall = PendingCall<TouchWorkRequest, TouchWorkAnswer>
 interface Matching {
   readonly waitLists: WorkerWaitLists
   readonly asOfMs: number
-  /** Remaining budget: tasks of the entry, bytes of the call's answer. */
+  /** How many more tasks fit into the entry. `bytesLeft` is the room in the call's response. */
   tasksLeft: number
   bytesLeft: number
 }
@@ -85,7 +87,7 @@ export class WorkerMatcher {
   private readonly leases: CallQueue<LeaseCall>
   private readonly touches: CallQueue<TouchCall>
   private readonly polls = new Set<Poll>()
-  /** By wait list: the value of `arrivals` when a task last entered it. */
+  /** For each wait list, the value of `arrivals` when a task last entered it. */
   private readonly arrivedAt = new Map<string, number>()
   private arrivals = 0
   private term = 0
@@ -94,7 +96,10 @@ export class WorkerMatcher {
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
   private rotation = 0
-  /** The longest TTL of a worker session opened here in this term (LEADER-5). */
+  /**
+   * The longest TTL of a worker session opened here in this term. The scheduler needs it to protect
+   * sessions from clock jumps (LEADER-5).
+   */
   longestTtlMs = 0
 
   constructor(options: WorkerMatcherOptions) {
@@ -122,7 +127,10 @@ export class WorkerMatcher {
     this.postponeTimeouts()
   }
 
-  /** Workers could not report for a while, so their attempts may have ended in time (LEADER-11). */
+  /**
+   * Gives running attempts extra time after a failover or a stall. They may have ended in time
+   * while their workers could not report (LEADER-11).
+   */
   postponeTimeouts(): void {
     this.timeouts.postpone()
   }
@@ -133,7 +141,10 @@ export class WorkerMatcher {
     this.finishPolls()
   }
 
-  /** Announces a due task and returns its wait list. Limits are checked when a worker takes it. */
+  /**
+   * Wakes the long polls for a due task, and returns the list in which it waits for a worker.
+   * Limits are checked later, when a worker takes it.
+   */
   waitListFor(task: TaskRecord): string {
     const waitList = workerWaitListOf(task)
     this.arrivals += 1
@@ -153,7 +164,7 @@ export class WorkerMatcher {
     const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
       this.planTouch(call, asOfMs),
     )
-    // After the results: one that has arrived wins against its timeout.
+    // Timeouts come after the results, so a result that has arrived wins against its timeout.
     return joined([missed, ...touches, this.planTimeouts(asOfMs), ...this.planLeases(asOfMs)])
   }
 
@@ -285,7 +296,7 @@ export class WorkerMatcher {
           settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], taskView),
         )
         for (const { lease } of tasks) if (lease) this.timeouts.expect(timeoutAtMs(lease))
-        // The entry may have been applied all the same.
+        // The entry may have been applied despite the error, so scan for timeouts of its leases.
         if (error !== undefined) this.timeouts.expect(0)
         if (error !== undefined) reject(error)
         else resolve({ tasks, isCut, clockMs: this.options.machine().clockMs })
@@ -293,7 +304,7 @@ export class WorkerMatcher {
     }
   }
 
-  /** `isCut`: a limit was reached, and more tasks may be waiting. */
+  /** Takes tasks for one worker. `isCut` is true if a limit was reached and more may be waiting. */
   private takeFor(order: WorkOrder, matching: Matching): { tasks: TaskRecord[]; isCut: boolean } {
     const { waitLists, asOfMs } = matching
     const machine = this.options.machine()

@@ -1,4 +1,6 @@
-// Turns workers' session renewals, progress and results into commands, and outcomes into answers.
+// Turns a worker gateway's request into commands, and their outcomes into the response. A request
+// has session renewals, "touches" (an attempt's start, heartbeat or progress) and results. A
+// webhook receiver that answered 202 and finishes later reports through the same path.
 //   LEADER-7. A report is checked against the lease in the record (LEASE-4), whichever node
 //       received it. A duplicate of a recorded report succeeds, so that reports can be retried.
 
@@ -37,7 +39,7 @@ interface PlannedTouch {
   readonly answer: (outcomes: readonly Outcome[]) => TouchWorkAnswer
 }
 
-/** In this order: renewals, touches, results; one command for each. */
+/** Builds the commands for the request's renewals, touches and results, in that order. */
 export function planTouch(
   { sessions, touches, results }: TouchWorkRequest,
   of: { readonly machine: () => Machine; readonly random: () => number },
@@ -71,7 +73,7 @@ export function planTouch(
     return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
   })
   const answer = (outcomes: readonly Outcome[]): TouchWorkAnswer => {
-    // A snapshot may have replaced the machine.
+    // Get the machine again, because a snapshot may have replaced it.
     const now = of.machine()
     const counts = (positions: readonly number[] = []): boolean =>
       positions.some((at) => {
@@ -97,10 +99,12 @@ export function planTouch(
 }
 
 /**
- * Task number 0: the reporter holds no such lease. A node's own attempts are reported by the node
- * or by their receiver, and a fast receiver reports before its 202 response is recorded (LEASE-6).
- * That response may precede the report in the same entry and hand the lease over, so the report is
- * tried under both sessions.
+ * Finds the task number and the sessions under which to submit a report. The number is 0 if the
+ * reporter holds no such lease.
+ *
+ * When a webhook's 202 response is recorded, the lease moves from the node's session to `noSession`
+ * (LEASE-6). A fast receiver reports before that, and the 202 may then precede its report in the
+ * same entry. So the report is tried under both sessions.
  */
 function leaseOf(
   machine: Machine,
@@ -119,9 +123,10 @@ function leaseOf(
 }
 
 /**
- * The result for an attempt that the shard has given up, if it is a success (LEASE-9). A worker has
- * to ask for this: before 0.7.0, workers also report a success for a handler that returned early
- * because it was told to stop, and rely on its being refused.
+ * Builds the result for a success that arrives after its lease has ended (LEASE-9), or returns
+ * undefined if it is not accepted. A worker must opt in with `acceptsLate`. Workers before 0.7.0
+ * also report a success for a handler that returned early because it was asked to stop, and rely on
+ * the shard to refuse it.
  */
 function prepareLateSuccess(
   machine: Machine,
@@ -132,7 +137,8 @@ function prepareLateSuccess(
   const task = machine.readTask(key)
   const attempt = task?.attempts.find((one) => one.token === token)
   if (task === undefined || attempt === undefined) return undefined
-  // A token is easy to guess, so a worker must not pass for the receiver of a webhook.
+  // A token is easy to guess, so a worker must not be able to report a webhook's attempt, nor a
+  // receiver a worker's.
   if (isWorkerSession(attempt.sessionId) === (byReceiver === true)) return undefined
   return { ...report, task: task.number, token, jitter: 0, key }
 }
@@ -143,7 +149,10 @@ function standing(machine: Machine, sessionId: number): StandingLease[] {
     .map((lease) => ({ key: lease.key, token: lease.token, timeoutAtMs: timeoutAtMs(lease) }))
 }
 
-/** `jitter`, in [0, 65536), spreads the backoff. */
+/**
+ * Builds the result to record, with the timeout and the task's retry rules applied. `jitter`, in
+ * [0, 65536), spreads the backoff.
+ */
 function workerResult(
   task: TaskRecord,
   reported: AttemptReport,
@@ -154,12 +163,12 @@ function workerResult(
   const isWorkers = lease?.worker !== undefined
   const isLate = isWorkers && countsAsTimeout(lease, reported, asOfMs)
   const report = judged(task, isLate ? timedOut(reported.endedAtMs, reported) : reported)
-  // A worker begins when it gets the task, and says so only later, if at all.
+  // A worker's attempt counts from the grant: it starts at once, but reports that later or never.
   const begunMs = isWorkers ? undefined : lease?.startedAtMs
   const startedAtMs = begunMs ?? lease?.grantedAtMs ?? report.startedAtMs
   const result = { ...report, task: number, token: lease?.token ?? 0, startedAtMs, jitter }
   if (report.backoffMs !== undefined || report.retryAfterMs <= limits.retryAfterMaxMs) return result
-  // The machine would cut this wait to the longest that a receiver may ask for.
+  // The state machine would cap this `retryAfterMs`, so pass the wait as an explicit backoff.
   const after = { attempt: countedAttempts(task), jitter, retryAfterMs: 0 }
   const policyMs = backoffMs(task.definition.retry, after)
   return { ...result, backoffMs: Math.max(policyMs, report.retryAfterMs) }
@@ -168,11 +177,12 @@ function workerResult(
 function countsAsTimeout(lease: Lease, report: AttemptReport, asOfMs: number): boolean {
   const { outcome } = report
   if (lease.overrun === 'BEGUN') {
-    // The handler was told to stop, and that can surface as any error, even a permanent one.
+    // The handler was asked to stop at its timeout, which can surface as any error, even a
+    // permanent one.
     return outcome === 'SNOOZED' || report.details?.kind === 'WORKER'
   }
-  // A handler that stops at its own timer must not get another outcome by being first to say so.
-  // One that names a wait has ended by itself.
+  // A handler that fails at its own timeout counts as timed out, even if its report arrives before
+  // the leader notices. A handler that asks for a retry delay has ended by itself.
   const isPlain = outcome === 'FAILED_RETRYABLE' && report.retryAfterMs === 0
   return isPlain && asOfMs >= timeoutAtMs(lease)
 }
@@ -183,14 +193,14 @@ function judged(task: TaskRecord, report: AttemptReport): AttemptReport {
   try {
     return judge(rulesOf(decodeSpec(task.definition.spec)), report)
   } catch {
-    // An unreadable spec has no rules of its own.
+    // If the spec cannot be decoded, use the default rules.
     return judge(defaultRules, report)
   }
 }
 
 /**
- * Whether the attempt already has this outcome, because the answer to an earlier report was lost.
- * Of snoozed and released attempts only the last is known.
+ * Returns whether the attempt already has this outcome, because the response to an earlier report
+ * was lost. A task remembers only the last of its snoozed or released attempts.
  */
 function wasRecorded(task: TaskRecord | undefined, token: number, report: AttemptReport): boolean {
   const released = task?.extra?.released

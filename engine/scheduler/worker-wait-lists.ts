@@ -1,4 +1,5 @@
-// Wait lists of tasks for workers, one per queue, handler and priority, and their serving order.
+// A due task for pull workers waits in a list for its queue, handler and priority. This file names
+// those lists, and orders the ones that match a worker's "interests" (its queues and handlers).
 
 import {
   joinKey,
@@ -26,15 +27,15 @@ export class WorkerWaitLists {
     this.byQueue = Map.groupBy(workerWaitListsIn(keys), ({ queue }) => queue)
   }
 
-  /** The wait lists that any of the interests covers. */
+  /** Returns the wait lists that match any of the interests. */
   of(interests: readonly Interest[]): string[] {
     return this.matching(interests).map(({ key }) => key)
   }
 
   /**
-   * The same, most urgent first. As in the ready lanes, a priority rises by the levels that its
-   * longest-waiting task has gained, and the lower one wins a tie. Wait lists of one priority take
-   * turns by `rotation`.
+   * Returns the matching wait lists, most urgent first. As for webhook tasks, a priority rises by
+   * the levels that its oldest task has gained by waiting (`gainedAt`), and the lower priority wins
+   * a tie. Wait lists of one priority take turns as `rotation` increases.
    */
   inOrder(
     interests: readonly Interest[],

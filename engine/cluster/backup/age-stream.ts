@@ -8,17 +8,17 @@ import { Worker } from 'node:worker_threads'
 import { defined } from '#base/assert'
 import type { AgeKeys } from './age-thread-main.ts'
 
-/** The cipher's own failure, as opposed to one of its input. */
+/** A failure of the encryption or decryption itself, as opposed to an error of the input stream. */
 export class AgeError extends Error {
   override readonly name = 'AgeError'
 }
 
-/** Encrypts to `recipients`, or decrypts with `identities`. Input is read as output is taken. */
+/** Encrypts to `recipients`, or decrypts with `identities`. The stream has backpressure. */
 export async function* throughAge(
   keys: AgeKeys,
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  // The same file in its source form and in its built one.
+  // Use this module's own extension, so that the path works in the source tree and in a build.
   const file = new URL(`./age-thread-main${extname(import.meta.url)}`, import.meta.url)
   const worker = new Worker(file, { workerData: keys, name: 'age', stdin: true, stdout: true })
   let failure: unknown
@@ -31,19 +31,20 @@ export async function* throughAge(
   })
   try {
     yield* worker.stdout
-    // Its output also ends when it fails, so only the exit says that the output is whole.
+    // The thread's output also ends when it fails, so only its exit shows that the output is
+    // complete.
     const code = await exited
     if (failure !== undefined) throw failure
     if (code !== 0) throw new AgeError(`the thread ended with code ${code}`)
   } finally {
     await worker.terminate()
     stdin.destroy()
-    // The caller may close what the input reads from as soon as this returns.
+    // Wait until the input is no longer read, because the caller may close its source next.
     await fed
   }
 }
 
-/** The private keys in a file as age-keygen writes it. */
+/** Reads the private keys from a file that age-keygen wrote. */
 export function readIdentities(path: string): string[] {
   const lines = readFileSync(path, 'utf8').split('\n')
   const keys = lines.map((line) => line.trim()).filter((line) => line.startsWith('AGE-SECRET-KEY-'))

@@ -18,7 +18,7 @@ function transform(keys: AgeKeys, input: ReadableStream<Uint8Array>) {
   try {
     for (const identity of keys.identities) decrypter.addIdentity(identity)
   } catch {
-    // The library's message quotes the key.
+    // Replace the library's error, because its message contains the private key.
     throw new Error('a key in the identity file is mistyped')
   }
   return decrypter.decrypt(input)

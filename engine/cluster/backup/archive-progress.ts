@@ -1,28 +1,30 @@
-// What a node knows to be in the archive. Nodes exchange it, and each stores its own copy.
-//   ARCHIVE-2. A span claims only entries whose segments are durable at the location.
+// Tracks how much of each Raft group's log is in the archive, which is the copy of the log that
+// continuous backup writes to the backup location. Nodes exchange their progress, and each stores
+// its own copy.
+//   ARCHIVE-2. A span includes only entries whose segment files are durable at the backup location.
 
 import type { NodeId } from '#base/brand'
 import type { StateStore } from '#storage'
 import { readValue, writeValues } from '../membership/node-identity.ts'
 
-/** A group's newest archived entries without a gap: those in `(after, last]`. */
+/** A Raft group's newest gapless range of archived entries: the indexes in `(after, last]`. */
 export interface Span {
   readonly after: number
   readonly last: number
-  /** Every write that was acknowledged before this time is at or before `last`. */
+  /** Every write that was acknowledged before this time has a log index of at most `last`. */
   readonly completeMs: number
 }
 
-/** The property names are a stored and a wire format. */
+/** The progress of all Raft groups. Its property names are stored and sent between nodes. */
 export interface ArchiveReach {
-  /** Location and schedule. */
+  /** Identifies the archive by its backup location and the id of the backup schedule. */
   readonly archive: string
   readonly spans: readonly (readonly [group: number, span: Span])[]
 }
 
 export type ExchangeReach = (peer: NodeId, own: ArchiveReach) => Promise<ArchiveReach | undefined>
 
-/** Spans that touch become one. Across a gap, the later one counts. */
+/** Merges two spans that overlap or are adjacent. If there is a gap, only the later one is kept. */
 export function joined(one: Span, other: Span): Span {
   const [earlier, later] = one.last <= other.last ? [one, other] : [other, one]
   const after = later.after > earlier.last ? later.after : Math.min(one.after, other.after)
@@ -52,19 +54,22 @@ export class ArchiveProgress {
     return this.spans.get(group)
   }
 
-  /** The log may be dropped only up to here: after a restart the node knows no more. */
+  /**
+   * Returns the last archived index that this node has saved. The Raft log may be compacted only up
+   * to it, because unsaved progress is forgotten in a restart.
+   */
   savedIndexOf(group: number): number {
     return this.saved.get(group)?.last ?? 0
   }
 
-  /** Forgets what it knows of any other archive. */
+  /** Switches to `archive`, and discards the progress if it belonged to a different one. */
   follow(archive: string): void {
     if (archive === this.archive) return
     this.archive = archive
     this.spans = new Map()
   }
 
-  /** Returns the groups that got further. */
+  /** Merges reported progress, and returns the Raft groups whose span has advanced. */
   learn({ archive, spans }: ArchiveReach): number[] {
     if (archive !== this.archive) return []
     const advanced: number[] = []
@@ -77,7 +82,7 @@ export class ArchiveProgress {
     return advanced
   }
 
-  /** Writes nothing while only times have changed. */
+  /** Saves the progress. It skips the write if only times have changed. */
   async save(): Promise<void> {
     const { reach } = this
     if (reach.spans.every(([group, { last }]) => last === this.saved.get(group)?.last)) return

@@ -1,6 +1,9 @@
-// Reads the archive that continues a backup: first surveys how far it reaches, then yields runs.
-//   ARCHIVE-6. A group is continued only by entries that follow its part without a gap. A damaged
-//       segment counts as missing, and both are reported.
+// Reads the archived Raft log that follows a backup, for a restore or a verification. A backup has
+// one snapshot ("part") per Raft group. The archive consists of segment files, each with "runs" of
+// consecutive entries of one Raft group. `surveyArchive` finds out how far the archive reaches, and
+// `ArchiveReader` then yields the runs.
+//   ARCHIVE-6. A Raft group is restored only with entries that follow its snapshot without a gap. A
+//       damaged segment counts as missing. Both gaps and damage are reported.
 
 import { buffer } from 'node:stream/consumers'
 import { compareText } from '#base/order'
@@ -22,7 +25,7 @@ import type { Manifest } from './backup-folder.ts'
 import { type BackupStore, pathOf } from './backup-store.ts'
 import { BackupDamageError, type PartSummary } from './part-file.ts'
 
-/** Segments that are read at a time: most are small, and each costs a round trip. */
+/** The number of segments read concurrently. Most are small, and each costs a round trip. */
 const readAheadMax = 8
 
 interface SurveyedSegment extends SegmentPlace {
@@ -32,24 +35,27 @@ interface SurveyedSegment extends SegmentPlace {
 export interface GroupReach {
   /** The last entry that follows the backup without a gap. */
   readonly last: number
-  /** The last entry that is there at all. */
+  /** The highest archived entry, even if it lies beyond a gap. */
   readonly highest: number
-  /** Up to `last` it has every write that was acknowledged before this time. */
+  /** The entries up to `last` include every write that was acknowledged before this time. */
   readonly completeMs: number
 }
 
 export interface ArchiveSurvey {
-  /** In the order of their names. */
+  /** The intact segments, sorted by name and therefore by time. */
   readonly segments: readonly SurveyedSegment[]
-  /** By group. */
+  /** How far each Raft group can be restored, indexed by its id. */
   readonly groups: readonly GroupReach[]
-  /** When the newest segment was cut. */
+  /** When the newest segment's entries were taken from the log. */
   readonly endMs: number
-  /** Gaps and damaged segments, in words. */
+  /** Messages that describe gaps and damaged segments. */
   readonly problems: readonly string[]
 }
 
-/** Undefined: no archive continues this backup. Needs no key. */
+/**
+ * Checks the segments after a backup, and computes how far each Raft group can be restored. Returns
+ * undefined if there are none. It needs no decryption key.
+ */
 export async function surveyArchive(
   store: BackupStore,
   manifest: Manifest,
@@ -95,7 +101,7 @@ async function placesAfter(store: BackupStore, manifest: Manifest): Promise<Segm
   return places.sort((a, b) => compareText(a.name, b.name))
 }
 
-/** ARCHIVE-6. */
+/** Computes how far the runs continue a snapshot without a gap (ARCHIVE-6). */
 function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[]): GroupReach {
   let [last, highest, completeMs] = [part.index, part.index, createdMs]
   for (const run of runs.toSorted((a, b) => a.after - b.after)) {
@@ -109,7 +115,7 @@ function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[
 
 export interface ArchivedRun extends RunWithEntries {
   readonly cutMs: number
-  /** Of its segment, for messages. */
+  /** The path of the run's segment, for error messages. */
   readonly path: string
 }
 
@@ -126,8 +132,8 @@ export class ArchiveReader {
   }
 
   /**
-   * The runs that continue the groups of `from`, which maps each to its index. Every run begins at
-   * or before the end of those yielded before it, so entries may come twice.
+   * Yields the runs that follow the given log index of each Raft group in `from`. There are no gaps
+   * between the runs, but they may overlap, so an entry may be yielded twice.
    */
   async *continuing(from: ReadonlyMap<number, number>): AsyncGenerator<ArchivedRun> {
     const reached = new Map(from)
@@ -141,14 +147,15 @@ export class ArchiveReader {
       taken.add(run)
       return true
     }
-    // A stand-in may have filled a gap later, so it takes as many passes as that happened in a row.
+    // Another replica may have filled a gap in a later segment, which makes skipped runs usable. So
+    // repeat until a pass finds nothing new.
     for (let count = -1; count < taken.size; ) {
       count = taken.size
       yield* this.runsWhere(take)
     }
   }
 
-  /** Asks about every run in the order of the segments, and then reads those that are wanted. */
+  /** Calls `isWanted` for every run in segment order, and then reads and yields the wanted ones. */
   async *runsWhere(isWanted: (run: Run) => boolean): AsyncGenerator<ArchivedRun> {
     const wanted = this.survey.segments
       .map((segment) => ({ segment, picks: segment.header.runs.map(isWanted) }))
@@ -191,7 +198,7 @@ async function readSegment(store: BackupStore, { folder, name }: SegmentPlace): 
   return decodeSegment(await buffer(store.read(folder, name)), pathOf(store, folder, name))
 }
 
-/** The results in the order of `items`. */
+/** Reads items in concurrent batches, and yields the results in the order of `items`. */
 async function* readAhead<Item, Result>(
   items: readonly Item[],
   read: (item: Item) => Promise<Result>,

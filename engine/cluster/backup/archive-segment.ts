@@ -1,6 +1,8 @@
-// A segment of the archive: runs of log entries that one node wrote at one time, and its name.
-//   ARCHIVE-1. A segment is checksummed whole. Its header is readable without a key, so gaps and
-//       damage are found before anything is restored.
+// The format and the names of the files in which continuous backup archives the Raft log. Each
+// file, or "segment", is written by one node at one time, and holds "runs" of consecutive entries
+// from several Raft groups.
+//   ARCHIVE-1. One checksum covers the whole segment, and its header is readable without a key. So
+//       gaps and damage are found before anything is restored.
 //
 //   file  = magic "SCHEDLOG", version u8, header length u32, header JSON, body, CRC-32 u32
 //   body  = the entries of all runs, in order; if encrypted: AES-256-GCM of them, then its tag
@@ -24,15 +26,15 @@ const kinds = ['command', 'empty', 'membership'] as const
 const cipher = 'aes-256-gcm'
 const tagBytes = 16
 
-/** Consecutive entries of one group; there may be none. The property names are a stored format. */
+/** Zero or more consecutive entries of one Raft group. The property names are a stored format. */
 export interface Run {
   readonly group: number
-  /** The entries are those in `(after, last]`. */
+  /** The run has the entries with indexes in `(after, last]`. */
   readonly after: number
   readonly last: number
-  /** Every write that was acknowledged before this time is at or before `last`. */
+  /** Every write that was acknowledged before this time has a log index of at most `last`. */
   readonly completeMs?: number | undefined
-  /** A shard's digest after `last`. */
+  /** The shard's state hash after the entry `last`. */
   readonly digest?: readonly [high: number, low: number] | undefined
 }
 
@@ -46,15 +48,15 @@ export interface SegmentHeader {
   /** When the entries were taken from the log. */
   readonly cutMs: number
   readonly runs: readonly Run[]
-  /** Both in base64. Absent: the body is not encrypted. */
+  /** The encrypted key and the nonce, both in base64. It is absent if the body is not encrypted. */
   readonly encryption?: { readonly wrappedKey: string; readonly nonce: string }
 }
 
 export interface SegmentKey {
   readonly key: Uint8Array
-  /** `key` as an age file, in base64. */
+  /** `key`, encrypted to the backup's recipients in the age format, in base64. */
   readonly wrappedKey: string
-  /** For its nonces. */
+  /** The random source for nonces. */
   readonly random: RandomInt
 }
 
@@ -93,7 +95,7 @@ export function encodeSegment(
     body = [...body.map((plain) => encryptor.update(plain)), encryptor.final()]
     body.push(encryptor.getAuthTag())
   }
-  // Node's crc32 forgets its running value at some empty buffers.
+  // Leave out empty chunks, because Node's crc32 loses its running value on some empty buffers.
   const chunks = [head, ...body].filter(({ length }) => length > 0)
   return [...chunks, uint32(chunks.reduce((sum, chunk) => crc32(chunk, sum), 0))]
 }
@@ -120,11 +122,11 @@ function uint32(value: number): Buffer {
 
 export interface Segment {
   readonly header: SegmentHeader
-  /** `key`: the unwrapped one of an encrypted segment. */
+  /** Decodes the entries. For an encrypted segment, `key` must be its unwrapped key. */
   readonly open: (key: Buffer | undefined) => RunWithEntries[]
 }
 
-/** Throws BackupDamageError (ARCHIVE-1). */
+/** Verifies a segment's checksum and decodes its header. Throws BackupDamageError (ARCHIVE-1). */
 export function decodeSegment(file: Buffer, path: string): Segment {
   const end = file.length - 4
   if (end < headerAt || crc32(file.subarray(0, end)) !== file.readUInt32BE(end)) {
@@ -161,7 +163,8 @@ function decodeRuns({ runs }: SegmentHeader, body: Buffer): RunWithEntries[] {
       const kind = defined(kinds[body.readUInt8(at + 8)], 'an archived entry has a known kind')
       const from = at + entryHeadBytes
       at = from + body.readUInt32BE(at + 9)
-      // A copy: a record keeps parts of its entry, and must not keep the whole segment.
+      // Copy the payload. Task records keep slices of it, which would keep the whole segment in
+      // memory.
       const payload = Buffer.from(body.subarray(from, at))
       entries.push({ index: index as LogIndex, term, kind, payload })
     }
@@ -176,10 +179,13 @@ export interface SegmentPlace {
   readonly name: string
 }
 
-/** A segment that continues a backup is named no earlier than this before the backup began. */
+/** The time in the name of a segment that a backup needs is at most this far before its start. */
 export const namingSlackMs: number = 5 * 60_000
 
-/** `archive-1a2b3c4d-20261127T13/20261127T132600.123Z-node-2-9f3a11c0.log`: both sort by time. */
+/**
+ * Builds a segment's folder and file name, both of which sort by time. An example is
+ * `archive-1a2b3c4d-20261127T13/20261127T132600.123Z-node-2-9f3a11c0.log`.
+ */
 export function segmentPlace(scheduleId: string, atMs: number, writer = ''): SegmentPlace {
   const time = new Date(atMs).toISOString().replaceAll(/[-:]/g, '')
   return { folder: `archive-${scheduleId}-${time.slice(0, 11)}`, name: `${time}-${writer}.log` }

@@ -1,6 +1,8 @@
-// The archive of one schedule at one location, as its writer sees it.
-//   ARCHIVE-3. A node writes only where it sees the schedule's backup: segments on its own disk,
-//       below a share that is not mounted, would count as archived.
+// Writes segments (files of archived Raft log entries) for one backup schedule to one location. It
+// also caches the manifest of the full backup that those segments continue.
+//   ARCHIVE-3. A node writes only to a location where it can see the schedule's backup. If a
+//       network share were not mounted, segments would otherwise land on the node's own disk and
+//       count as archived.
 
 import { drawHex, type RandomInt } from '#base/prng'
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
@@ -25,9 +27,11 @@ export interface SegmentOrder {
 }
 
 export class ArchiveTarget {
-  /** The last successful backup. Without a manifest: it is gone, or damaged. */
+  /** The last successful backup. Its manifest is undefined if it is missing or damaged. */
   base: { readonly id: string; readonly manifest: Manifest | undefined } | undefined
-  /** The folder that is known to be there, and the recipients of `key`. */
+  /**
+   * The folder that is known to exist and the recipients that `key` was made for, as one string.
+   */
   private prepared = ''
   private key: SegmentKey | undefined
 
@@ -39,7 +43,8 @@ export class ArchiveTarget {
   async write(store: BackupStore, order: SegmentOrder): Promise<void> {
     const { schedule, recipients, node, random, cutMs, runs } = order
     const ids = [schedule.succeededId, schedule.running?.backupId ?? ''].filter((id) => id !== '')
-    // Readers look from the backup's time on, whatever this node's clock shows.
+    // Readers only look for segments from the backup's time on, so do not use an earlier name even
+    // if this node's clock is behind.
     const namedMs = Math.max(cutMs, ...ids.map(timeOfId))
     const writer = `node-${node}-${drawHex(random, 4)}`
     const { folder, name } = segmentPlace(schedule.scheduleId, namedMs, writer)
@@ -56,7 +61,7 @@ export class ArchiveTarget {
   }
 }
 
-/** ARCHIVE-3. */
+/** Throws unless this node can see one of these backups at the location (ARCHIVE-3). */
 async function assertSeesOneOf(store: BackupStore, ids: readonly string[]): Promise<void> {
   for (const id of ids) if ((await readBegun(store, id).catch(ignoreDamage)) !== undefined) return
   throw new Error(

@@ -1,8 +1,11 @@
-// Continuous backup: copies the applied entries of this node's groups to the backup location.
-// No write waits for it. A group's leader writes; any other replica stands in if that makes no
-// progress. Committed entries never differ, so two writers only cause an overlap.
-//   ARCHIVE-4. Every replica keeps its log from the end of the archive on, up to a bound.
-//   ARCHIVE-5. A gap after the last successful backup ends the chain, and the schedule is told.
+// Implements continuous backup. Every few seconds it copies newly applied Raft log entries to the
+// archive at the backup location, as one segment file. Client writes never wait for it. Normally a
+// Raft group's leader archives its entries, and a follower takes over if the leader makes no
+// progress. Committed entries are the same on all replicas, so two writers only cause an overlap. A
+// full backup and the gapless archive after it form a "chain".
+//   ARCHIVE-4. Every replica keeps the log entries that are not archived yet, up to a size limit.
+//   ARCHIVE-5. A gap after the last successful backup ends the chain. This is reported to the
+//       backup scheduler, so that it can start a new backup.
 
 import type { GroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -23,26 +26,32 @@ import type { OpenStore } from './open-store.ts'
 
 export const archiveLimits = {
   roundMs: 4_000,
-  /** Between rounds while a task waits for the archive (ARCHIVE-11). */
+  /** The interval between rounds while an at-most-once task waits for the archive (ARCHIVE-11). */
   hurriedRoundMs: 400,
-  /** Without progress by others for this long, a follower writes. */
+  /** A follower archives a Raft group itself if no other node has made progress for this long. */
   standInAfterMs: 6_000,
-  /** For this long a leader that lacks the next entry leaves it to the others. */
+  /**
+   * A leader that no longer has the next entry to archive waits this long for another replica to
+   * write it. Then it skips ahead, which leaves a gap.
+   */
   skipAfterMs: 20_000,
-  /** Small enough for a single request to S3. */
+  /** The maximum size of a segment. It is small enough for a single request to S3. */
   segmentBytesMax: 12 << 20,
-  /** Unarchived log of one group: half of what would make it refuse writes (raft/host/group.ts). */
+  /**
+   * The maximum unarchived log of one Raft group. It is half of the size at which the group would
+   * refuse writes (raft/host/group.ts).
+   */
   groupBytesMax: 64 << 20,
-  /** Unarchived log of all groups of a node. */
+  /** The maximum unarchived log of all Raft groups on a node. */
   nodeBytesMax: 256 << 20,
 } as const
 
 const readTimeoutMs = 1_000
 const boundEveryMs = 1_000
 const warnEveryMs = 60_000
-/** A stopping node spends this long on its last segment. */
+/** A stopping node waits this long at most for its last segment to be written. */
 const stopGraceMs = 2_000
-/** What an entry takes in memory beside its payload. */
+/** The memory that an entry takes in addition to its payload. */
 const entryOverheadBytes = 64
 
 export interface ArchivedReplica {
@@ -61,7 +70,7 @@ export interface ArchiverOptions {
   readonly peers: () => readonly NodeId[]
   readonly exchange: ExchangeReach
   readonly openStore: OpenStore
-  /** For tests: in place of `archiveLimits.nodeBytesMax`. */
+  /** Overrides `archiveLimits.nodeBytesMax` in tests. */
   readonly nodeBytesMax?: number | undefined
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   readonly onFatal: (error: unknown) => void
@@ -71,9 +80,9 @@ export class Archiver {
   private readonly options: ArchiverOptions
   private readonly progress: ArchiveProgress
   private target = new ArchiveTarget()
-  /** By group: the log up to here was given up at the bound. */
+  /** For each Raft group, the index up to which the log was released because of the size limit. */
   private readonly givenUp = new Map<number, number>()
-  /** By group: when another node last got further with it. */
+  /** For each Raft group, when another node last reported progress. */
   private readonly heardMs = new Map<number, number>()
   private latestRound = Promise.resolve()
   private hasAsked = false
@@ -87,7 +96,7 @@ export class Archiver {
     this.progress = new ArchiveProgress(options.store)
   }
 
-  /** The index after which a replica must keep its log (ARCHIVE-4). */
+  /** Returns the index after which a replica must keep its log for the archive (ARCHIVE-4). */
   readonly keptAfter = (group: GroupId): number => {
     if (!this.options.config().continuous) return Infinity
     return Math.max(this.progress.savedIndexOf(group), this.givenUp.get(group) ?? 0)
@@ -105,14 +114,17 @@ export class Archiver {
     }
   }
 
-  /** Takes a peer's knowledge, and returns this node's. */
+  /** Merges a peer's archive progress into this node's, and returns the result. */
   hear(theirs: ArchiveReach): ArchiveReach {
     const nowMs = this.options.clock.monotonicMs()
     for (const group of this.progress.learn(theirs)) this.heardMs.set(group, nowMs)
     return this.progress.reach
   }
 
-  /** Only a new backup can make the archive of use again (ARCHIVE-5). */
+  /**
+   * True if the last backup is unreadable or followed by a gap. Only a new backup then makes the
+   * archive usable again (ARCHIVE-5).
+   */
   get isChainEnded(): boolean {
     const { base } = this.target
     if (!this.options.config().continuous || base === undefined) return false
@@ -120,7 +132,7 @@ export class Archiver {
     return base.manifest?.parts.some((part) => this.hasGapAfter(part)) ?? true
   }
 
-  /** A restore would have all that was acknowledged before this time; 0: there is no backup. */
+  /** The time before which a restore would have every acknowledged write, or 0 without a backup. */
   get completeMs(): number {
     const manifest = this.target.base?.manifest
     if (manifest === undefined) return 0
@@ -155,7 +167,8 @@ export class Archiver {
 
   private releaseLog(): void {
     if (this.options.config().continuous) this.enforceBound()
-    // No flush would do it for a group that is idle, or whose log is too full to take a write.
+    // The log is normally released after a flush. A Raft group that is idle, or whose log is too
+    // full to accept writes, never flushes.
     for (const { handle } of this.options.replicas()) handle.releaseLog()
   }
 
@@ -166,7 +179,7 @@ export class Archiver {
     return this.latestRound
   }
 
-  /** Writes what is left, so that a cluster which is stopped in good order loses nothing. */
+  /** Archives the remaining entries, so that a cluster that shuts down cleanly loses nothing. */
   async stop(): Promise<void> {
     if (!this.options.config().continuous) return
     const last = this.latestRound.then(() => this.round({ isLast: true }))
@@ -176,7 +189,7 @@ export class Archiver {
   private enforceBound(): void {
     const { replicas, warn } = this.options
     if (this.excess() === undefined) return
-    // What is archived goes first: it is kept only until that fact is saved.
+    // First release entries that are already archived, and only kept until that progress is saved.
     for (const { handle } of replicas()) this.giveUp(handle, this.progress.spanOf(handle.id)?.last)
     const bytes = this.excess()
     if (bytes === undefined) return
@@ -184,7 +197,7 @@ export class Archiver {
     warn('the archive is too far behind: this node keeps its log for it no longer', { bytes })
   }
 
-  /** The bytes that this node keeps for the archive, if they pass a bound. */
+  /** Returns the size of the log kept for the archive if it exceeds a limit, and else undefined. */
   private excess(): number | undefined {
     const { replicas, nodeBytesMax = archiveLimits.nodeBytesMax } = this.options
     const kept = replicas().map(({ handle }) =>
@@ -199,7 +212,9 @@ export class Archiver {
     this.givenUp.set(id, Math.max(index, this.givenUp.get(id) ?? 0))
   }
 
-  /** Never rejects. */
+  /**
+   * Writes one segment and shares the progress with the peers. It logs errors and never rejects.
+   */
   private async round({ isLast }: { readonly isLast: boolean }): Promise<void> {
     const { self, clock, random, config, schedule: scheduleNow, openStore, warn } = this.options
     const { location, encryptTo: recipients } = config()
@@ -223,7 +238,7 @@ export class Archiver {
       await this.exchange()
     } catch (error) {
       this.failedMs = clock.monotonicMs()
-      // The first backup has yet to make its folder.
+      // Do not warn until the first backup has ended, because its folder may not exist yet.
       if (schedule.endedId === '' || clock.monotonicMs() < this.nextWarningMs) return
       this.nextWarningMs = clock.monotonicMs() + warnEveryMs
       warn('the archive can not be written', { error: String(error) })
@@ -241,7 +256,7 @@ export class Archiver {
     const { clock, replicas } = this.options
     const completeOf = ({ handle }: ArchivedReplica): number =>
       this.progress.spanOf(handle.id)?.completeMs ?? 0
-    // The group that waits longest goes first, in case the segment gets full.
+    // The Raft group that is furthest behind goes first, in case the segment gets full.
     const own = replicas()
       .filter(({ handle }) => this.isOwnTurn(handle, isLast))
       .sort((a, b) => completeOf(a) - completeOf(b))
@@ -278,13 +293,17 @@ export class Archiver {
     if (!this.heardMs.has(handle.id)) this.heardMs.set(handle.id, nowMs)
     const span = this.progress.spanOf(handle.id)
     const lacksNext = span !== undefined && handle.firstIndex > span.last + 1
-    // Not right after an outage: a replica that still has the entries gets the first turn.
+    // A failed write restarts the wait. After an outage of the location, a replica that still has
+    // the entries then gets its chance before the leader skips them.
     const waitedMs = Math.min(quietMs, nowMs - this.failedMs)
     if (lacksNext) return handle.isLeader && waitedMs >= archiveLimits.skipAfterMs
     return handle.isLeader || isLast || quietMs >= archiveLimits.standInAfterMs
   }
 
-  /** True once the replica has applied every write that was acknowledged before the call. */
+  /**
+   * Performs a read index. It resolves to true once the replica has applied every write that was
+   * acknowledged before the call.
+   */
   private isCurrent(handle: GroupHandle): Promise<boolean> {
     const deadlineMs = this.options.clock.monotonicMs() + readTimeoutMs
     return new Promise((resolve) =>

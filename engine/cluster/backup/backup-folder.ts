@@ -1,4 +1,5 @@
-// A backup in its store: a folder with a start marker, one part per group, and a manifest.
+// Reads and writes the folder of one backup. It holds a start marker (`begun.json`), one snapshot
+// file ("part") per Raft group, and a manifest that lists the parts.
 //   BACKUP-2. The manifest is written after all parts; a backup without one is incomplete and is
 //       never restored.
 //   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
@@ -21,7 +22,7 @@ const format = 1
 const begunName = 'begun.json'
 const manifestName = 'manifest.json'
 const verifiedName = 'verified.json'
-/** Ten times the manifest of 1,024 shards. */
+/** The size limit for reading a manifest. It is ten times what 1,024 shards need. */
 const manifestBytesMax = 4 << 20
 
 export interface Begun {
@@ -30,52 +31,56 @@ export interface Begun {
   readonly shards: number
   readonly version: string
   readonly createdMs: number
-  /** The schedule that made it and may delete it. Absent: it was made on request. */
+  /** The backup schedule that made it and may delete it. It is absent for a manual backup. */
   readonly scheduleId?: string | undefined
-  /** The public age keys that its parts are encrypted to. Absent: they are not encrypted. */
+  /**
+   * The public age keys that the parts are encrypted to. It is absent if they are not encrypted.
+   */
   readonly recipients?: readonly string[] | undefined
 }
 
 export interface Manifest extends Begun {
   readonly completedMs: number
-  /** Of the metadata group and every shard, ascending. */
+  /** The parts of the metadata group and of every shard, in order of their ids. */
   readonly parts: readonly PartSummary[]
 }
 
-/** `20261127T132600Z-1a2b3c4d`: ids sort by time. */
+/** Builds an id such as `20261127T132600Z-1a2b3c4d`. Ids sort by time. */
 export function backupIdOf(createdMs: number, suffix: string): string {
   const time = new Date(createdMs).toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')
   return `${time}-${suffix}`
 }
 
-/** When the backup with a generated id began, in whole seconds. */
+/** Parses the start time out of a backup's id, in milliseconds rounded down to a second. */
 export function timeOfId(id: string): number {
   return Date.parse(id.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5'))
 }
 
-/** Only generated ids match, which rules out path traversal. */
+/** Returns whether the text has the form of a generated id, which rules out path traversal. */
 export function isBackupId(text: string): boolean {
   return /^\d{8}T\d{6}Z-[0-9a-f]{8}$/.test(text)
 }
 
-/** Idempotent. */
+/** Creates the backup's folder and writes its start marker. It is idempotent. */
 export async function beginBackup(store: BackupStore, begun: Begun): Promise<void> {
   await store.prepare(begun.backupId)
   await writeChecked(store, begun.backupId, begunName, begun)
 }
 
-/** Undefined: there is no such backup at this location, as this machine sees it. */
+/**
+ * Reads the start marker. Returns undefined if this machine sees no such backup at the location.
+ */
 export async function readBegun(store: BackupStore, id: string): Promise<Begun | undefined> {
   return (await readChecked(store, id, begunName)) as Begun | undefined
 }
 
-/** BACKUP-2. */
+/** Checks that all parts exist, and then writes the manifest that completes it (BACKUP-2). */
 export async function completeBackup(store: BackupStore, manifest: Manifest): Promise<void> {
   await assertPartsPresent(store, manifest)
   await writeChecked(store, manifest.backupId, manifestName, manifest)
 }
 
-/** Undefined: the backup is incomplete. */
+/** Reads the manifest. Returns undefined if there is none, so the backup is incomplete. */
 export async function readManifest(store: BackupStore, id: string): Promise<Manifest | undefined> {
   return (await readChecked(store, id, manifestName)) as Manifest | undefined
 }
@@ -90,12 +95,15 @@ export async function readVerified(store: BackupStore, id: string): Promise<numb
   return (read as { readonly verifiedMs: number } | undefined)?.verifiedMs
 }
 
-/** The folders at a location that are named like backups, newest first. */
+/** Lists the folders at a location that are named like backups, newest first. */
 export async function listBackups(store: BackupStore): Promise<string[]> {
   return (await store.folders()).filter(isBackupId).sort().toReversed()
 }
 
-/** For `catch`: a damaged or refused file counts as absent, an unreachable store stays an error. */
+/**
+ * A `catch` handler that treats a damaged or inaccessible file as absent. It rethrows other errors,
+ * such as an unreachable store.
+ */
 export function ignoreDamage(error: unknown): undefined {
   if (!(error instanceof BackupDamageError || isRefusedFile(error))) throw error
 }
@@ -103,7 +111,7 @@ export function ignoreDamage(error: unknown): undefined {
 export const fileOf = (part: PartSummary): string => part.file ?? partName(part.group)
 export const storedBytesOf = (part: PartSummary): number => part.encrypted?.bytes ?? part.bytes
 
-/** Checks names and sizes only. Throws {@link BackupDamageError}. */
+/** Throws {@link BackupDamageError} unless every part exists and has the right size. */
 export async function assertPartsPresent(store: BackupStore, manifest: Manifest): Promise<void> {
   const { backupId, parts } = manifest
   const sizes = new Map((await store.files(backupId)).map(({ name, bytes }) => [name, bytes]))
@@ -116,8 +124,8 @@ export async function assertPartsPresent(store: BackupStore, manifest: Manifest)
 }
 
 /**
- * Reads a whole part. Throws {@link BackupDamageError} if it differs from the manifest. Without a
- * key, an encrypted part is compared by its digest and yields no rows.
+ * Reads a whole part, and throws {@link BackupDamageError} if it differs from the manifest. If no
+ * key is given, an encrypted part is checked only by its SHA-256.
  */
 export async function verifyPart(
   store: BackupStore,
@@ -140,8 +148,8 @@ export async function verifyPart(
 }
 
 /**
- * The manifest goes first, so that an interrupted removal leaves an incomplete backup. Files that
- * no backup has are left alone.
+ * Deletes a backup. The manifest is deleted first, so that an interrupted removal leaves a backup
+ * that counts as incomplete. Files that do not belong to a backup are left alone.
  */
 export async function removeBackup(store: BackupStore, backupId: string): Promise<void> {
   const present = (await store.files(backupId)).map(({ name }) => name)
@@ -150,7 +158,8 @@ export async function removeBackup(store: BackupStore, backupId: string): Promis
   }
   await store.discardUnfinished(backupId)
   if (!present.includes(begunName)) return
-  // Last: in a bucket, the marker is all that leads to unfinished uploads.
+  // Delete the marker last. In a bucket, the folder is no longer listed without it, so its
+  // unfinished uploads would never be found again.
   await store.remove(backupId, begunName)
   await store.discardUnfinished(backupId)
 }
@@ -199,6 +208,6 @@ async function readChecked(store: BackupStore, id: string, name: string) {
       `${path} has format ${String(body['format'])}, this build reads ${format}`,
     )
   }
-  // A copy under another name is the backup of that name.
+  // The folder's name overrides the stored id, so that a renamed copy of a backup works.
   return { ...body, backupId: id } as object
 }

@@ -1,4 +1,4 @@
-// Describes a stored backup as the API's message.
+// Builds the API's `Backup` message from the files of a stored backup.
 
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -11,7 +11,10 @@ import {
 } from './backup-folder.ts'
 import type { BackupStore } from './backup-store.ts'
 
-/** Undefined: the folder holds no backup that can be read, which must not hide the others. */
+/**
+ * Describes one backup. If the folder has no readable backup, it returns undefined instead of
+ * throwing, so that a listing can still show the others.
+ */
 export async function describeBackup(
   store: BackupStore,
   backupId: string,

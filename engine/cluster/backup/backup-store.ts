@@ -1,4 +1,5 @@
-// The port for where backups are kept: one folder of files for each backup.
+// The interface to a backup location, which is a directory or an S3 bucket. It has one folder of
+// files for each backup.
 
 export interface StoredFile {
   readonly name: string
@@ -9,19 +10,19 @@ export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 export interface BackupStore {
   readonly location: string
-  /** Makes a backup's folder. Idempotent. */
+  /** Creates a backup's folder. It is idempotent. */
   prepare(backupId: string): Promise<void>
   /**
-   * The file appears whole and durable, or not at all. `writer` keeps the unfinished files of
-   * different nodes apart.
+   * Writes a file atomically and durably. `writer` gives the temporary files of different nodes
+   * different names.
    */
   write(backupId: string, name: string, chunks: Chunks, writer?: string): Promise<void>
   /** Throws {@link MissingFileError} if there is no such file. */
   read(backupId: string, name: string): AsyncIterable<Uint8Array>
-  /** The names of all folders, whether or not they are backups. */
+  /** Lists the names of all folders, whether or not they are backups. */
   folders(): Promise<string[]>
   files(backupId: string): Promise<StoredFile[]>
-  /** Idempotent. */
+  /** Deletes a file. It succeeds if the file does not exist. */
   remove(backupId: string, name: string): Promise<void>
   /** Discards what interrupted writes left in a folder, and the folder if it is empty. */
   discardUnfinished(backupId: string): Promise<void>
@@ -31,12 +32,15 @@ export class MissingFileError extends Error {
   override readonly name = 'MissingFileError'
 }
 
-/** For messages. */
+/** Formats the full path of a folder or file, for messages. */
 export function pathOf({ location }: Pick<BackupStore, 'location'>, ...names: string[]): string {
   return [location.replace(/\/+$/, ''), ...names].join('/')
 }
 
-/** The store withholds this one file: another user's, in cold storage, or under a lost key. */
+/**
+ * Returns whether the error concerns access to one file and not the whole store: the file belongs
+ * to another user, is in cold storage, or is encrypted with a lost KMS key.
+ */
 export function isRefusedFile(error: unknown): boolean {
   const { code = '' } = error as { readonly code?: string }
   return ['EACCES', 'AccessDenied', 'InvalidObjectState'].includes(code) || code.startsWith('KMS.')

@@ -1,4 +1,6 @@
-// Writes backup parts from this node's replicas, as assigned by api/backup/backup-steps.ts.
+// Writes backup parts (the snapshot file of one Raft group) from this node's replicas. The backup's
+// coordinator (api/backup/backup-steps.ts) assigns each part to a node, and polls for its progress
+// by repeating the request.
 //   BACKUP-4. A part holds everything acknowledged before it was requested: the replica waits for a
 //       read index before the snapshot, so a follower may write it too.
 
@@ -12,14 +14,14 @@ import { answerProbe } from './location-probe.ts'
 import type { OpenStore } from './open-store.ts'
 import { partName, type PartSummary, writePart } from './part-file.ts'
 
-/** Parts that one node writes at a time. */
+/** The maximum number of parts that one node writes at a time. */
 export const backupJobsMax = 4
-/** A backup under way outlasts a disturbance of its bucket that is this long. */
+/** A running backup retries failed requests to its bucket for this long. */
 export const backupRetryMs = 60_000
 /** A job's result is retained this long. */
 const rememberedMs = 10 * 60_000
 const readIndexTimeoutMs = 5_000
-/** A job that nobody asks about for this long was cancelled or given to another node. */
+/** A job that is not polled for this long stops: it was cancelled or given to another node. */
 const abandonedMs = 60_000
 
 export interface PartOrder {
@@ -27,21 +29,24 @@ export interface PartOrder {
   readonly location: string
   readonly backupId: string
   readonly bytesPerSecond: number
-  /** Absent: `partName(group)`. */
+  /** The part's file name. The default is `partName(group)`. */
   readonly file?: string
-  /** Public age keys. Never those of the marker, which anyone who writes there could replace. */
+  /**
+   * The public age keys to encrypt to. They must not be read from the backup's start marker,
+   * because anyone who can write to the location could replace them.
+   */
   readonly recipients?: readonly string[]
 }
 
 export interface PartState {
   readonly bytes: number
-  /** Set when it is on disk. */
+  /** The finished part. It is set once the file is durable. */
   readonly part?: PartSummary | undefined
-  /** Set when it failed; to be ordered again, here or elsewhere. */
+  /** The error, if the write failed. The part must then be requested again, here or elsewhere. */
   readonly problem?: string | undefined
 }
 
-/** A replica that can be cut. */
+/** A replica of which a snapshot can be taken. */
 export interface BackupSource {
   readonly handle: GroupHandle
   cutSnapshot(): Promise<SnapshotCut | undefined>
@@ -87,7 +92,7 @@ export class BackupWriter {
     return { bytes, part, problem }
   }
 
-  /** BACKUP-19. */
+  /** Checks that this node can see the backup's folder and write to it (BACKUP-19). */
   async probe(location: string, backupId: string): Promise<{ readonly problem?: string }> {
     try {
       await answerProbe(this.openStore(location), backupId, this.self)
@@ -120,7 +125,8 @@ export class BackupWriter {
           'that every node can write',
       )
     }
-    // A new leader may resume from before the end, and must not replace a part of the manifest.
+    // After a failover, the new coordinator may not know that the backup was completed. It must not
+    // overwrite a part that the manifest lists.
     if ((await readManifest(store, backupId)) !== undefined) throw new Error('it is complete')
     await this.awaitReadIndex(source.handle)
     const cut = await source.cutSnapshot()
@@ -143,7 +149,7 @@ export class BackupWriter {
     }
   }
 
-  /** BACKUP-4. */
+  /** Waits until the replica has applied every acknowledged write (BACKUP-4). */
   private awaitReadIndex(handle: GroupHandle): Promise<void> {
     return new Promise((resolve, reject) => {
       handle.read(this.clock.monotonicMs() + readIndexTimeoutMs, (outcome) => {

@@ -1,7 +1,7 @@
-// Backups in a directory, usually on a network file system.
+// Stores backups in a directory, usually on a network file system.
 //   BACKUP-9. A backup leaves a reserve free on its disk, which may be the node's own.
-//   BACKUP-10. A directory has one file system call under way at a time: a hung mount takes one
-//       thread of the pool that the log and the state store also need, not all of them.
+//   BACKUP-10. Each directory has at most one file system call in progress. A hung mount then
+//       blocks only one thread of the I/O pool, which the Raft log and the state store also need.
 
 import {
   type FileHandle,
@@ -20,7 +20,7 @@ import { type BackupStore, type Chunks, MissingFileError, type StoredFile } from
 
 /** The reserve is a twentieth of the disk, and at most this. */
 const reserveBytesMax = 1 << 30
-/** A file is synced this often, so that no single call takes long. */
+/** A file is synced after this many bytes, so that no single sync takes long. */
 const unsyncedBytesMax = 32 << 20
 const readBytes = 1 << 20
 /** A directory that takes longer for one call counts as hung. */
@@ -29,7 +29,7 @@ const callTimeoutMs = 120_000
 const temporaryName =
   /^((shard-\d{5}\.|probe|\d{8}T\d{6}\.)[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
 
-/** The end of the last call, by directory (BACKUP-10). */
+/** For each directory, a promise that resolves when its last queued call ends (BACKUP-10). */
 const lastCalls = new Map<string, Promise<unknown>>()
 
 export class DirectoryStore implements BackupStore {
@@ -41,7 +41,10 @@ export class DirectoryStore implements BackupStore {
     this.clock = clock
   }
 
-  /** The location must exist: a backup below an unmounted mount point would be lost. */
+  /**
+   * Creates the backup's folder, but never the location itself. A missing location may be a share
+   * that is not mounted, and a backup written there would be lost.
+   */
   prepare(backupId: string): Promise<void> {
     return this.call(async () => {
       const found = await stat(this.location).catch(() => undefined)
@@ -122,7 +125,7 @@ export class DirectoryStore implements BackupStore {
     await this.call(() => rmdir(folder).catch(ignoring('ENOENT', 'ENOTEMPTY', 'EEXIST')))
   }
 
-  /** BACKUP-9. */
+  /** Throws if writing `bytes` would leave less than the reserve free (BACKUP-9). */
   private async assertRoom(bytes: number): Promise<void> {
     const { blocks, bavail, bsize } = await statfs(this.location)
     const reserveBytes = Math.min((blocks * bsize) / 20, reserveBytesMax)
@@ -139,18 +142,21 @@ export class DirectoryStore implements BackupStore {
     try {
       return await this.call(() => (opening = open(path, flags)))
     } catch (error) {
-      // After a timeout the file may still open.
+      // The open may still succeed after the timeout, and the file must then be closed.
       opening?.then((file) => this.close(file)).catch(() => {})
       throw error
     }
   }
 
   private close(file: FileHandle): Promise<void> {
-    return this.call(() => file.close(), { isOwed: true })
+    return this.call(() => file.close(), { mustRun: true })
   }
 
-  /** BACKUP-10. A call that timed out while it waited is not made, unless it is owed. */
-  private call<T>(act: () => Promise<T>, { isOwed = false } = {}): Promise<T> {
+  /**
+   * Runs a file system call after the directory's earlier calls have ended (BACKUP-10). A call that
+   * times out in the queue is skipped, unless `mustRun` is set.
+   */
+  private call<T>(act: () => Promise<T>, { mustRun = false } = {}): Promise<T> {
     const { location } = this
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     let isLate = false
@@ -159,7 +165,7 @@ export class DirectoryStore implements BackupStore {
       reject(new Error(`${location} has not answered for ${callTimeoutMs} ms; check its mount`))
     })
     const ended: Promise<unknown> = (lastCalls.get(location) ?? Promise.resolve())
-      .then(() => (isLate && !isOwed ? undefined : act().then(resolve)))
+      .then(() => (isLate && !mustRun ? undefined : act().then(resolve)))
       .catch(reject)
       .finally(() => {
         timer.cancel()

@@ -1,6 +1,7 @@
-// Proves that a backup's folder is shared, before anything of the backup is written to it.
-//   BACKUP-19. A backup fails if a live node does not see its folder or cannot write there. Else it
-//       could succeed onto one node's own disk, below a share that is not mounted.
+// Checks that all nodes share a backup's folder, before the backup is written. One node writes a
+// small probe file, and every other node must find it and write a file next to it.
+//   BACKUP-19. A backup fails if a live node cannot see its folder or cannot write there. If a
+//       network share were not mounted, the backup could otherwise succeed on one node's own disk.
 
 import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
 

@@ -6,10 +6,13 @@ import { DirectoryStore } from './directory-store.ts'
 import { S3Client } from './s3-client.ts'
 import { S3Store } from './s3-store.ts'
 
-/** `retryForMs`: a bucket's passing failures are retried this long; absent: for a few seconds. */
+/**
+ * Opens a backup location. Transient failures of a bucket are retried for `retryForMs`, or by
+ * default for a few seconds.
+ */
 export type OpenStore = (location: string, retryForMs?: number) => BackupStore
 
-/** Throws if a bucket's server is not configured. Nothing is contacted yet. */
+/** Opens a directory or bucket without contacting it. Throws if no S3 endpoint is configured. */
 export function openBackupStore(location: string, s3: S3Config, retryForMs = 0): BackupStore {
   const found = bucketOf(location)
   if (found === undefined) return new DirectoryStore(location)

@@ -7,10 +7,13 @@ import { decodeMeta, decodeTask, encodeTask } from '#engine/shard/codec/record-c
 import { dueAtMs, isBlocked, mix, type ShardMeta } from '#machine'
 import { keys, type Row } from '#storage'
 
-/** It is over before any node of the new cluster has started. */
+/** This deadline is so short that it has passed before any node of the new cluster starts. */
 const startDeadlineMs = 1
 
-/** Maps the rows of one part, in order; tasks due by `untilMs` miss their start. */
+/**
+ * Returns a function that rewrites the rows of one shard's snapshot, so that tasks due by `untilMs`
+ * expire. It must be called with the rows in order.
+ */
 export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) => Row {
   let clockMs: number | undefined
   return (row) => {
@@ -22,14 +25,17 @@ export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) 
     const task = decodeTask(row.value)
     const dueMs = dueAtMs(task.definition)
     if (task.state !== 'PENDING' || dueMs <= sinceMs || dueMs > untilMs) return row
-    // It is not due before its wait has ended.
+    // A task that waits for other tasks is not due yet.
     if (isBlocked(task)) return row
     const definition = { ...task.definition, startDeadlineMs }
     return { key: row.key, value: encodeTask({ ...task, definition }) }
   }
 }
 
-/** Mixes the time into the digest, so that nodes restored with another one are detected. */
+/**
+ * Mixes `untilMs` into the shard's state hash. Nodes that were restored with different times have
+ * different tasks, and this makes their hashes differ too.
+ */
 export function withOverdueEnded(shard: ShardMeta, untilMs: number): ShardMeta {
   assert(untilMs > 0, 'a time is after 1970')
   const digest = { high: shard.digestHigh, low: shard.digestLow }

@@ -1,5 +1,6 @@
-// A backup part: one group's snapshot as a file. The chunks carry their own checksums
-// (storage/range-stream.ts, STORAGE-12). An encrypted part is the same file in the age format.
+// Writes and reads a backup "part", which is the file with one Raft group's snapshot. The chunks
+// carry their own checksums (storage/range-stream.ts, STORAGE-12). An encrypted part is the same
+// file in the age format.
 //   BACKUP-1. A part gets its final name only when it is complete and durable.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks
@@ -21,11 +22,11 @@ export interface PartSummary {
   readonly term: number
   readonly rows: number
   readonly checksum: number
-  /** Before encryption. */
+  /** The size of the file before encryption. */
   readonly bytes: number
-  /** Absent: `partName(group)`. */
+  /** The file name. If it is absent, the name is `partName(group)`. */
   readonly file?: string
-  /** The file as it is stored, which can be checked without a key. Absent: not encrypted. */
+  /** The size and hash of an encrypted file, by which it can be checked without a key. */
   readonly encrypted?: { readonly bytes: number; readonly sha256: string }
 }
 
@@ -42,11 +43,13 @@ export class BackupDamageError extends Error {
 
 export interface PartContent {
   readonly chunks: AsyncIterable<Uint8Array>
-  /** Distinguishes the unfinished file from that of a node assigned earlier. */
+  /**
+   * Distinguishes the temporary file from that of another node that was given this part earlier.
+   */
   readonly writer: string
-  /** Public age keys. Empty: no encryption. */
+  /** The public age keys to encrypt to. If there are none, the part is not encrypted. */
   readonly recipients: readonly string[]
-  /** Awaited after each chunk, with the bytes so far; a rejection abandons the part. */
+  /** Called and awaited after each chunk with the bytes so far. If it rejects, the write aborts. */
   readonly wrote: (bytes: number) => Promise<void>
 }
 
@@ -83,11 +86,11 @@ export async function writePart(place: PartPlace, content: PartContent): Promise
 export interface PartReading {
   /** Private age keys, if the part is encrypted. */
   readonly identities?: readonly string[] | undefined
-  /** Rows come in batches, with keys without their group. */
+  /** Receives the snapshot's rows in batches. Their keys lack the Raft group's prefix. */
   readonly take?: ((rows: readonly Row[]) => Promise<void>) | undefined
 }
 
-/** Reads a part whole, and checks all of it. Throws {@link BackupDamageError} at the first flaw. */
+/** Reads and checks a whole part. Throws {@link BackupDamageError} at the first damage. */
 export async function readPart(place: PartPlace, reading: PartReading = {}): Promise<PartSummary> {
   const { identities, take } = reading
   const path = pathOf(place.store, place.backupId, place.file)
@@ -117,14 +120,17 @@ export async function readPart(place: PartPlace, reading: PartReading = {}): Pro
   return summaryOf(reader, bytes, path)
 }
 
-/** The size and digest of a file as it is stored. */
+/** Computes the size and SHA-256 of a file as it is stored, without decrypting it. */
 export async function digestOf(place: PartPlace): Promise<{ bytes: number; sha256: string }> {
   const digest = new FileDigest()
   for await (const chunk of bytesOf(place)) digest.add(chunk)
   return digest.result()
 }
 
-/** `node`: a stand-in for the group's usual writer (BACKUP-12). */
+/**
+ * Builds a part's file name. `node` is given when another node replaces the usual writer, so that
+ * the two do not overwrite each other's file (BACKUP-12).
+ */
 export function partName(
   group: number,
   {
@@ -211,7 +217,7 @@ class PartFileReader {
     this.chunks = chunks
   }
 
-  /** Shorter only at the end. */
+  /** Reads `length` bytes, or fewer if the file ends first. */
   async read(length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length)
     let at = 0

@@ -1,9 +1,11 @@
-// Deletes a schedule's expired backups and the leftovers of its failed ones.
-//   BACKUP-13. Only the schedule's own backups are deleted: its random id ends their names and
-//       stands in their markers. Another cluster of the same name has another id.
-//   BACKUP-14. A complete backup is deleted only while the schedule's last successful one is there
-//       with all its parts, and that one is never deleted.
-//   ARCHIVE-10. The archive is kept from the oldest kept backup on.
+// Deletes the backup schedule's expired backups, the leftovers of its failed ones, and the archived
+// Raft log that no remaining backup needs.
+//   BACKUP-13. Only the schedule's own backups are deleted. They have its random id at the end of
+//       their names and in their start markers. Another cluster of the same name has a different
+//       id.
+//   BACKUP-14. A complete backup is deleted only if the schedule's last successful backup exists
+//       with all its files, and that one is never deleted.
+//   ARCHIVE-10. The archived log is kept from the time of the oldest retained backup onwards.
 
 import { isArchiveFolder, isSegmentName, namingSlackMs, segmentPlace } from './archive-segment.ts'
 import {
@@ -19,13 +21,13 @@ import {
 import type { BackupStore } from './backup-store.ts'
 
 const dayMs = 86_400_000
-/** Segments that are removed at a time. */
+/** The number of archive files that are deleted concurrently. */
 const removalsMax = 8
 
 export interface Retention {
   readonly keepLast: number
   readonly keepDays: number
-  /** The schedule's times. */
+  /** Backups are due at `offsetMs` plus every multiple of `everyMs`. */
   readonly everyMs: number
   readonly offsetMs: number
 }
@@ -34,11 +36,11 @@ export interface PruneOrder extends Retention {
   readonly scheduleId: string
   /** The last backup that has ended. A later one may be under way. */
   readonly endedId: string
-  /** The last backup that succeeded; '' if none has. */
+  /** The last backup that succeeded, or '' if none has. */
   readonly succeededId: string
 }
 
-/** A failure does not hold up the other deletions; the first is thrown at the end. */
+/** Applies the retention. It continues after a failed deletion, and then throws the first error. */
 export async function pruneBackups(store: BackupStore, order: PruneOrder): Promise<void> {
   const { complete, incomplete } = await ownBackups(store, order)
   const failures: unknown[] = []
@@ -57,7 +59,9 @@ export async function pruneBackups(store: BackupStore, order: PruneOrder): Promi
   if (failures.length > 0) throw failures[0]
 }
 
-/** Removes the hours of the archive before those that a backup of `oldestMs` needs (ARCHIVE-10). */
+/**
+ * Deletes the archive's hourly folders that a backup from `oldestMs` does not need (ARCHIVE-10).
+ */
 async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: number) {
   const needed = segmentPlace(scheduleId, oldestMs - namingSlackMs).folder
   for (const folder of (await store.folders()).sort()) {
@@ -71,9 +75,12 @@ async function pruneArchive(store: BackupStore, scheduleId: string, oldestMs: nu
 }
 
 /**
- * `backups` are newest first. Days count back from `newest`, not from now, so that an outage
- * expires nothing. Backups dated after it, by a wrong clock, are kept and take nobody's place.
- * `keepLast` counts due times: a location that comes and goes begins many chains within one.
+ * Returns the expired backups among `backups`, which must be sorted newest first.
+ *
+ * Days count back from `newest` and not from now, so that an outage expires nothing. Backups that a
+ * wrong clock dated after `newest` are kept, and count towards no limit. `keepLast` counts the
+ * schedule's intervals and not backups: an unreliable location can cause many extra backups in one
+ * interval, which must not push the older ones out.
  */
 export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
   backups: readonly B[],
@@ -91,7 +98,10 @@ export function expiredOf<B extends Pick<Manifest, 'createdMs'>>(
   })
 }
 
-/** Newest first. A backup whose marker or manifest is unreadable is left for a person to judge. */
+/**
+ * Lists the schedule's complete and incomplete backups, newest first. A backup with an unreadable
+ * marker or manifest is left out, so that an operator can inspect it.
+ */
 async function ownBackups(store: BackupStore, { scheduleId, endedId, succeededId }: PruneOrder) {
   const complete: Manifest[] = []
   const incomplete: string[] = []

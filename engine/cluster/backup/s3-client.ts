@@ -1,4 +1,4 @@
-// Signed requests to one S3 bucket, with timeouts and retries.
+// Sends signed requests to one S3 bucket, with timeouts and retries.
 //   BACKUP-11. Only the configured endpoint is contacted: credentials come from the configuration
 //       or the environment, and redirects are not followed.
 
@@ -10,33 +10,37 @@ import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
 import { textOf } from './s3-xml.ts'
 
 const triesMin = 4
-/** Before the second try; each further one waits three times as long. */
+/** The delay before the first retry. Each further retry waits three times as long. */
 const retryDelayMs = 200
 const retryDelayMsMax = 10_000
-/** Completing an upload may take minutes, in which the server sends blanks. */
+/**
+ * The timeouts for completing an upload. It may take minutes, while the server sends whitespace.
+ */
 const completion = { timeoutMs: 30 * 60_000, silenceMs: 150_000 } as const
-/** For a request without data; data adds time at `bytesPerSecondMin`. */
+/** The timeout of a request without data. Data extends it at the rate `bytesPerSecondMin`. */
 const requestTimeoutMs = 20_000
 const bytesPerSecondMin = 128 << 10
-/** Of one answer: a range of a file, or a page of a listing. */
+/** The maximum size of one response, which is a range of a file or a page of a listing. */
 export const answerBytesMax: number = 8 << 20
-/** Hashed in one turn of the event loop. */
+/** The number of bytes hashed in one turn of the event loop. */
 const hashedBytesMax = 256 << 10
 const reasonCharsMax = 300
-/** By secret and day. Deriving one takes four of the five HMACs of a request. */
+/** Caches signing keys by secret and day. Deriving one takes four of a request's five HMACs. */
 const signingKeys = new Map<string, ArrayBuffer>()
 const signingKeysMax = 16
 
 export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
-  /** '' is the bucket itself. */
+  /** The object's key, or '' for a request to the bucket itself. */
   readonly key: string
   readonly query?: Readonly<Record<string, string>>
   readonly range?: string
   readonly body?: Uint8Array
-  /** The server moves so many bytes to answer, which extends the timeout. */
+  /**
+   * The expected size of the transfer, which extends the timeout. The default is the body's size.
+   */
   readonly workBytes?: number
-  /** It makes an object, or begins the upload of one. */
+  /** True if the request creates an object or begins a multipart upload. */
   readonly isCreation?: boolean
   readonly isCompletion?: boolean
 }
@@ -47,7 +51,7 @@ export interface S3Answer {
   readonly body: Buffer
 }
 
-/** The server's refusal. `code` is S3's, such as NoSuchKey. */
+/** An error response from the server. `code` is S3's error code, such as NoSuchKey. */
 export class S3Error extends Error {
   override readonly name = 'S3Error'
   readonly code: string
@@ -79,7 +83,7 @@ export class S3Client {
   private readonly endpoint: URL
   private readonly retryForMs: number
 
-  /** Passing failures are retried `triesMin` times, and for `retryForMs` at least. */
+  /** A request with a transient failure is tried at least `triesMin` times and for `retryForMs`. */
   constructor(bucket: string, config: S3Config, env: Environment, retryForMs = 0) {
     const endpoint = config.endpoint ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'])
     if (!endpoint)
@@ -110,7 +114,8 @@ export class S3Client {
       }
       const delayMs = Math.min(retryDelayMs * 3 ** (tries - 1), retryDelayMsMax)
       const askedMs = Math.min(retryAfterMs(answer), leftMs)
-      // The fraction of the current millisecond keeps nodes from retrying in step.
+      // The fraction of the current millisecond serves as jitter, so that nodes do not retry
+      // together.
       const jitter = 1 - (systemClock.monotonicMs() % 1) / 2
       await pause(systemClock, Math.max(delayMs * jitter, askedMs))
     }
@@ -149,7 +154,8 @@ export class S3Client {
           'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
       )
     }
-    // The error about a bad header would quote the value.
+    // Check this here, because the library's error about an invalid header would contain the
+    // secret.
     if (/[^!-~]/.test(accessKeyId + sessionToken)) {
       throw new Error('the S3 access key or session token has a space or a line break; remove it')
     }
@@ -187,7 +193,9 @@ export class S3Client {
   }
 }
 
-/** The server checks both digests; buckets with Object Lock insist on the second. */
+/**
+ * Builds the checksum and range headers. Buckets with Object Lock require MD5 as well as SHA-256.
+ */
 async function headersOf({ body, range }: S3Request): Promise<Record<string, string>> {
   const [sha256, md5] = [createHash('sha256'), createHash('md5')]
   const bytes = body ?? new Uint8Array(0)
@@ -213,7 +221,10 @@ function retryAfterMs(answer: S3Answer | Error): number {
   return answer instanceof Error ? 0 : Number(answer.headers['retry-after']) * 1_000 || 0
 }
 
-/** Completing an upload can fail, or break off, after the status 200 was sent. */
+/**
+ * Returns whether the response is an error. The status is not enough, since completing an upload
+ * can fail or be cut off after a 200 was sent.
+ */
 function isRefusal({ method, isCompletion }: S3Request, { status, body }: S3Answer): boolean {
   if (isCompletion && !body.includes('<CompleteMultipartUploadResult')) return true
   return status >= 300 || (method === 'POST' && body.includes('<Error>'))
@@ -229,7 +240,8 @@ function errorOf(what: string, answer: S3Answer | Error, tries: number): Error {
     const reason = answer.message || (answer as NodeJS.ErrnoException).code
     return new Error(`${what} failed ${tries} times: ${reason}`, { cause: answer })
   }
-  // The rest of the body may repeat the request's headers, with the session token.
+  // Quote only the code and message. The rest may echo the request's headers, with the session
+  // token.
   const xml = answer.body.toString()
   const code = textOf(xml, 'Code')
   const reason = `${answer.status} ${code} ${textOf(xml, 'Message')}`.slice(0, reasonCharsMax)

@@ -1,5 +1,5 @@
-// Backups in an S3 bucket. Files of any size pass through one buffer: they are written by multipart
-// upload and read in ranges.
+// Stores backups in an S3 bucket. Files are written by multipart upload and read in ranges, so a
+// file of any size needs only one buffer.
 
 import {
   type BackupStore,
@@ -11,11 +11,11 @@ import {
 import { answerBytesMax, type S3Client, S3Error } from './s3-client.ts'
 import { elementsOf, escapeXml, textOf } from './s3-xml.ts'
 
-/** Of each piece of an upload but the last: some servers want them equal. */
+/** The size of every piece of an upload except the last. Some servers require equal pieces. */
 export const uploadPieceBytes: number = 16 << 20
-/** S3's own limit, which makes 156 GiB the largest shard. */
+/** S3's limit on the pieces of an upload. It limits a shard's snapshot to 156 GiB. */
 const uploadPiecesMax = 10_000
-/** Pages of one listing, each of up to 1,000 names. */
+/** The maximum number of pages in one listing. Each has up to 1,000 names. */
 const listingPagesMax = 1_000
 
 export class S3Store implements BackupStore {
@@ -29,7 +29,7 @@ export class S3Store implements BackupStore {
     this.client = client
   }
 
-  /** A bucket has no folders to make. */
+  /** Does nothing, because a bucket's folders need not be created. */
   async prepare(): Promise<void> {}
 
   async write(backupId: string, name: string, chunks: Chunks): Promise<void> {
@@ -51,7 +51,8 @@ export class S3Store implements BackupStore {
         bytes += body.length
       }
       await this.completeUpload(key, uploadId ?? '', tags).catch(async (error: unknown) => {
-        // The answer to an earlier try was lost, if the object is there.
+        // If the upload is unknown but the object exists, an earlier try succeeded and its response
+        // was lost.
         ignoring('NoSuchUpload')(error)
         const stored = (await this.files(backupId)).find((file) => file.name === name)
         if (stored?.bytes !== bytes) throw error
@@ -100,7 +101,10 @@ export class S3Store implements BackupStore {
     await this.client.send({ method: 'DELETE', key }).catch(ignoring('NoSuchKey'))
   }
 
-  /** One page is enough: only a node that died while writing leaves an upload behind. */
+  /**
+   * Aborts the folder's unfinished uploads. Listing one page is enough, because only a node that
+   * died while writing leaves an upload behind.
+   */
   async discardUnfinished(backupId: string): Promise<void> {
     const prefix = this.keyOf(backupId, '')
     const uploadsOf = async (filter: object): Promise<string[]> => {
@@ -109,7 +113,8 @@ export class S3Store implements BackupStore {
       return elementsOf(body.toString(), 'Upload')
     }
     const below = await uploadsOf({ prefix })
-    // MinIO takes the prefix for a whole key. Without one it lists all, if the key may see them.
+    // MinIO treats the prefix as a whole object key and finds nothing. So also try without a
+    // prefix, which works if the credentials may list all uploads.
     const all = below.length > 0 ? below : await uploadsOf({}).catch(() => [])
     for (const upload of all) {
       const key = textOf(upload, 'Key')
@@ -158,9 +163,13 @@ export class S3Store implements BackupStore {
   }
 }
 
-/** Each piece is valid until the next is asked for. There is always a last one. */
+/**
+ * Splits the input into upload pieces. The buffer is reused, so a piece is valid only until the
+ * next is requested. Even empty input yields a last piece.
+ */
 async function* piecesOf(chunks: Chunks): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
-  // A whole piece for each small segment of the archive cost more than its encryption and hashes.
+  // Allocate only what is needed if the size is known. For the small files of continuous backup, a
+  // full buffer would cost more than their encryption and hashing.
   const bytes = Array.isArray(chunks) ? lengthOf(chunks) : Infinity
   const piece = Buffer.allocUnsafe(Math.min(bytes, uploadPieceBytes))
   let filled = 0

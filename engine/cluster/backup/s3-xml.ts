@@ -1,5 +1,5 @@
-// Reads the few elements of S3's answers that backups need. Their elements never nest in ones of
-// the same name, and have no attributes below the root.
+// A minimal XML reader for the S3 responses that backups need. It relies on the fact that their
+// elements never contain an element of the same name, and that only the root has attributes.
 
 const entities: Readonly<Record<string, string>> = {
   amp: '&',
@@ -9,7 +9,7 @@ const entities: Readonly<Record<string, string>> = {
   apos: "'",
 }
 
-/** The raw content of every element with this name. */
+/** Returns the raw content of every element with this name. */
 export function elementsOf(xml: string, name: string): string[] {
   const [start, end] = [`<${name}>`, `</${name}>`]
   const found: string[] = []
@@ -22,7 +22,7 @@ export function elementsOf(xml: string, name: string): string[] {
   return found
 }
 
-/** The text of the first element with this name; '' if there is none. */
+/** Returns the unescaped text of the first element with this name, or '' if there is none. */
 export function textOf(xml: string, name: string): string {
   const [raw = ''] = elementsOf(xml, name)
   return raw.replaceAll(/&(amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g, decoded)

@@ -1,5 +1,7 @@
-// The check-in call: a node reports its incarnation and its lost replicas to any peer, which
-// proposes them to the metadata group (metadata/topology-commands.ts). It is idempotent.
+// Both sides of the check-in call. A node reports its incarnation (the random id of its data
+// directory) and the replicas that it has lost to any peer, which proposes them to the metadata
+// group (metadata/topology-commands.ts). The response has the member numbers under which the node
+// may take part in each Raft group. The call is idempotent.
 
 import { createHash } from 'node:crypto'
 import { pack, unpack } from 'msgpackr'
@@ -14,21 +16,21 @@ import { callPeer } from '../transport/peer-call.ts'
 import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
 import type { WireCall } from '../transport/wire.ts'
 
-/** Timeout per peer. */
+/** How long the sender waits for one peer before it tries the next. */
 const checkInTimeoutMs = 3_000
 
 export interface CheckIn {
   readonly node: number
   readonly incarnation: number
-  /** The node has an empty disk, and its peers knew another incarnation. */
+  /** True if the node has an empty data directory and asks to be admitted with it. */
   readonly isNew: boolean
-  /** If new: the incarnation that it replaces, as far as it knows (TOPOLOGY-8). */
+  /** The incarnation that a new data directory replaces, as far as the node knows (TOPOLOGY-8). */
   readonly replaces?: number
-  /** Issued when a joining node was added to the cluster. */
+  /** The token that was issued when a joining node was added to the cluster. */
   readonly joinToken?: string
-  /** Of its schedd; absent up to 0.5.0. */
+  /** The node's schedd version. Versions up to 0.5.0 do not send it. */
   readonly version?: string
-  /** Replicas that it has lost, and under which numbers. */
+  /** The replicas that the node has lost, each with the member number that it had. */
   readonly lost: readonly { readonly group: number; readonly number: number }[]
 }
 
@@ -40,7 +42,7 @@ export async function serveCheckIn(
   const { node, incarnation, isNew, replaces, joinToken, lost } = checkIn
   // The transport has checked `from` against the certificate (TLS-1).
   if (node !== from) throw new SchedulerError('INTERNAL', `node ${from} can not ask for ${node}`)
-  // A joining node checks in before any ping has shown its version.
+  // Check the version here, because a joining node checks in before any ping has shown it.
   const refusal = versionRefusal(metadata, node, checkIn.version ?? '0.5.0')
   if (refusal !== undefined) throw new SchedulerError('NODE_TOO_OLD', refusal)
   const propose = async (command: AdmissionCommand): Promise<AdmissionOutcome> => {
@@ -65,25 +67,29 @@ export async function serveCheckIn(
 }
 
 /**
- * Readmission would make the node a new member of shards with no other replica: they would never
- * have a leader again, and its old disk would be refused if it turned up.
+ * Returns whether a node with a new data directory held the only replica of a shard. Readmitting it
+ * would leave that shard without a leader for ever, and its old disk would be refused if it turned
+ * up.
  */
 function isIrreplaceable(state: Topology, node: number, incarnation: number): boolean {
   const isAlone = (nodes: readonly number[]): boolean => nodes.length === 1 && nodes[0] === node
   return state.placement.some(isAlone) && admissionOf(state, node)?.incarnation !== incarnation
 }
 
-/** The metadata group stores only this hash of a join token. */
+/** Hashes a join token. The metadata group stores only the hash. */
 export function hashOfToken(token: string): string {
   return createHash('sha256').update(token).digest('hex')
 }
 
-/** Undefined: no peer could answer. */
+/** Sends a check-in, and resolves to undefined if no peer could answer. */
 export type SendCheckIn = (
   request: Omit<CheckIn, 'node' | 'incarnation'>,
 ) => Promise<AdmissionOutcome | undefined>
 
-/** Each check-in starts with a different peer, since the previous one may hang. */
+/**
+ * Creates a sender that tries the peers in turn. Each check-in starts with a different peer, since
+ * the previous one may hang.
+ */
 export function checkInSender(asking: {
   readonly transport: PeerNetwork
   readonly node: NodeId
@@ -101,7 +107,7 @@ export function checkInSender(asking: {
     const body = pack({ ...request, node, incarnation, version } satisfies CheckIn)
     for (const to of [...all.slice(first), ...all.slice(0, first)]) {
       const call = { kind: 'admission', from: node, to, body, timeoutMs: checkInTimeoutMs }
-      // This peer may be down or without a leader; the next may not be.
+      // This peer may be down or know no leader, so ignore errors and try the next one.
       const answer = await callPeer(transport, call)
         .then((bytes) => unpack(bytes) as AdmissionOutcome)
         .catch(() => undefined)

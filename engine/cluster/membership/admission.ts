@@ -1,10 +1,12 @@
-// Node admission: which data directory (incarnation) may take part under a node's id.
-//   NODE-2. A node that lost its data never takes part as its former members: it could vote twice
-//       in a term, or its empty log could complete a majority that lacks acknowledged entries. The
-//       metadata group assigns it new member numbers, which have never voted.
-// An incarnation is drawn when a data directory is created. Before a node first takes part, every
-// other configured node stores it durably. So any node that still has its data refuses an empty
-// replacement, which must then request readmission from the metadata group through any peer.
+// Decides which data directory may take part in the cluster under a node's id.
+//
+// Each data directory gets a random id, its "incarnation", when it is created. Before a node first
+// takes part, every other configured node stores that id durably. So any node that still has its
+// data refuses an empty replacement, which must then request readmission from the metadata group
+// through any peer.
+//   NODE-2. A node that lost its data never takes part under its former Raft member ids: it could
+//       vote twice in a term, or its empty log could complete a majority that lacks acknowledged
+//       entries. The metadata group assigns it new member numbers, which have never voted.
 
 import type { GroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -23,7 +25,7 @@ import { DataLossError } from './restore-group.ts'
 
 /** A new node asks its peers this often until each has answered. */
 const askEveryMs = 250
-/** Interval of the log line that names the peers it waits for. */
+/** How often a waiting node logs which peers it waits for. */
 const logEveryMs = 5_000
 
 const peerName = (node: NodeId) => `peer/${node}` as const
@@ -81,11 +83,11 @@ export interface AdmissionOptions {
   readonly peers: readonly NodeId[]
   readonly introduce: (peer: NodeId) => Promise<Introduction>
   /**
-   * Requests readmission in place of the incarnation `replaces`; resolves to undefined without an
-   * answer. Absent if no other node has this node's data.
+   * Requests readmission in place of the incarnation `replaces`, and resolves to undefined if no
+   * peer answers. The option is undefined if no other node has a copy of this node's data.
    */
   readonly readmit: ((replaces: number) => Promise<AdmissionOutcome | undefined>) | undefined
-  /** The node was added to an existing cluster, so it is not a founding member. */
+  /** True if the node was added to an existing cluster, so it is not a founding member. */
   readonly joins?: boolean
   readonly say: (message: string) => void
 }
@@ -96,15 +98,17 @@ const onlyHere =
   '"A node that lost its data")'
 
 /**
- * With an empty data directory: waits until every peer has stored the incarnation, or until the
- * metadata group has readmitted the node. Later starts only check for a removal tombstone.
+ * Waits until a new data directory is admitted: either every peer has stored its incarnation, or
+ * the metadata group has readmitted the node. On later starts it only asks the peers whether the
+ * node has been removed.
  */
 export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   const { clock, store, self, peers, introduce, readmit, say } = options
   if (readValue(store, 'admitted') !== undefined) return await assertWanted(options)
   let missing = [...peers]
   let replaces = 0
-  // Stored, since the token may be gone from the configuration after a crash.
+  // A joining node must be admitted by the metadata group. Store that fact, since the join token
+  // may be gone from the configuration after a crash.
   if (options.joins === true) await writeValues(store, { refused: 1 })
   let refusal = readValue(store, 'refused') && `node ${self} is not of the first nodes`
   for (let asked = 0; ; asked += 1) {
@@ -115,7 +119,8 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
       if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
       refusal = refusalIn(answers, { asked: missing, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
-      // After readmission the peers accept this disk; a crash must not revive the old members.
+      // Store the refusal before requesting readmission. The peers accept this disk afterwards, so
+      // a node that crashed in between would otherwise start under its old member ids.
       if (refusal !== undefined && readmit !== undefined) await writeValues(store, { refused: 1 })
       if (refusal !== undefined) say(`${refusal}; requesting readmission from the metadata group`)
       else if (logsNow && missing.length > 0) say(waitsFor(missing))
@@ -167,7 +172,10 @@ function waitsFor(missing: readonly NodeId[]): string {
   )
 }
 
-/** On a welcome, durably records the readmission and the loss of all former members (NODE-3). */
+/**
+ * Handles the response to a readmission request. If the node was admitted, it durably records that
+ * and the loss of all its former replicas (NODE-3), and returns true.
+ */
 async function isReadmitted(
   { records, self }: AdmissionOptions,
   outcome: AdmissionOutcome | undefined,

@@ -1,7 +1,9 @@
-// Member records: this node's member number in each group, and whether that replica is intact. They
-// are node metadata, so they outlive the group's log and state.
-//   NODE-3. A replica's loss is durable before any of it is discarded; from then on the node never
-//       takes part under that number or a lower one.
+// Stores this node's member number in each Raft group, and whether that replica is intact. A Raft
+// member id combines the node's id with this number. A replica that loses its data rejoins under a
+// higher number, because it has forgotten its votes. The records are stored with the node's
+// metadata, so they outlive the Raft group's log and state.
+//   NODE-3. A replica's loss is recorded durably before any of its data is discarded. From then on
+//       the node never takes part under that number or a lower one.
 //   NODE-4. A number comes only from the metadata group, and only if it cannot have been used: it
 //       is above the lost number, or the node is new to the group.
 
@@ -14,9 +16,9 @@ import { type NodeValues, writeValues } from './node-identity.ts'
 export interface MemberRecord {
   readonly number: number
   readonly state: 'live' | 'lost'
-  /** Why it is lost; '' while it lives. */
+  /** Why the replica was lost, or '' while it is live. */
   readonly reason: string
-  /** The group's initial members; undefined if the replica is lost. */
+  /** The Raft group's initial members, or undefined if the replica is lost. */
   readonly bootstrap: Membership | undefined
 }
 
@@ -40,7 +42,7 @@ export class MemberRecords {
     return bytes && fromStored(JSON.parse(Buffer.from(bytes).toString()))
   }
 
-  /** The member begins: its log and its state are empty. */
+  /** Records a new live member. Its log and its state must be empty. */
   async begin(group: GroupId, number: number, bootstrap: Membership): Promise<void> {
     const { voters, learners } = bootstrap
     const batch = this.store.batch()
@@ -88,25 +90,30 @@ export function membershipOf(
   }
 }
 
-/** For a member that joins an existing group: it learns the members from the log. */
+/**
+ * The initial membership of a member that joins an existing Raft group and learns it from the log.
+ */
 export const noMembership: Membership = membershipOf([])
 
 export type MemberPlan =
-  /** The replica is intact. */
+  /** The replica is intact, and continues under its number. */
   | { readonly type: 'goOn'; readonly number: number }
-  /** Start under an unused number; `afresh`: first erase the remains of an earlier member. */
+  /** A new member starts under an unused number. With `afresh`, old data is erased first. */
   | { readonly type: 'begin'; readonly number: number; readonly afresh: boolean }
-  /** Lost under this number, which the metadata group has to raise. */
+  /** The replica is lost under this number, and the metadata group must assign a higher one. */
   | { readonly type: 'lost'; readonly number: number }
   | { readonly type: 'wait' }
 
-/** Decides how to start a group in which the topology gives this node the number `wanted`. */
+/** Decides how to start a replica for which the metadata group has assigned the number `wanted`. */
 export function planMember(given: {
   readonly record: MemberRecord | undefined
   readonly wanted: number
-  /** The local metadata replica has applied this node's admission (NODE-4). */
+  /**
+   * True if the local metadata replica has applied this node's admission. Before that, `wanted` may
+   * be a number that was already used (NODE-4).
+   */
   readonly isMetadataCurrent: boolean
-  /** The node was readmitted with an empty disk: any leftover data is not this member's. */
+  /** True if the node was readmitted with an empty disk, so leftover data is not this member's. */
   readonly wasReadmitted: boolean
 }): MemberPlan {
   const { record, wanted, isMetadataCurrent, wasReadmitted } = given
@@ -120,6 +127,6 @@ export function planMember(given: {
       ? { type: 'begin', number: wanted, afresh: true }
       : { type: 'lost', number }
   }
-  // A higher wanted number may have been used by a copy of this disk.
+  // A higher assigned number may have been used by a copy of this disk, so it counts as lost.
   return wanted > number ? { type: 'lost', number: wanted } : { type: 'goOn', number }
 }

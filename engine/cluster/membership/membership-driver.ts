@@ -1,6 +1,7 @@
-// Drives Raft membership changes: a group's leader converges on the members in the topology, one
-// step (membership-step.ts) at a time, retrying with exponential backoff. It also reports the
-// departure of replicas to the metadata group (TOPOLOGY-9).
+// Changes the membership of each Raft group that this node leads until it matches the placement
+// that the metadata group has decided. It takes one step (membership-step.ts) at a time, and
+// retries with exponential backoff. It also reports to the metadata group when a replica has left
+// its Raft group, and when its node no longer has it (TOPOLOGY-9).
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -14,7 +15,7 @@ import {
   type ShareMachine,
 } from './membership-step.ts'
 
-/** Each group is checked this often. */
+/** Each Raft group is checked this often. */
 export const reconcileEveryMs = 500
 /** Longest backoff of a step that had no effect. */
 const tryAgainMsMax = 10_000
@@ -28,7 +29,7 @@ export interface MembershipDriverOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly wanted: (group: GroupId) => WantedMembers
-  /** Absent: each node has a machine of its own. */
+  /** Returns whether two nodes run on the same machine. By default none do. */
   readonly shareMachine?: ShareMachine
   /** Receives a description of each step, for the log. */
   readonly onStep: (group: GroupId, step: string) => void
@@ -36,7 +37,7 @@ export interface MembershipDriverOptions {
   readonly propose: Propose
 }
 
-/** The last step of a group that this node leads. */
+/** The last membership change that this node proposed in a Raft group. */
 interface LastStep {
   readonly text: string
   readonly waitMs: number
@@ -52,7 +53,7 @@ export class MembershipDriver {
     this.options = options
   }
 
-  /** Takes the next step in each group that this node leads, and reports replicas that are gone. */
+  /** Takes the next step in each Raft group that this node leads, and reports removed replicas. */
   reconcile(handles: Iterable<DrivenGroup>): void {
     const nowMs = this.options.clock.monotonicMs()
     const here = new Set<number>()

@@ -1,4 +1,6 @@
-// Chooses the next Raft membership change from a group's current members to the wanted ones.
+// Chooses the next membership change that brings a Raft group closer to the members that the
+// cluster's topology assigns to it. A member id combines a node's id with a number, which increases
+// when the node's replica is rebuilt. So one node can briefly have two members.
 //   TOPOLOGY-5. A step requires a quorum of live voters before, during and after it.
 //   TOPOLOGY-6. A new member starts as a learner and votes only after it has caught up.
 //   TOPOLOGY-7. At most one member per node votes: one joint change swaps the old for the new. A
@@ -10,11 +12,11 @@ import { type NodeId, nodeOf } from '#base/brand'
 import type { Membership, MembershipChange } from '#raft/core'
 import type { WantedMembers } from '../metadata/topology.ts'
 
-/** Entries that a learner may be behind when it gets its vote; it catches up with these soon. */
+/** A learner may be promoted to voter when it is at most this many entries behind. */
 export const promotionLagMax = 200
 
 export interface GroupView {
-  /** The leader, as a member. */
+  /** The leader's member id. */
   readonly self: NodeId
   readonly membership: Membership
   readonly lastIndex: number
@@ -22,7 +24,7 @@ export interface GroupView {
   readonly peers: readonly {
     readonly node: NodeId
     readonly match: number
-    /** It answered not long ago (raft/core/node.ts). */
+    /** True if the member has responded recently (raft/core/node.ts). */
     readonly recentActive: boolean
   }[]
 }
@@ -30,8 +32,12 @@ export interface GroupView {
 export type MembershipStep =
   | { readonly type: 'change'; readonly change: MembershipChange }
   /**
-   * `settled`: all is as wanted. `joint`: a change is under way. `staleTopology`: somebody is newer
-   * than wanted. `catchingUp`: a learner is behind, or silent. `quorum`: too few voters are alive.
+   * No change is needed or possible, for one of these reasons:
+   * - `settled`: the membership is as wanted.
+   * - `joint`: a change is in progress.
+   * - `staleTopology`: a member has a higher number than this node's topology knows.
+   * - `catchingUp`: a learner is behind or does not respond.
+   * - `quorum`: too few voters are alive.
    */
   | { readonly type: 'wait'; readonly reason: WaitReason }
 
@@ -59,7 +65,7 @@ export function nextStep(
   return dismiss(view, wanted)
 }
 
-/** A learner that has caught up takes the place of a voter that is not wanted any more. */
+/** Plans to promote a learner that has caught up, in place of a voter that is no longer wanted. */
 function promote(
   view: GroupView,
   wanted: WantedMembers,
@@ -78,7 +84,10 @@ function promote(
   return guarded(view, [{ node: ready, action: 'addVoter' }, ...left])
 }
 
-/** The member of the same node first (TOPOLOGY-7), then of the same machine (TOPOLOGY-21). */
+/**
+ * Chooses the voter that `member` replaces. It prefers one on the same node (TOPOLOGY-7), and then
+ * one on the same machine (TOPOLOGY-21).
+ */
 function formerOf(
   member: NodeId,
   extra: readonly NodeId[],
@@ -106,7 +115,9 @@ function leaving(node: NodeId, wanted: WantedMembers): Change {
   return { node, action: wanted.learners.includes(node) ? 'addLearner' : 'remove' }
 }
 
-/** TOPOLOGY-5: the voters before and the voters after have a quorum that lives. */
+/**
+ * Returns the change if both the old and new voters have a live quorum, else a wait (TOPOLOGY-5).
+ */
 function guarded(view: GroupView, changes: readonly Change[]): MembershipStep {
   const before = view.membership.voters
   const touched = changes.map(({ node }) => node)
@@ -122,7 +133,7 @@ function hasLiveQuorum({ self, peers }: GroupView, voters: readonly NodeId[]): b
   return voters.length > 0 && voters.filter(isLive).length * 2 > voters.length
 }
 
-/** True if the group is ahead of this node's topology. */
+/** Returns whether a member has a higher number than wanted, so this node's topology is stale. */
 function isNewerThan(membership: Membership, wanted: WantedMembers): boolean {
   const all = [...wanted.voters, ...wanted.learners]
   return [...membership.voters, ...membership.learners].some((present) =>

@@ -1,11 +1,12 @@
-// Node metadata: small durable values that belong to the data directory, not to any group.
+// Reads and writes small durable values that belong to the node's data directory and not to any
+// Raft group.
 
 import type { RandomInt } from '#base/prng'
 import { keys, type StateStore } from '#storage'
 
-/** The stored names. */
+/** The names under which the values are stored. */
 type Name =
-  /** Identifies this data directory. */
+  /** The random id of this data directory. `peer/N` holds that of node N. */
   | 'incarnation'
   | `peer/${number}`
   /** Peers that the configuration does not list (unlisted-peers.ts). */
@@ -13,17 +14,20 @@ type Name =
   | 'admitted'
   /** The index of the metadata entry that readmitted the node. */
   | 'admittedAt'
-  /** A peer knew another incarnation: only the metadata group can admit this one. */
+  /** Set if only the metadata group can admit this directory, as when a peer knew another one. */
   | 'refused'
-  /** The removal tombstone. */
+  /** Set if the node was removed from the cluster, or this data directory was replaced. */
   | 'gone'
   /** The id of a backup whose restore has not finished (BACKUP-8). */
   | 'restoring'
   /** The audit record of a finished restore, until it is committed. */
   | 'restoreAudit'
-  /** How far the archive is known to reach. */
+  /** How far continuous backup is known to have archived each Raft group's log. */
   | 'archived'
-  /** A forced recovery to perform, and the groups recovered but not yet reported. */
+  /**
+   * A forced recovery to perform. `recovered` lists recovered Raft groups that are not reported
+   * yet.
+   */
   | 'recovery'
   | 'recovered'
 
@@ -39,7 +43,7 @@ export function readNumber(store: StateStore, name: Name): number | undefined {
 
 export type NodeValues = { readonly [N in Name]?: string | number | undefined }
 
-/** Writes atomically with the rest of `batch`; undefined deletes a value. */
+/** Writes the values atomically with the rest of `batch`. An undefined value is deleted. */
 export async function writeValues(
   store: StateStore,
   values: NodeValues,
@@ -52,7 +56,7 @@ export async function writeValues(
   await store.write(batch)
 }
 
-/** Drawn and stored on the first call. */
+/** Returns the id of this data directory. The first call generates and stores it. */
 export async function ownIncarnation(store: StateStore, random: RandomInt): Promise<number> {
   const known = readNumber(store, 'incarnation')
   if (known !== undefined) return known
@@ -61,7 +65,7 @@ export async function ownIncarnation(store: StateStore, random: RandomInt): Prom
   return drawn
 }
 
-/** 0 if the node was never readmitted. */
+/** Returns the index of the metadata entry that readmitted the node, or 0 if none did. */
 export function readmittedAt(store: StateStore): number {
   return readNumber(store, 'admittedAt') ?? 0
 }

@@ -1,6 +1,9 @@
-// Removal tombstones: a removed node, or a replaced data directory, never takes part again.
-//   NODE-5. A peer that knows of a tombstone reports it on first contact, refuses the node's
-//       messages and calls, and is believed however stale its topology: tombstones are final.
+// Keeps a removed node, or a data directory that another one has replaced, from ever taking part
+// again. The record of such a removal is called a tombstone. An "incarnation" is the random id of a
+// data directory.
+//   NODE-5. A peer that knows of a tombstone reports it on first contact, and refuses the node's
+//       messages and calls. The node accepts that report even from a peer with stale metadata,
+//       because a tombstone is never revoked.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -12,10 +15,13 @@ import { DataLossError } from './restore-group.ts'
 
 export type { Introduction, RemovalTombstone }
 
-/** At a start, peers have this long to report a tombstone. */
+/** How long a starting node waits for its peers to report a tombstone. */
 export const tombstoneWaitMs = 500
 
-/** Incarnation 0 means unknown and is never refused, although a recovery retires 0 too. */
+/**
+ * Returns the tombstone of a node or its incarnation, if any. Incarnation 0 means unknown and never
+ * counts as replaced, although a forced recovery also lists 0 as retired.
+ */
 export function tombstoneFor(
   state: Topology | undefined,
   node: number,
@@ -51,7 +57,10 @@ export function replacedError(self: NodeId): DataLossError {
   )
 }
 
-/** Stores it, so that it holds even with no peer reachable. Returns the error to stop with. */
+/**
+ * Stores this node's tombstone, so that it also applies when no peer is reachable. Returns the
+ * error with which the node must stop.
+ */
 export async function acceptTombstone(
   store: StateStore,
   self: NodeId,

@@ -1,6 +1,8 @@
-// A naive model of a schedule and its runs, written from docs/guides/schedules.md. It decides one
-// occurrence after the other, in memory, and knows nothing of commands, records, steps or ranges.
-// The tests compare the state machine and its leader with it.
+// A simple reference model of an interval schedule and its runs, written from
+// docs/guides/schedules.md. Tests compare the real state machine and leader with it. It decides one
+// occurrence after the other, in memory, and has no commands or stored records. Occurrences are
+// identified by their nominal time. A run is the schedule's "own" unless a user triggered,
+// backfilled or redrove it.
 
 import type { OverlapPolicy, SchedulePolicy, SkipReason } from '#machine'
 
@@ -29,7 +31,7 @@ export class ScheduleModel {
   pauses: { readonly fromMs: number; readonly untilMs: number }[] = []
   runs: ModelRun[] = []
   buffer: Waiting[] = []
-  /** By nominal time: what became of each occurrence. */
+  /** The outcome of each occurrence, keyed by nominal time. */
   readonly fates = new Map<number, string>()
   /** The runs that have ended and are still retained, by nominal time. */
   readonly ends = new Map<number, { readonly run: ModelRun; readonly atMs: number }>()
@@ -52,7 +54,9 @@ export class ScheduleModel {
     this.settledMs = createdMs
   }
 
-  /** Everything due is decided, by the definition and the clock. */
+  /**
+   * Decides every occurrence that is due by `nowMs`: it runs, waits in the buffer or is skipped.
+   */
   settle(nowMs: number): void {
     if (this.pausedAtMs !== undefined && this.resumesAtMs > 0 && this.resumesAtMs <= nowMs) {
       this.resume(this.resumesAtMs, { catchUp: false, isManual: false })
@@ -106,7 +110,10 @@ export class ScheduleModel {
     return new Set(open.length > missed.length ? [] : inWindow.slice(-1))
   }
 
-  /** The newest one that is in time, where it stands for all before it. */
+  /**
+   * With catch-up ONCE, returns the newest on-time occurrence if it runs in place of missed ones.
+   * Otherwise returns 0.
+   */
   private standIn(due: readonly number[], missedUntilMs: number): number {
     const open = due.filter((timeMs) => !this.isInPause(timeMs))
     const newestMs = open.at(-1) ?? 0
@@ -124,7 +131,7 @@ export class ScheduleModel {
     return this.pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)
   }
 
-  /** What somebody had run at that time stays what it is. */
+  /** Marks an occurrence as skipped, unless a user has already run it. */
   private skip(timeMs: number, reason: SkipReason): void {
     if (!this.hasRun(timeMs)) this.fates.set(timeMs, `SKIPPED ${reason}`)
   }
@@ -142,7 +149,7 @@ export class ScheduleModel {
     return this.runs.length + this.stopping.length < this.policy.concurrentRunsMax
   }
 
-  /** It runs when those before it have. */
+  /** Starts a piled-up occurrence, or queues it until the earlier ones have run. */
   private owe(nominalMs: number): void {
     const { overlap, catchupRunsMax, graceMs, bufferMax } = this.policy
     if (this.isKnown(nominalMs)) return
@@ -190,7 +197,7 @@ export class ScheduleModel {
     }
   }
 
-  /** Offers the times of a range that did not run, and returns them. */
+  /** Submits the range's occurrences that have not run to the overlap policy, and returns them. */
   backfill(fromMs: number, untilMs: number, overlap: OverlapPolicy): number[] {
     return this.timesBetween(fromMs - 1, untilMs - 1).filter((nominalMs) => {
       if (this.buffer.some((run) => run.nominalMs === nominalMs)) return false
@@ -202,7 +209,7 @@ export class ScheduleModel {
     })
   }
 
-  /** The run's own attempt has succeeded, and it lasts until its member has ended. */
+  /** Records that the run's own attempt has succeeded. The run lasts until its child has ended. */
   awaitMember(run: ModelRun, member: string): void {
     run.member = member
     run.isLeased = false
@@ -222,7 +229,7 @@ export class ScheduleModel {
     this.drain()
   }
 
-  /** The record of an ended run is deleted, and with it any lease of its own. */
+  /** Deletes the record of an ended run, and with it any lease that the run itself still holds. */
   forget(nominalMs: number): void {
     const run = this.ends.get(nominalMs)?.run
     this.ends.delete(nominalMs)
@@ -237,7 +244,7 @@ export class ScheduleModel {
       .sort((a, b) => a.nominalMs - b.nominalMs)
   }
 
-  /** The times of the tasks that wait for an attempt, with a slot or without. */
+  /** Returns the times of the runs that wait for an attempt, including buffered redriven ones. */
   listUnleased(): number[] {
     const idle = this.runs.filter(({ isLeased, member }) => !isLeased && member === undefined)
     return [...idle, ...this.waiting('REDRIVEN')].map(({ nominalMs }) => nominalMs)
@@ -258,7 +265,7 @@ export class ScheduleModel {
     if (run !== undefined) this.start(run)
   }
 
-  /** The schedule is deleted. */
+  /** Deletes the schedule. */
   remove(cancelsRuns: boolean): void {
     for (const run of this.buffer.splice(0)) {
       if (run.kind === 'REDRIVEN') this.start(run)
@@ -267,7 +274,7 @@ export class ScheduleModel {
     for (const run of cancelsRuns ? this.runs : []) this.end(run, 'CANCELLED')
   }
 
-  /** What each occurrence up to now is told to be, the oldest first. */
+  /** Returns the state that the API should report for each occurrence so far, the oldest first. */
   occurrences(nowMs: number): [number, string][] {
     const told = new Map(this.fates)
     for (const { nominalMs } of this.buffer) told.set(nominalMs, 'RUNS')
@@ -374,7 +381,11 @@ export class ScheduleModel {
     this.drain()
   }
 
-  /** What was due is settled before, by the old definition; a pause, only if it cannot go on. */
+  /**
+   * Updates the definition. The caller must first settle what was due under the old one. The
+   * occurrences of a current pause are recorded as skipped, unless the times stay the same and the
+   * schedule has runs left.
+   */
   redefine(policy: SchedulePolicy, everyMs: number, nowMs: number, sameTimes = false): void {
     const keepsPause = sameTimes && (policy.runsMax === 0 || this.ownRuns < policy.runsMax)
     if (this.pausedAtMs !== undefined && !this.isExhausted && !keepsPause) {

@@ -1,4 +1,5 @@
-// A leading shard with its scheduler, for tests that take each step themselves.
+// A test fixture: a single-replica shard with its leader scheduler and a fake executor. The test
+// runs each step of the scheduler itself, by calling `pump`.
 
 import type { TestContext } from 'node:test'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
@@ -30,23 +31,23 @@ export interface Fixture extends SoloShard {
   readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
   readonly started: Attempt[]
-  /** Ends the attempt at this position of `started` with a 200. */
+  /** Ends the attempt at this position of `started` with HTTP status 200. */
   readonly succeed: (position: number) => void
-  /** Slots that are reserved now. */
+  /** Returns the number of executor slots that are reserved now. */
   readonly taken: () => number
-  /** Slots that steps asked for. */
+  /** The number of slots that each reservation asked for. */
   readonly asked: number[]
-  /** Entries that were proposed by now. */
+  /** Returns the number of log entries proposed so far. */
   readonly proposed: () => number
-  /** Which session the node's process has. */
+  /** The session that the scheduler takes to be the current one of any node's process. */
   current: number | undefined
-  /** Holds back whatever waits in it. */
+  /** The name of a queue that counts as paused, or '' for none. */
   heldQueue: string
-  /** Of every queue. */
+  /** The rate and concurrency limit that applies to all tasks. */
   limit: ScopeLimit | undefined
 }
 
-/** This shard is the home of its own queues. */
+/** Creates the shard's limits, with a local rate limiter that answers its requests directly. */
 function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undefined): GrantLimits {
   const limitOf = limit
   const scopesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
@@ -68,7 +69,7 @@ function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undef
   })
 }
 
-/** A shard that leads, with its scheduler, which the test pumps. */
+/** Starts a leading shard and its scheduler. `own` overrides the scheduler's options. */
 export async function startScheduler(
   t: TestContext,
   own: Partial<LeaderSchedulerOptions> = {},
@@ -135,7 +136,7 @@ export async function startScheduler(
   return fixture
 }
 
-/** Writes like a client; throws what the shard says. */
+/** Creates a task that is due now, as a client would. Throws if the proposal fails. */
 export async function create(fixture: Fixture, key: string): Promise<void> {
   const definition = { ...anyDefinition, fireAtMs: fixture.clock.wallMs(), spec }
   await propose(fixture, { type: 'CreateTask', key, definition, requestHash: 0 })
@@ -153,7 +154,7 @@ const success: AttemptReport = {
   retryAfterMs: 0,
 }
 
-/** Takes attempts, and leaves it to the test to end them. */
+/** Creates an executor that only records attempts, and leaves it to the test to end them. */
 function executorInto(started: Attempt[], ends: EndAttempt[]): Executor {
   return {
     inFlight: 0,
