@@ -1,5 +1,6 @@
-// Wires the services that ConfigService can apply. They are built on the real resource store, and
-// again on a scratch copy for each dry run.
+// Creates the handlers for the resources that a configuration file can define, and the
+// ConfigService that applies such files. The handlers are built on the real resource store, and
+// again on a scratch copy of it for each dry run.
 
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
@@ -29,7 +30,7 @@ export type ResourceServicesContext = QueueContext &
 
 export function resourceHandlers(context: ResourceServicesContext): Handlers {
   const handlersOn = (store: ResourceStore): Handlers => {
-    // No downloads run for a scratch copy.
+    // Calendar files are not downloaded for a scratch copy, so a dry run must not wait for them.
     const awaitsFiles = store === context.store && context.awaitsFiles === true
     const scoped = { ...context, store, view: new ResourceView(store), awaitsFiles }
     return { ...definitionHandlers(scoped), ...scheduleService(scoped, { keepsCompleted: true }) }

@@ -81,7 +81,7 @@ import { allWorkers, workerListMethods, workersHere } from './workers/list-worke
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
 import { workerMethods } from './workers/worker-service.ts'
 
-/** The public API. */
+/** The services of the public API. */
 export const serviceNames = [
   'TaskService',
   'ScheduleService',
@@ -107,13 +107,13 @@ const reflectedServices = [
 
 type GrpcCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer'>
 
-/** Concurrent calls on one connection. */
+/** The maximum number of concurrent calls on one connection. */
 const concurrentStreamsMax = 1_000
 const shutdownGraceMs = 2_000
 /** At shutdown, workers have this long to report results before they are disconnected. */
 const workersGraceMs = 1_000
 
-/** Methods that wait for something to happen: they may take longer than any other. */
+/** The long-polling methods, which are allowed a longer deadline than all others. */
 const longPolls: ReadonlySet<string> = new Set([
   'TaskService/WaitTask',
   'OperationService/WaitOperation',
@@ -129,7 +129,7 @@ export interface Api {
   readonly guard: Guard | undefined
 }
 
-/** The gRPC server and simulated clients call the same handlers. */
+/** Builds all API handlers of a node. Both the gRPC server and simulated clients call them. */
 export function handlersOf(node: ApiNode): Api {
   const { resources: store, router, keyring, quorumBoundedClock: clock } = node
   const { random, tracer, route } = node.environment
@@ -210,7 +210,7 @@ function guardOf(node: ApiNode, warn: Warn): Guard | undefined {
   return new Guard(new Callers(rootKey, { store, clock, tokens }), { store, clock, refusals })
 }
 
-/** No task can be routed before the metadata group is bootstrapped. */
+/** Returns the number of shards, or throws a retryable error until the cluster is bootstrapped. */
 function shardCountOf(node: ApiNode): number {
   const { shards } = node.topology
   if (shards > 0) return shards
@@ -219,7 +219,10 @@ function shardCountOf(node: ApiNode): number {
 }
 
 export interface PublicServer {
-  /** Health of the whole server, as `/readyz`, or of the service `serving`, as `/servingz`. */
+  /**
+   * Sets the gRPC health status. The server's overall status mirrors `/readyz`, and the status of
+   * the service named `serving` mirrors `/servingz`.
+   */
   setServing(serving: boolean, service?: 'serving'): void
   /** Answers a call of `Service/Method` that came through the REST gateway. */
   answer(
@@ -227,7 +230,7 @@ export interface PublicServer {
     request: object,
     call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp'>,
   ): Promise<object>
-  /** Undefined if access control is off. */
+  /** Logs the calls that access control refuses. It is undefined if access control is off. */
   readonly refusals: Refusals | undefined
   close(): Promise<void>
 }
@@ -235,11 +238,11 @@ export interface PublicServer {
 interface Options {
   readonly onError: (path: string, error: unknown) => void
   readonly security: PortSecurity | undefined
-  /** Default: `handlersOf(node)`. */
+  /** The handlers to serve. They default to `handlersOf(node)`. */
   readonly api?: Api
 }
 
-/** Binds the client port. Rejects when it is taken. */
+/** Starts listening on the client port. Rejects if the port is in use. */
 export async function startPublicServer(node: ApiNode, options: Options): Promise<PublicServer> {
   const { onError, security } = options
   const server = new Server({

@@ -8,7 +8,10 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits, namePatterns } from '#proto'
 
-/** Decides a task's offset in its jitter window: a hash of the key, or a random draw. */
+/**
+ * The inputs for choosing a task's offset in its jitter window, which is either a hash of
+ * `stableKey` or a random number.
+ */
 interface JitterSource {
   readonly stableKey: string
   readonly random: RandomInt
@@ -16,16 +19,16 @@ interface JitterSource {
 
 export interface InputContext {
   readonly violations: Violations
-  /** Path of the task in the request, for example "tasks[3]." or "task.". */
+  /** The task's path in the request, for error messages. Examples are "tasks[3]." and "task.". */
   readonly path: string
   readonly nowMs: number
-  /** A delay counts from here. Absent: from `nowMs`. */
+  /** The time from which a task's delay is counted. It defaults to `nowMs`. */
   readonly latestMs?: number | undefined
-  /** Absent: the task has no jitter of its own. */
+  /** The source of the jitter offset. If it is absent, no jitter is applied to the task. */
   readonly jitter?: JitterSource
-  /** Looks up the kind of a broker connection. Absent: connections are not checked. */
+  /** Looks up the kind of a broker connection. If it is absent, connections are not checked. */
   readonly connections?: ((id: string) => BrokerKind | undefined) | undefined
-  /** This node's limit. Absent: the default. */
+  /** This node's limit on the payload size. If it is absent, the default limit applies. */
   readonly payloadBytesMax?: number | undefined
 }
 

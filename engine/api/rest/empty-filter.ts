@@ -1,6 +1,7 @@
-// Refuses a bulk request with an empty filter field: that is usually an unset variable, not the
-// wish to change more tasks. Protobuf cannot tell an empty string from an absent one, but JSON
-// can, so the check is here. `"filter": {}` still means all.
+// Rejects a bulk request whose filter has an empty field. That usually comes from an unset variable
+// in a script, and would change more tasks than intended. The check is in the REST gateway because
+// JSON distinguishes an empty string from an absent field and protobuf does not. `"filter": {}`
+// still selects everything.
 
 import { internalRoot, type JsonProblem, JsonProblems, type JsonValue } from '#proto'
 
@@ -30,7 +31,10 @@ export function refuseEmptyFilter(request: string, json: Members): void {
   throw new JsonProblems([{ field: 'filter', description }])
 }
 
-/** Some protobuf encoders write every default, and their callers cannot leave a field out. */
+/**
+ * Returns whether the filter spells out all of its fields. Some protobuf-to-JSON encoders always do
+ * that, so their empty fields must be accepted.
+ */
 function namesEveryField(request: string, filter: Members): boolean {
   const type = internalRoot().lookupType(`sched.v1.${request}`).fields['filter']?.resolvedType
   const fields = type && 'fieldsArray' in type ? type.fieldsArray : []
@@ -41,7 +45,10 @@ function namesEveryField(request: string, filter: Members): boolean {
 const isSingleMessage = (field: { repeated: boolean; resolvedType: object | null }): boolean =>
   !field.repeated && field.resolvedType !== null && 'fieldsArray' in field.resolvedType
 
-/** 0 and false are values that somebody wrote; the ends of a range count as fields. */
+/**
+ * Finds the empty fields in a value, including nested ones such as the ends of a range. 0 and false
+ * are taken to be deliberate values.
+ */
 function blanksIn(field: string, value: JsonValue): JsonProblem[] {
   if (typeof value === 'number' || typeof value === 'boolean') return []
   if (isEmpty(value)) return [{ field, description: 'is empty: give a value, or leave it out' }]

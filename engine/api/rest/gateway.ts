@@ -30,7 +30,7 @@ import type { Found, Routes } from './routes.ts'
 
 export interface GatewayOptions {
   readonly routes: Routes
-  /** Answers `Service/Method`. */
+  /** Calls the handler of an API method, which is named as `Service/Method`. */
   readonly answer: (
     method: string,
     request: object,
@@ -52,14 +52,17 @@ export class RestGateway {
     this.options = options
   }
 
-  /** `session`: the proof of a signed-in browser, instead of the request's own. Never rejects. */
+  /**
+   * Handles an HTTP request, and never rejects. If a browser is signed in, `session` holds its
+   * credentials, which replace those of the request.
+   */
   async handle(request: Request, session?: Proof): Promise<HttpAnswer> {
     const { routes, answer, onError } = this.options
     const verb = request.method ?? 'GET'
     const path = request.url ?? '/'
     try {
       const url = URL.parse(path, 'http://admin')
-      if (url === null) return refused(`${path} is no path`, 400)
+      if (url === null) return refused(`${path} is not a valid path`, 400)
       if (url.pathname === openApiPath) return this.describe(verb)
       const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
       if (found === undefined) return this.unknown(verb, url.pathname)
@@ -81,14 +84,20 @@ export class RestGateway {
       if (error instanceof Refusal) return refused(error.message, error.http)
       // The path is the only input that is decoded outside `requestOf`.
       if (error instanceof URIError) {
-        return refused(`${path} is no path: write "%" as "%25" in it, as in every URL`, 400)
+        return refused(
+          `${path} is not a valid path: write "%" as "%25" in it, as in every URL`,
+          400,
+        )
       }
       if (!(error instanceof SchedulerError)) onError(path, error)
       return errorAnswer(richStatusOf(error))
     }
   }
 
-  /** It needs no key: it is the same in every cluster, and tools fetch it without one. */
+  /**
+   * Serves the OpenAPI document without authentication. The document is the same in every cluster,
+   * and tools fetch it without an API key.
+   */
   private describe(verb: string): HttpAnswer {
     if (verb !== 'GET' && verb !== 'HEAD') return wrongVerb(verb, openApiPath, ['GET'])
     this.document ??= JSON.stringify(openApiDocument(this.options.routes.all))
@@ -106,7 +115,7 @@ export class RestGateway {
       }
       for (const [field, value] of values) {
         const given = valueAt(json, field)
-        // A copied body must not change a resource other than the one in the path.
+        // Reject a body that names a different resource than the path, as a pasted body might.
         const isSet = (typeof given === 'string' && given !== '') || typeof given === 'number'
         if (isSet && String(given) !== value) {
           const [inBody, inPath] = [JSON.stringify(given), JSON.stringify(value)]

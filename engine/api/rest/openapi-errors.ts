@@ -1,4 +1,4 @@
-// The errors of rest-error.ts, as OpenAPI describes them.
+// Describes the REST API's error responses (see rest-error.ts) for the OpenAPI document.
 
 import { status } from '@grpc/grpc-js'
 import { errorTable } from '#engine/kernel/errors'
@@ -12,7 +12,7 @@ interface Failure {
   readonly code: string
   readonly name: string
   readonly meaning: string
-  /** Without it, every call can fail in this way. */
+  /** Selects the routes that can return this error. By default, all routes can. */
   readonly isFor?: (route: Route) => boolean
 }
 
@@ -55,7 +55,7 @@ const failures: readonly Failure[] = [
   { code: 'default', name: 'OtherError', meaning: 'Any other error.' },
 ]
 
-/** References to {@link errorResponses}, by HTTP status. */
+/** Maps each HTTP error status of the route to a reference into {@link errorResponses}. */
 export function errorsOf(route: Route): Record<string, Schema> {
   const own = failures.filter(({ isFor }) => isFor?.(route) ?? true)
   return Object.fromEntries(
@@ -101,7 +101,7 @@ export const errorSchemas: Readonly<Record<string, Schema>> = {
       details: { type: 'array', items: schemaNamed('ErrorDetail'), description: 'For programs.' },
     },
   },
-  // One object instead of a union of three: code generators handle unions badly.
+  // The three detail types share one schema, because code generators handle unions badly.
   ErrorDetail: {
     type: 'object',
     description: 'An ErrorInfo, a BadRequest or a RetryInfo of google.rpc.',

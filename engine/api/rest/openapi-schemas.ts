@@ -1,5 +1,6 @@
-// JSON Schemas of messages, in the forms that proto/json.ts writes and proto/json-input.ts reads.
-// Objects stay open to other properties: a client must be able to read a later version's answers.
+// Builds the JSON Schemas of protobuf messages for the OpenAPI document. They describe the JSON
+// that proto/json.ts writes and proto/json-input.ts reads. The schemas allow additional properties,
+// so that a client can read the responses of a later version.
 
 import protobuf from 'protobufjs'
 import { behaviorOf, readApiComments } from '#proto'
@@ -10,7 +11,7 @@ export const schemaNamed = (name: string): Schema => ({ $ref: `#/components/sche
 
 const unsigned32 = { type: 'integer', format: 'int64', minimum: 0, maximum: 0xffff_ffff }
 
-/** Scalars, and the messages that JSON writes as strings. */
+/** The schemas of scalars, and of the well-known messages that appear as strings in JSON. */
 const plain: Readonly<Record<string, Schema>> = {
   string: { type: 'string' },
   bool: { type: 'boolean' },
@@ -26,7 +27,7 @@ const plain: Readonly<Record<string, Schema>> = {
   '.google.protobuf.FieldMask': { type: 'string', examples: ['priority,labels.team'] },
 }
 
-/** The field's message, if JSON writes it as an object. */
+/** Returns the field's message type if it appears as an object in JSON. */
 export function objectTypeOf({ resolvedType }: protobuf.Field): protobuf.Type | undefined {
   const isObject = resolvedType instanceof protobuf.Type && !(resolvedType.fullName in plain)
   return isObject ? resolvedType : undefined
@@ -42,19 +43,22 @@ export class Schemas {
   readonly byName: Record<string, Schema> = {}
   private readonly comments = readApiComments()
 
-  /** In Markdown, which would take `<name>` outside of code for an HTML tag and hide it. */
+  /**
+   * Returns the .proto comment of a type or field as Markdown. `<` is escaped outside code spans,
+   * since a renderer would hide `<name>` as an HTML tag.
+   */
   commentOf(fullName: string): string {
     const comment = this.comments[fullName.slice(1)] ?? ''
     return comment.replace(/`[^`]*`|</g, (found) => (found === '<' ? '\\<' : found))
   }
 
-  /** A reference to the schema of a message or an enum. */
+  /** Registers the schema of a message or an enum, and returns a reference to it. */
   of(type: protobuf.Type | protobuf.Enum): Schema {
     // An Any occurs only among the details of an error.
     if (type.fullName === '.google.protobuf.Any') return schemaNamed('ErrorDetail')
     const name = type.fullName === '.google.rpc.Status' ? 'RpcStatus' : type.name
     if (!(name in this.byName)) {
-      // The name is taken first, since a message may contain itself.
+      // Reserve the name first, so that a recursive message does not cause endless recursion.
       this.byName[name] = {}
       this.byName[name] =
         type instanceof protobuf.Enum ? this.enumOf(type) : this.objectOf(type, type.fieldsArray)
@@ -62,14 +66,17 @@ export class Schemas {
     return schemaNamed(name)
   }
 
-  /** A reference to the schema of a request's body, which lacks the fields of the path. */
+  /**
+   * Registers the schema of a request body, and returns a reference to it. `fields` are the
+   * request's fields that are not in the URL path.
+   */
   ofBody(type: protobuf.Type, fields: readonly protobuf.Field[], required: string[]): Schema {
     const schema = this.objectOf(type, fields)
     this.byName[type.name] = required.length === 0 ? schema : { ...schema, required }
     return schemaNamed(type.name)
   }
 
-  /** The type of a field, without its description. */
+  /** Builds the schema of a field's value, without a description. */
   ofValue(field: protobuf.Field): Schema {
     const { resolvedType, type } = field
     const one = plain[resolvedType?.fullName ?? type] ?? (resolvedType && this.of(resolvedType))

@@ -1,6 +1,6 @@
-// The OpenAPI 3.1 document of the REST API, made from the gateway's routes, the schema and the
-// role table. Owns: paths, parameters and authentication.  Does not: describe messages or errors
-// (openapi-schemas.ts, openapi-errors.ts).
+// Builds the OpenAPI 3.1 document of the REST API from the gateway's routes, the protobuf schema
+// and the role table. This file describes paths, parameters and authentication. Messages are
+// described by openapi-schemas.ts, and errors by openapi-errors.ts.
 
 import type protobuf from 'protobufjs'
 import { version } from '#engine/kernel/version'
@@ -41,7 +41,8 @@ export function openApiDocument(routes: readonly Route[]): Schema {
   const schemas = new Schemas()
   const paths: Record<string, Record<string, Schema>> = {}
   for (const route of routes) {
-    // OpenAPI forbids paths that differ only in the names of their parameters.
+    // Shorten `{task.namespace}` to `{namespace}`, because OpenAPI forbids paths that differ only
+    // in the names of their parameters.
     const path = route.path.replace(/\{([\w.]+)\}/g, (_, field: string) => `{${lastName(field)}}`)
     const turn = routes.filter(({ method }) => method === route.method).indexOf(route)
     paths[path] = { ...paths[path], [route.verb.toLowerCase()]: operationOf(route, turn, schemas) }
@@ -55,7 +56,8 @@ export function openApiDocument(routes: readonly Route[]): Schema {
     openapi: '3.1.0',
     info: { title: 'schedd', version, description: introduction, license },
     servers: [{ url: '/', description: 'The node that served this document.' }],
-    // The empty one is for clusters without access control, and for calls with a report token.
+    // The empty entry allows calls without credentials. It is for clusters without access control,
+    // and for calls that report an attempt's result with a token in the request.
     security: [{ bearer: [] }, { clientCertificate: [] }, {}],
     tags,
     paths,
@@ -74,7 +76,7 @@ const lastName = (path: string): string => camelCase(path.replace(/.*\./, ''))
 
 const json = (schema: Schema): Schema => ({ 'application/json': { schema } })
 
-/** `turn` counts the routes of one method from 0. */
+/** Describes one route. `turn` is the route's index among the routes of the same method. */
 function operationOf(route: Route, turn: number, schemas: Schemas): Schema {
   const [service = '', name = ''] = route.method.split('/')
   const request = internalRoot().lookupType(`sched.v1.${route.request}`)
@@ -110,7 +112,9 @@ function parametersOf(route: Route, request: protobuf.Type, schemas: Schemas): S
   ]
 }
 
-/** The fields that a parameter can name, by dotted path: no maps, and no lists of objects. */
+/**
+ * Lists the fields that can be URL parameters, by dotted path. Maps and lists of objects cannot.
+ */
 function parameterFields(
   type: protobuf.Type,
   outer: readonly protobuf.Type[],
@@ -128,11 +132,12 @@ function parameterFields(
 function bodyOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema {
   const inPath = route.fields.map(camelCase)
   const fields = request.fieldsArray.filter(({ name }) => !inPath.includes(name))
-  // An update can clear a field by its mask alone.
+  // Nothing is required in a PATCH, since an update can clear a field with only a mask.
   const needed = fields.filter(
     (field) => behaviorOf(field) === 'REQUIRED' && route.verb !== 'PATCH',
   )
   const required = needed.map(({ name }) => name)
-  // Clients omit the content type with an optional body, and the gateway insists on it (HTTP-1).
+  // The body is always marked as required. Otherwise generated clients omit the content type, which
+  // the gateway demands as protection against CSRF (HTTP-1).
   return { required: true, content: json(schemas.ofBody(request, fields, required)) }
 }

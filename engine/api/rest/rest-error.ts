@@ -1,4 +1,4 @@
-// API errors over REST: an HTTP status, and google.rpc.Status as JSON.
+// Converts an API error to a REST response: an HTTP status, and google.rpc.Status as JSON.
 
 import { status } from '@grpc/grpc-js'
 import type { RichStatus, StatusDetail } from '#proto'
@@ -9,7 +9,7 @@ export interface HttpAnswer {
   readonly body: string
 }
 
-/** The mapping that google.rpc.Code documents. */
+/** Maps gRPC status codes to HTTP statuses, as documented in google.rpc.Code. */
 const httpStatus: Readonly<Record<number, number>> = {
   [status.CANCELLED]: 499,
   [status.INVALID_ARGUMENT]: 400,

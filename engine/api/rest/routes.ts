@@ -4,16 +4,18 @@ import type { ServiceDefinition } from '@grpc/grpc-js'
 import { type HttpBinding, type MessageName, serviceDefinition, type ServiceName } from '#proto'
 
 export interface Route {
-  /** `Service/Method`. */
+  /** The API method, as `Service/Method`. */
   readonly method: string
   readonly verb: string
-  /** As the binding has it: `/v1/namespaces/{task.namespace}/tasks`. */
+  /** The path template, such as `/v1/namespaces/{task.namespace}/tasks`. */
   readonly path: string
-  /** The request fields that the path names, in its order. */
+  /** The request fields that appear in the path template, in order. */
   readonly fields: readonly string[]
   readonly request: MessageName
   readonly response: MessageName
-  /** Whether the body is the request; otherwise the query is. */
+  /**
+   * True if the request's fields come from the body, and false if they come from the query string.
+   */
   readonly hasBody: boolean
   /** Whether the path ends with a custom method, such as `:cancel`. */
   readonly isCustom: boolean
@@ -21,7 +23,7 @@ export interface Route {
 
 export interface Found {
   readonly route: Route
-  /** Path parameters by request field. */
+  /** The values of the path parameters, keyed by request field. */
   readonly values: ReadonlyMap<string, string>
 }
 
@@ -33,7 +35,7 @@ interface Binding {
 const verbs = ['get', 'put', 'post', 'delete', 'patch'] as const
 
 export class Routes {
-  /** In the order of the services and their methods. */
+  /** All routes, in the order in which the services and their methods are declared. */
   readonly all: readonly Route[]
   private readonly bindings: readonly Binding[]
 
@@ -44,7 +46,7 @@ export class Routes {
     this.bindings = [...bindings.filter(hasVerb), ...bindings.filter((one) => !hasVerb(one))]
   }
 
-  /** Undefined: no method has this verb and path. `path` is still percent-encoded. */
+  /** Finds the route for an HTTP verb and a percent-encoded path, if there is one. */
   find(verb: string, path: string): Found | undefined {
     for (const { pattern, route } of this.bindings) {
       const match = route.verb === verb ? pattern.exec(path) : null
@@ -91,8 +93,9 @@ function bindingsOf(service: ServiceName): Binding[] {
 }
 
 /**
- * `{task_id}` stands for one segment. An id may have a `:`: paths with a method of their own are
- * tried first, so `order:17` is an id and `order:17:cancel` cancels it.
+ * Compiles a path template, in which a placeholder such as `{task_id}` matches one segment. An id
+ * may contain `:`. Routes with a custom method are tried first, so `order:17` is an id and
+ * `order:17:cancel` cancels that task.
  */
 function patternOf(path: string): RegExp {
   const source = path.replace(/\{[\w.]+\}/g, '([^/]+)')

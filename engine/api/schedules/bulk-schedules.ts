@@ -1,5 +1,5 @@
-// Bulk operations on schedules (pause, resume, delete): the methods that start them, and the
-// command of each kind.
+// Pauses, resumes or deletes all schedules that match a filter. This file has the API methods that
+// start these long-running operations, and the steps that carry them out page by page.
 
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -27,7 +27,7 @@ import type { ScheduleContext, TimesContext } from './schedule-calls.ts'
 import { scheduleMatcher } from './schedule-filter.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
-/** Schedules that one page scans, matching or not. */
+/** The maximum number of schedules that one page scans, whether or not they match. */
 const scanPerPageMax = 500
 
 export const bulkScheduleMethods: Methods<'OperationService', ScheduleContext> = {
@@ -107,7 +107,8 @@ function stepOf(
     },
     async change(page, schedules) {
       if (page.request.details['cancelTasks'] === true) {
-        // Before the deletion, so that a repeated page still finds the schedule and its runs.
+        // Cancel the runs before deleting the schedule, so that a retry of this page can still find
+        // the schedule and its runs.
         for (const one of schedules) await cancelUnlistedRuns(context, one, page.deadlineMs)
       }
       await changeRecords(context, page, schedules, commandFor)

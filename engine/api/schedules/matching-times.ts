@@ -21,7 +21,9 @@ interface Range {
   readonly fromMs: number
   readonly untilMs: number
   readonly count: number
-  /** Of the times that run; skipped ones do not count. Default: no bound. */
+  /**
+   * The maximum number of runs to list, not counting skipped times. By default there is no limit.
+   */
   readonly runsMax?: number
 }
 
@@ -53,7 +55,7 @@ function requestedJitter(request: RequestOf<'ListScheduleMatchingTimes'>): Jitte
   if (maxMs === 0) return undefined
   const seed = joinKey(request.namespace, request.scheduleId)
   const isRandom = request.jitter?.mode === 'JITTER_MODE_RANDOM'
-  // A random offset is drawn at run time: this one is only an example.
+  // A random offset is drawn when the run is created, so the preview can show only an example.
   return (nominalMs) => jitterMs(seed, isRandom ? nominalMs : 0, maxMs)
 }
 
@@ -72,10 +74,10 @@ export function matchingTimes(
     const runs = skipReason === 'UNSPECIFIED' && jitter !== undefined
     times.push({
       nominalTime: toTimestamp(timeMs),
-      localTime: localTime(timeMs, zone),
+      localTime: formatLocalTime(timeMs, zone),
       runTime: runs ? toTimestamp(timeMs + jitter(timeMs)) : null,
       skipReason: `SKIP_REASON_${skipReason}`,
-      note: skipReason === 'UNSPECIFIED' ? noteOf(timeMs, zone, evaluator.noteOf(timeMs)) : '',
+      note: skipReason === 'UNSPECIFIED' ? buildNote(timeMs, zone, evaluator.noteOf(timeMs)) : '',
     })
   }
   let afterMs = fromMs - 1
@@ -83,7 +85,7 @@ export function matchingTimes(
     if (runCount >= runsMax) return { times, endReached: true }
     const nextMs = evaluator.next(afterMs)
     const boundMs = Math.min(nextMs ?? Infinity, untilMs)
-    // Without an end nothing is listed beyond the last one that runs.
+    // If there is no next run and no end time, do not search for further skipped times.
     if (boundMs !== Infinity) {
       const left = evaluator.skippedBetween(afterMs + 1, boundMs, count - times.length)
       for (const { timeMs, reason } of left.slice(0, count - times.length)) add(timeMs, reason)
@@ -95,8 +97,8 @@ export function matchingTimes(
   return { times, endReached: false }
 }
 
-/** `2027-03-28T03:00:00+02:00[Europe/Berlin]`. */
-function localTime(timeMs: number, zoneName: string): string {
+/** Formats a time in a zone, for example as `2027-03-28T03:00:00+02:00[Europe/Berlin]`. */
+function formatLocalTime(timeMs: number, zoneName: string): string {
   const { offset } = zoneOf(zoneName).at(Math.floor(timeMs / 1000))
   const wall = new Date(timeMs + offset * 1000).toISOString().replace(/\.000Z$|Z$/, '')
   return `${wall}${offsetText(offset)}[${zoneName}]`
@@ -109,8 +111,11 @@ function offsetText(offset: number): string {
   return `${offset < 0 ? '-' : '+'}${text}`
 }
 
-/** The evaluator's note, or else whether the wall clock shows this time twice. */
-function noteOf(timeMs: number, zoneName: string, known: string): string {
+/**
+ * Returns the evaluator's note, `known`, if it has one. Otherwise returns a note if this local time
+ * occurs twice because the clocks go back.
+ */
+function buildNote(timeMs: number, zoneName: string, known: string): string {
   if (known !== '') return known
   const second = Math.floor(timeMs / 1000)
   const { offset, before, beganAt, after, endsAt } = zoneOf(zoneName).at(second)

@@ -1,6 +1,7 @@
-// ListOccurrences: a schedule's occurrences, newest first, with the reason for each skip. It
-// expands recorded ranges into single times, and adds those that have no record yet: times in the
-// current pause, and buffered runs.
+// Implements ListOccurrences, which lists the times at which a schedule was due, newest first, with
+// each run or the reason why it was skipped. A shard stores consecutive skipped times as one range,
+// which this file expands into single times. It also adds occurrences that have no record yet:
+// times in the current pause, and runs that are buffered behind an earlier run.
 //   SCHEDULE-9. Each occurrence is listed once; its own record takes precedence over a range.
 
 import { Violations } from '#engine/kernel/violations'
@@ -30,13 +31,15 @@ import {
   tryTimesOf,
 } from './schedule-calls.ts'
 
-/** Records in one scan of the shard. */
+/** The maximum number of records that one scan of the shard reads. */
 const looksPerPageMax = 1_000
-/** Scans for one page: a filter may drop most records. */
+/**
+ * The maximum number of scans for one page. Several may be needed if a filter drops most records.
+ */
 const roundsMax = 5
-/** Two consecutive skipped times are closer than this: a leap year and a margin. */
+/** How far ahead to search for the next excluded time. It covers a leap year with a wide margin. */
 const leftOutAheadMs = 800 * 86_400_000
-/** Later than every time that a schedule can have. */
+/** An upper bound on all times that a schedule can have. */
 const lastMs = Date.UTC(2200, 0, 1)
 
 interface Query {
@@ -49,7 +52,7 @@ interface Query {
 
 interface Page {
   readonly tasks: TaskRecord[]
-  /** The next page lies before this time; undefined: nothing is left. */
+  /** The next page holds the occurrences before this time. It is undefined on the last page. */
   readonly nextMs: number | undefined
   readonly clockMs: number
 }
@@ -84,7 +87,7 @@ export const occurrenceMethods: ScheduleMethods = {
   },
 }
 
-/** The occurrence at one time, if any is known. */
+/** Finds the occurrence at exactly this scheduled time, if there is one. */
 export async function occurrenceAt(
   context: ScheduleContext,
   name: Located,
@@ -124,7 +127,7 @@ async function pageOf(
   return { tasks, nextMs: beforeMs, clockMs }
 }
 
-/** The occurrences before a time, descending, as far as one scan reaches. */
+/** Reads the shard once, and returns the occurrences found before `beforeMs`, newest first. */
 async function scan(context: ScheduleContext, query: Query, beforeMs: number): Promise<Page> {
   const { name, call, stale } = query
   const limit = Math.min(looksPerPageMax, query.pageSize + 1)
@@ -133,7 +136,8 @@ async function scan(context: ScheduleContext, query: Query, beforeMs: number): P
   const list = { kind: 'occurrence', ...scope, ...bounds } as const
   const answer = await context.router.call(name.shard, 'list', list, deadlineOf(context, call))
   const schedule = answer.schedules[0]
-  // A deleted schedule leaves its tasks behind. Without any, it never existed.
+  // The tasks of a deleted schedule can still be listed, so report "not found" only if there are no
+  // tasks either.
   if (schedule === undefined && answer.tasks.length === 0 && beforeMs === lastMs) {
     throw notFound(name.key)
   }
@@ -166,7 +170,10 @@ async function scan(context: ScheduleContext, query: Query, beforeMs: number): P
   return { tasks, nextMs, clockMs: answer.clockMs }
 }
 
-/** Adds the range's newest times below a bound. Returns the time from which none is missing. */
+/**
+ * Adds up to `limit` of the range's newest times within the bounds to `into`. Returns the oldest of
+ * these times if the limit was reached, and otherwise 0.
+ */
 function expand(
   range: Range,
   owner: ScheduleRecord | TaskRecord | undefined,
@@ -198,7 +205,10 @@ function rangeOf({ sources }: ScheduleContext, key: string, task: TaskRecord): R
   return { firstMs: run.firstMissedMs, lastMs: nominalMs, reason: run.skipReason, times, endedAtMs }
 }
 
-/** Skips that no step has recorded yet: times in a pause, and on days that a calendar excludes. */
+/**
+ * Lists the ranges of skipped times that the shard has not recorded yet: times in a pause, on days
+ * that a calendar excludes, and in a daylight saving gap.
+ */
 function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Range[] {
   const { pause, pauses, settledMs, isExhausted } = lifeOf(schedule)
   const times = tryTimesOf(context, schedule)
@@ -218,7 +228,10 @@ function unsettledRanges(context: ScheduleContext, schedule: ScheduleRecord): Ra
   return [...ranges, range(0, nowMs + 1, 'CALENDAR'), range(0, nowMs + 1, 'DST_GAP')]
 }
 
-/** The times that a skip reason applies to: the regular ones, or the excluded ones. */
+/**
+ * Returns the sequence of times that can be skipped for this reason. These are the excluded times
+ * for CALENDAR and DST_GAP, and the schedule's regular times otherwise.
+ */
 function listedFor(
   { evaluator }: ScheduleTimes,
   reason: SkipReason,
@@ -232,7 +245,7 @@ function listedFor(
   }
 }
 
-/** One time of a range, in the form of a task record. */
+/** Builds a SKIPPED task record for one time of a range. */
 function skippedTask(owner: ScheduleRecord | TaskRecord, nominalMs: number, of: Range): TaskRecord {
   const { reason: skipReason, endedAtMs } = of
   const source = { source: 'SCHEDULE', missedCount: 0, firstMissedMs: 0, skipReason } as const

@@ -1,4 +1,5 @@
-// The warnings about policies of a schedule that defeat each other, or its template's.
+// Warns about options of a schedule or its task template that conflict with each other, so that
+// runs would be lost or an option would have no effect.
 
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import type { SchedulePolicy, TaskDefinition } from '#machine'
@@ -16,7 +17,7 @@ interface Defined {
 export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
   const { policy, template, times } = defined
   const { taskTemplate } = times.stored.message
-  // A record of format 1 has neither a template nor policies that anybody chose.
+  // A schedule in the oldest storage format has no user-chosen template or policies to check.
   if (taskTemplate === null) return []
   return [
     ...lostToJitter(defined, nowMs),
@@ -27,7 +28,10 @@ export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
   ]
 }
 
-/** A run is unfinished from its nominal time on, so also while it waits out its jitter. */
+/**
+ * Warns if jitter delays a run past later occurrences. A run counts as unfinished from its
+ * scheduled time, so the overlap policy applies to it even while it waits out its jitter.
+ */
 function lostToJitter({ policy, times }: Defined, nowMs: number): Warning[] {
   const { overlap, concurrentRunsMax } = policy
   const { isRandom, maxMs } = times.stored.jitter
@@ -52,14 +56,17 @@ function lostToDeadline({ policy, template: { startDeadlineMs } }: Defined): War
   return [{ code: 'RUNS_LOST', field: 'schedule.catchup.mode', message }]
 }
 
-/** Defaults are stored and exported, so only other values were surely meant. */
+/**
+ * Warns about options that have no effect. Default values are ignored, because they are filled in
+ * when a schedule is stored or exported, and the user may not have chosen them.
+ */
 function unusedOptions(policy: SchedulePolicy): Warning[] {
   const { overlap, catchup, catchupWindowMs: windowMs } = policy
-  const doubts: readonly (readonly [applies: boolean, field: string, why: string])[] = [
+  const checks: readonly (readonly [applies: boolean, field: string, why: string])[] = [
     [
       overlap === 'ALLOW_ALL' && policy.concurrentRunsMax > 1,
       'max_concurrent_runs',
-      'with the overlap policy ALLOW_ALL, which starts every run; BUFFER_ALL keeps to it',
+      'with the overlap policy ALLOW_ALL, which starts every run; BUFFER_ALL respects the limit',
     ],
     [
       overlap !== 'BUFFER_ALL' && policy.bufferMax !== apiLimits.bufferLimitDefault,
@@ -82,19 +89,20 @@ function unusedOptions(policy: SchedulePolicy): Warning[] {
       'without after_consecutive_failures; set it',
     ],
   ]
-  return doubts.flatMap(([applies, field, why]) =>
+  return checks.flatMap(([applies, field, why]) =>
     applies ? unused(`schedule.${field}`, why) : [],
   )
 }
 
 function unusedCallbacks({ callbacks, pauseAfterFailures, resumeAfterMs }: SchedulePolicy) {
-  const tellsFailures = callbacks.some(({ events }) => events.includes('CONSECUTIVE_FAILURES'))
+  const hasFailureCallback = callbacks.some(({ events }) => events.includes('CONSECUTIVE_FAILURES'))
   const failuresMax = resumeAfterMs === 0 ? pauseAfterFailures || Infinity : Infinity
   return callbacks.flatMap(({ events, failures }, at) => {
     const field = `schedule.callbacks[${at}]`
-    if (!tellsFailures) return unused(field, 'without one for CONSECUTIVE_FAILURES; add that event')
+    if (!hasFailureCallback)
+      return unused(field, 'without one for CONSECUTIVE_FAILURES; add that event')
     if (!events.includes('CONSECUTIVE_FAILURES') || failures <= failuresMax) return []
-    const why = `since the schedule pauses after ${failuresMax} failures; name at most as many`
+    const why = `since the schedule pauses after ${failuresMax} failures; use that number or less`
     return unused(`${field}.consecutive_failures`, why)
   })
 }

@@ -40,7 +40,7 @@ export type Overlap = SchedulePolicy['overlap']
 type Moment = Pick<StepBounds, 'nowMs' | 'allowsOwedRuns'>
 type Run = Extract<StepItem, { type: 'run' }>
 
-/** Times that the preview of a resumption examines. */
+/** The maximum number of times to examine when counting the runs that a resume will start. */
 const previewLooksMax = 20_000
 
 export const scheduleActionMethods: ScheduleMethods = {
@@ -89,7 +89,8 @@ export const scheduleActionMethods: ScheduleMethods = {
     const command: Command = {
       type: 'TriggerSchedule',
       key,
-      // Overrides are valid only for the template that they were applied to.
+      // Overrides are merged into the template that was just read, so the command must fail if the
+      // schedule has changed since.
       expectedVersion: overrides === null ? 0 : read.schedule.version,
       source: 'MANUAL',
       runs: [{ nominalMs: nominalMs ?? nowMs, fireAtMs: nowMs }],
@@ -110,7 +111,7 @@ export const scheduleActionMethods: ScheduleMethods = {
   },
 }
 
-/** 0: the pause lasts until the schedule is resumed. */
+/** Validates and returns the end of a pause, or 0 if it lasts until the schedule is resumed. */
 export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimestamp | null): number {
   const untilMs = timestampMs(at) ?? 0
   if (untilMs !== 0 && untilMs <= context.clock.wallMs()) {
@@ -119,7 +120,10 @@ export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimesta
   return untilMs
 }
 
-/** Counts the runs that a resumption releases: buffered ones and, given `times`, missed ones. */
+/**
+ * Counts the runs that resuming the schedule will release. These are its buffered runs and, if the
+ * resume catches up (`times` is given), the runs that were missed during the pause.
+ */
 function released(
   schedule: ScheduleRecord,
   times: ScheduleTimes | undefined,
@@ -161,7 +165,7 @@ export function overlapOf(name: OverlapName): Overlap | undefined {
     : (name.slice('OVERLAP_POLICY_'.length) as Overlap)
 }
 
-/** Occurrences of the pause that the catch-up policy would run, if they were taken as missed. */
+/** Simulates the catch-up policy, and returns the occurrences of the pause that it would run. */
 function runsOf(schedule: ScheduleRecord, times: ScheduleTimes, moment: Moment): Run[] {
   const { nowMs } = moment
   let life = { ...lifeOf(schedule), pause: undefined }

@@ -1,5 +1,6 @@
 // BackfillSchedule: runs the occurrences of a past time range, as a long-running operation.
-//   SCHEDULE-10. A page may run twice: an occurrence has one key, so it does not run again.
+//   SCHEDULE-10. A page of the operation may be processed twice. No occurrence runs twice, because
+//       its task's key is derived from its time.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -30,7 +31,7 @@ import {
   writeSchedule,
 } from './schedule-calls.ts'
 
-/** Times per page in the counting phase. */
+/** The number of occurrences per page while the operation is only counting them. */
 const countedPerPage = 10_000
 
 /** The operation's details, as stored. */
@@ -40,7 +41,10 @@ interface Details {
   readonly untilMs: number
   readonly overlap: Overlap | ''
   readonly newestFirst: boolean
-  /** Set by a restore: a time in the lost period, in which the old cluster went on with it. */
+  /**
+   * Set if the backfill was restored from a backup. It is a time in the period that the restore
+   * lost, during which the old cluster may have continued this backfill.
+   */
   readonly lostMs?: number
 }
 
@@ -61,7 +65,8 @@ export const backfillMethods: ScheduleMethods = {
     }
     await admitOverrides(context, v, { namespace, overrides }, call)
     const { schedule } = await readSchedule(context, request, call)
-    // A schedule that can not be evaluated fails the call now, not the operation later.
+    // This throws if the schedule cannot be evaluated, which is better than failing the operation
+    // later.
     context.cache.timesOf(schedule)
     const overlap = overlapOf(request.overlapPolicy) ?? ''
     const details = { scheduleId, ...range, overlap, newestFirst, ...storedOverrides(overrides) }
@@ -74,11 +79,14 @@ export const backfillMethods: ScheduleMethods = {
   },
 }
 
-/** Backfilled runs start faster than regular ones, so the overlap policy affects them. */
+/**
+ * Notes for the operation's description. Backfilled runs start in quick succession, so they are
+ * more likely than regular runs to trigger the overlap policy.
+ */
 const consequences: Readonly<Partial<Record<Overlap, string>>> = {
   SKIP: '; one that comes while another runs is skipped (overlap policy SKIP)',
   BUFFER_ONE: '; while another runs only the newest waits (overlap policy BUFFER_ONE)',
-  CANCEL_OTHER: '; each has the one before it end (overlap policy CANCEL_OTHER)',
+  CANCEL_OTHER: '; each asks the one before it to stop (overlap policy CANCEL_OTHER)',
   TERMINATE_OTHER: '; each ends the one before it (overlap policy TERMINATE_OTHER)',
 }
 
@@ -92,12 +100,12 @@ function rangeOf(
   if (fromMs === undefined) v.add('start_time', 'is required')
   if (untilMs === undefined) v.add('end_time', 'is required')
   if (fromMs === undefined || untilMs === undefined) return {}
-  if (untilMs > nowMs) v.add('end_time', 'lies in the future; what is to come runs by itself')
+  if (untilMs > nowMs) v.add('end_time', 'lies in the future; only past times can be backfilled')
   if (untilMs <= fromMs) v.add('end_time', 'must be later than start_time')
   return { fromMs, untilMs }
 }
 
-/** The cursor is the last nominal time that is done. */
+/** Creates the operation's step function. Its cursor is the time of the last handled occurrence. */
 export function backfillStep(context: ShardContext & TimeSources): OperationStep {
   const cache = new ScheduleCache(context)
   return async (request, cursor, options) => {
@@ -116,7 +124,8 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
       return { succeeded: times.length, unchanged: 0, failures: [], cursor: next }
     }
     const definition = withStoredOverrides(schedule.template, request)
-    // A run that is due in the lost period is in doubt (RESTORED-1).
+    // After a restore, the old cluster may already have made these runs. Dating an at-most-once run
+    // in the lost period makes the shard treat it as possibly run (RESTORED-1).
     const isOnce = (definition ?? schedule.template).guarantee === 'AT_MOST_ONCE'
     const fireAtMs = (isOnce ? details.lostMs : undefined) ?? context.clock.wallMs()
     const command: Command = {
@@ -135,7 +144,7 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
   }
 }
 
-/** The next times of the range, in the requested order. */
+/** Lists up to `limit` occurrence times after the cursor, in the requested order. */
 function timesOfPage(
   { evaluator }: ScheduleTimes,
   { fromMs, untilMs, newestFirst }: Details,

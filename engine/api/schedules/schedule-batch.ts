@@ -1,5 +1,5 @@
-// BatchCreateSchedules. Each schedule is checked and answered as by a CreateSchedule of its own,
-// under the same idempotency hash; those of a shard share a write.
+// Implements BatchCreateSchedules. Each schedule gets the same validation, result and idempotency
+// hash as in a separate CreateSchedule call. Schedules on the same shard are written together.
 
 import { nextTurn } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -23,7 +23,7 @@ import {
   wasThere,
 } from './schedule-service.ts'
 
-/** Schedules that are checked in one turn of the event loop. */
+/** The number of schedules to validate before yielding to the event loop. */
 const checksPerTurn = 50
 
 type Request = RequestOf<'BatchCreateSchedules'>
@@ -72,7 +72,7 @@ export const scheduleBatchMethods: ScheduleMethods = {
   },
 }
 
-/** Returns the namespace. */
+/** Validates the batch's own fields, and returns its namespace. */
 function checkBatch({ namespace, schedules, requestId, requestIds: ids }: Request): string {
   const v = new Violations()
   const { batchCountMax } = apiLimits
@@ -104,7 +104,10 @@ function singleOf(
   return { schedule, requestId, validateOnly: false, allowExisting }
 }
 
-/** A command may be several times as large as its schedule in the request. */
+/**
+ * Splits the items into chunks of about `batchBytesMax`, one per log entry. The request's size
+ * limit is not enough, since a command may be several times as large as the submitted schedule.
+ */
 function inEntries(items: readonly Item[]): Iterable<Item[]> {
   let bytes = 0
   const entryOf = ({ creation }: Item): number =>
@@ -148,7 +151,7 @@ function warningsOf({ creation, position }: Item): Warning[] {
 }
 
 function failed(scheduleId: string, cause: unknown, position: number): Result {
-  // Anything else is a fault of ours, which the server logs.
+  // Any other exception is a bug. Rethrow it so that the server logs it.
   if (!(cause instanceof SchedulerError)) throw cause
   const v = new Violations()
   for (const { field, description } of cause.violations)
@@ -157,7 +160,7 @@ function failed(scheduleId: string, cause: unknown, position: number): Result {
   return { scheduleId, error, existing: false, schedule: null }
 }
 
-/** A field of a CreateSchedule, as the batch names it. */
+/** Converts a field path such as `schedule.spec` to its batch form, `schedules[3].spec`. */
 function inBatch(field: string, position: number): string {
   return field.replace(/^(?:schedule|request_id)\b/, `$&s[${position}]`)
 }

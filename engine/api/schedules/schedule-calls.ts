@@ -1,4 +1,5 @@
-// Reads and writes of a schedule at its shard, and the shard's outcomes as replies and errors.
+// Helpers that read and write a schedule on its shard, and convert the results to API responses and
+// errors.
 
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -43,7 +44,10 @@ export interface TimesContext extends ShardContext {
 
 export interface ScheduleContext extends ServiceContext, TimesContext {
   readonly sources: TimeSources
-  /** A schedule submitted as COMPLETED stays so, whatever its times are. For ApplyResources. */
+  /**
+   * If true, a schedule submitted as COMPLETED stays completed even if it has future times.
+   * ApplyResources sets this when it applies a configuration file.
+   */
   readonly keepsCompleted: boolean
 }
 
@@ -61,7 +65,7 @@ export interface WrittenSchedule extends Omit<ReadSchedule, 'schedule'> {
   readonly schedule: ScheduleRecord | undefined
 }
 
-/** The caller throws the violations. */
+/** Validates a schedule's name and finds its shard. The caller must call `v.check()`. */
 export function locateSchedule(context: ShardContext, v: Violations, name: Name, at = ''): Located {
   const namespace = checkNamespace(v, `${at}namespace`, name.namespace)
   if (!namePatterns.scheduleId.test(name.scheduleId)) {
@@ -94,7 +98,7 @@ export async function tryReadSchedule(
   return schedules[0] && { ...name, schedule: schedules[0], clockMs }
 }
 
-/** The task of one occurrence. */
+/** Reads the task of the occurrence that was scheduled for `nominalMs`. */
 export async function readRun(
   context: ShardContext,
   { shard, key }: Located,
@@ -117,7 +121,7 @@ export async function writeSchedule(
   return { ...name, outcome: outcomes[0], schedule: schedules[0], clockMs }
 }
 
-/** The approximate size of a command in the log. */
+/** Estimates the size of a command in the Raft log. */
 export function bytesOf(command: Command): number {
   const runBytes = 24
   if (command.type === 'StepSchedule') return commandBytes + command.step.items.length * runBytes
@@ -129,7 +133,10 @@ export function bytesOf(command: Command): number {
   return 512 + specBytes + (command.step?.items.length ?? 0) * runBytes
 }
 
-/** Undefined: this node can not evaluate the schedule. ExplainSchedule says why. */
+/**
+ * Returns the schedule's compiled times, or undefined if this node cannot evaluate them.
+ * ExplainSchedule reports the reason to users.
+ */
 export function tryTimesOf({ cache }: TimesContext, of: ScheduleRecord): ScheduleTimes | undefined {
   try {
     return cache.timesOf(of)
@@ -138,7 +145,7 @@ export function tryTimesOf({ cache }: TimesContext, of: ScheduleRecord): Schedul
   }
 }
 
-/** The Schedule message, with the state of its newest task. */
+/** Builds the Schedule message, which requires reading the state of the schedule's newest task. */
 export async function scheduleReply(
   context: ScheduleContext,
   read: ReadSchedule,
@@ -151,14 +158,14 @@ export async function scheduleReply(
   return scheduleToWire(schedule, { ...read, full, times: tryTimesOf(context, schedule), lastTask })
 }
 
-/** The schedule after a write. Throws if the machine refused, or if it was deleted since. */
+/** Returns the schedule after a write. Throws if the write was refused or the schedule is gone. */
 export function changed(written: WrittenSchedule): ReadSchedule & { readonly outcome: Accepted } {
   const outcome = accepted(written)
   if (written.schedule === undefined) throw notFound(written.key)
   return { ...written, schedule: written.schedule, outcome }
 }
 
-/** Throws the machine's refusal as an error. */
+/** Returns the outcome of a successful write, or throws the API error for a refused write. */
 export function accepted({ outcome, key }: WrittenSchedule): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
@@ -180,7 +187,7 @@ export function notFound(key: string): SchedulerError {
   })
 }
 
-/** A pending task for an occurrence that has no record. */
+/** Builds an unsaved, pending task record for an occurrence that has no stored task. */
 export function occurrenceTask(
   { key, number, updatedAtMs }: ScheduleRecord,
   nominalMs: number,

@@ -43,10 +43,12 @@ import { scheduleWarnings } from './schedule-warnings.ts'
 
 const horizonMs = 366 * 86_400_000
 const horizonMaxMs = 10 * horizonMs
-/** Unusual days that are reported. */
+/**
+ * The maximum number of upcoming skipped times to report. It also limits notes on clock changes.
+ */
 const specialMax = 10
 const nextCount = 10
-/** Blocking runs that are named: if there are more, they share one fault. */
+/** The maximum number of blocking runs to explain. Further ones most likely have the same cause. */
 const runsNamedMax = 5
 
 const reasons: Readonly<Record<SkipReason, string>> = {
@@ -54,9 +56,9 @@ const reasons: Readonly<Record<SkipReason, string>> = {
   OVERLAP: 'a run before it was not over, and the overlap policy does not wait',
   PAUSED: 'the schedule was paused',
   CATCHUP_WINDOW: 'it was missed, longer ago than the catch-up window',
-  CATCHUP_LIMIT: 'it was missed, and as many newer ones as are caught up with were missed too',
-  CATCHUP_POLICY: 'it was missed, and the catch-up policy runs none, or a newer one for it',
-  BUFFER_FULL: 'others waited already, as many as the overlap policy keeps waiting',
+  CATCHUP_LIMIT: 'it was missed, and newer missed occurrences used up max_catchup_runs',
+  CATCHUP_POLICY: 'it was missed, and the catch-up policy runs only the newest one, or none',
+  BUFFER_FULL: 'the buffer of waiting runs that the overlap policy allows was full',
   CALENDAR: 'a calendar leaves out its day',
   DST_GAP: 'its wall time did not exist that day: the clock went forward',
   QUOTA: 'a quota of the namespace was used up',
@@ -94,7 +96,7 @@ export const explainMethods: ScheduleMethods = {
     return {
       summary: summaryOf(key, given, true),
       explanations,
-      nextTimes: next(times, atMs ?? nowMs, Number(maxRuns) || Infinity),
+      nextTimes: listNextTimes(times, atMs ?? nowMs, Number(maxRuns) || Infinity),
     }
   },
 }
@@ -123,7 +125,11 @@ async function saved(
     const recorded = await recordedAt(context, read, atMs, call)
     const first = recorded ?? inSpec(times, atMs, nowMs)
     const more = first.code === 'LISTED' ? unsettled(schedule, atMs, nowMs) : []
-    return { summary, explanations: [first, ...more, ...missing], nextTimes: next(times, atMs) }
+    return {
+      summary,
+      explanations: [first, ...more, ...missing],
+      nextTimes: listNextTimes(times, atMs),
+    }
   }
   const life = lifeOf(schedule)
   const explanations = [
@@ -138,14 +144,19 @@ async function saved(
     ...special(times, nowMs, aheadMs),
   ]
   const isStopped = life.isExhausted || life.pause?.untilMs === 0
-  // After a change of zone, a local time that has already run may still lie ahead.
+  // After a change of time zone, a local time that has already run may be in the future again.
+  // Start the preview after `settledMs`, up to which all occurrences have been handled.
   const openMs = life.settledMs > nowMs ? life.settledMs + 1 : 0
   const fromMs = Math.max(life.pause?.untilMs ?? nowMs, openMs)
-  const nextTimes = isStopped ? [] : next(times, fromMs, runsLeft(life))
+  const nextTimes = isStopped ? [] : listNextTimes(times, fromMs, runsLeft(life))
   return { summary, explanations, nextTimes }
 }
 
-function next(times: ScheduleTimes, fromMs: number, runsMax = Infinity): Output<'MatchingTime'>[] {
+function listNextTimes(
+  times: ScheduleTimes,
+  fromMs: number,
+  runsMax = Infinity,
+): Output<'MatchingTime'>[] {
   return matchingTimes(times, { fromMs, untilMs: Infinity, count: nextCount, runsMax }).times
 }
 
@@ -172,7 +183,10 @@ async function recordedAt(
   return listed && ranOrNot(listed)
 }
 
-/** The runs that block later occurrences while they wait for a retry or a worker. */
+/**
+ * Explains the runs that block later occurrences while they wait for a retry, a worker or their
+ * child tasks.
+ */
 async function blockingRuns(
   context: ScheduleContext,
   read: ReadSchedule,
@@ -211,7 +225,7 @@ async function blockingRuns(
     const message =
       `run ${id} failed and waits for attempt ${attemptCount + 1} until ${iso(nextAttemptAtMs)}; ` +
       `until it is over ${fate}: "schedctl task run ${id}" tries it now, "schedctl task cancel ` +
-      `${id}" gives it up; the overlap policy ALLOW_ALL lets runs stand beside each other`
+      `${id}" gives it up; the overlap policy ALLOW_ALL lets runs overlap`
     return [finding('RUN_RETRYING', message, nextAttemptAtMs)]
   })
 }
@@ -233,13 +247,13 @@ function ranOrNot(task: TaskRecord): Explanation {
   return finding('RAN', message, createdAtMs)
 }
 
-/** Explains a time from the definition alone. */
+/** Explains whether the schedule runs at `atMs`, using only its definition. */
 function inSpec({ evaluator, stored }: ScheduleTimes, atMs: number, nowMs: number): Explanation {
   const { spec } = stored.message
   const startMs = timestampMs(spec?.startTime) ?? 0
   const endMs = timestampMs(spec?.endTime) ?? Infinity
   if (atMs < startMs) return finding('BEFORE_START', 'the schedule starts later', startMs)
-  if (atMs > endMs) return finding('AFTER_END', 'the schedule ends before', endMs)
+  if (atMs > endMs) return finding('AFTER_END', 'the schedule ends before that time', endMs)
   if (evaluator.next(atMs - 1) === atMs) {
     const note = evaluator.noteOf(atMs)
     const more = note === '' ? '' : ` (${note})`
@@ -255,7 +269,7 @@ function inSpec({ evaluator, stored }: ScheduleTimes, atMs: number, nowMs: numbe
   return finding('NOT_LISTED', `it is not one of its times, or is excluded; ${next}`, nextMs ?? 0)
 }
 
-/** Explains a matching time that has no record. */
+/** Explains why there is no record of a past time that matches the schedule. */
 function unsettled(schedule: ScheduleRecord, atMs: number, nowMs: number): Explanation[] {
   const { key, createdAtMs, nextNominalMs, paused, template } = schedule
   const life = lifeOf(schedule)
@@ -276,7 +290,7 @@ function unsettled(schedule: ScheduleRecord, atMs: number, nowMs: number): Expla
   return [finding('NO_RECORD', message, 0)]
 }
 
-/** The schedule's current state. */
+/** Explains the schedule's current state. */
 function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number): Explanation[] {
   const life = lifeOf(schedule)
   const { evaluator } = times
@@ -304,7 +318,7 @@ function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number)
     )
   } else if (nextNominalMs === 0) {
     const until = iso(evaluator.search(life.settledMs).searchedMs)
-    const message = `there is no next time until ${until}: exclusions hide it; the search goes on`
+    const message = `there is no next time until ${until}: exclusions hide it; still searching`
     findings.push(finding('SEARCHING', message, life.lookAtMs))
   } else if (nextNominalMs < nowMs - life.policy.graceMs) {
     findings.push(finding('OVERDUE', 'its next occurrence is overdue', nextNominalMs))
@@ -359,7 +373,7 @@ function policies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanatio
   return findings
 }
 
-/** Unusual days ahead: clock changes that move or drop a time, and calendar exclusions. */
+/** Explains upcoming times that a clock change moves or drops, or that a calendar excludes. */
 function special(times: ScheduleTimes, fromMs: number, aheadMs: number): Explanation[] {
   const { evaluator, stored } = times
   const untilMs = fromMs + aheadMs
@@ -373,7 +387,7 @@ function special(times: ScheduleTimes, fromMs: number, aheadMs: number): Explana
   while (second < untilMs / 1000 && findings.length < 2 * specialMax) {
     const { until } = zone.at(second)
     if (until === Infinity) break
-    // Times that a gap has moved lie after the change, within the gap's length.
+    // A time in a daylight saving gap is moved to shortly after the clock change, so look there.
     let timeMs = evaluator.next(until * 1000 - 1)
     for (let looks = 0; timeMs !== undefined && looks < specialMax; looks += 1) {
       if (timeMs >= until * 1000 + 3 * 3_600_000 || timeMs >= untilMs) break

@@ -37,12 +37,18 @@ export function scheduleMatcher(context: TimesContext, v: Violations, filter: Fi
   return (schedule) => checks.every((check) => check(schedule))
 }
 
-/** The next run takes the schedule's times, which its row does not have. */
+/**
+ * Returns whether the filter depends on the next run time. The shards' search index lacks that
+ * time, so such a filter has to be evaluated on the full schedule.
+ */
 export function asksForNextRun(filter: Filter): boolean {
   return (filter?.nextRunFrom ?? filter?.nextRunUntil ?? filter?.overdueBy ?? null) !== null
 }
 
-/** All of the filter but the next run. */
+/**
+ * Builds the filter for the rows of the shards' search index. It covers every condition except
+ * those on the next run time.
+ */
 export function rowFilterOf(v: Violations, filter: Filter): RowFilter {
   if (filter === null) return {}
   const { states, scheduleIdPrefix, scheduleIdContains, queues, target } = filter

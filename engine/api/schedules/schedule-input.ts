@@ -1,5 +1,5 @@
-// The parser of a schedule: validates it and its policies, and fills in the defaults.
-// The task template goes through tasks/task-input.ts, the times through schedule/spec.ts.
+// Validates a submitted schedule and its policies, fills in the defaults, and converts it to the
+// stored form. tasks/task-input.ts parses the task template, and schedule/spec.ts the times.
 
 import { atLeastMinimum, retentionsOf } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
@@ -53,7 +53,10 @@ const noBytes = new Uint8Array(0)
 const path = 'schedule.'
 const templatePath = `${path}task_template.`
 
-/** `before`: the schedule that is being updated. Throws all violations. */
+/**
+ * Validates a schedule, and throws one error with all violations. For an update, `subject.before`
+ * is the stored schedule.
+ */
 export async function checkSchedule(
   context: ScheduleContext,
   subject: Located & { readonly nowMs: number; readonly before?: ScheduleRecord },
@@ -94,7 +97,8 @@ export async function checkSchedule(
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
     },
-    // An older node that came to lead the shard would not count local days (TOPOLOGY-17).
+    // Count intervals in local calendar days only if all nodes support that. An older node that
+    // became the shard's leader would count days of 24 hours instead (TOPOLOGY-17).
     localDays: unchangedDays ?? context.router.allows('localDays'),
   }
   const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
@@ -112,7 +116,9 @@ export async function checkSchedule(
   }
 }
 
-/** The payload is stored once, in the template's definition. */
+/**
+ * Strips the payload from the message, because the template's task definition already stores it.
+ */
 function withoutPayload(message: ScheduleMessage): ScheduleMessage {
   const { taskTemplate } = message
   const template = taskTemplate === null ? null : { ...taskTemplate, payload: Buffer.alloc(0) }
@@ -130,7 +136,8 @@ function withDefaults(given: ScheduleMessage): ScheduleMessage {
   return {
     ...(defined as ScheduleMessage),
     initialPauseReason,
-    // SKIP and ONCE: neither slow runs nor an outage lead to a burst of runs.
+    // The defaults are SKIP for overlap and ONCE for catch-up, so that neither slow runs nor an
+    // outage cause a burst of runs.
     overlapPolicy: overlapPolicy.endsWith('_UNSPECIFIED') ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,
     maxConcurrentRuns: given.maxConcurrentRuns || 1,
     bufferLimit: given.bufferLimit || apiLimits.bufferLimitDefault,
@@ -157,9 +164,9 @@ function checkFields(message: ScheduleMessage, context: InputContext): void {
   }
 }
 
-/** Consecutive failures that a policy or a callback may name. */
+/** The highest threshold of consecutive failures for a pause policy or a callback. */
 const failuresInRowMax = 1_000
-/** The longest wait that a policy may name. */
+/** The maximum of `resume_after` and `delete_after`. */
 const daysMsMax = 366 * 86_400_000
 
 function checkPolicies(message: ScheduleMessage, v: Violations): void {
@@ -203,7 +210,7 @@ function checkCalendars(
   }
 }
 
-/** The template as a task, with the labels and retention of its schedule. */
+/** Converts the task template to a task, adding the schedule's labels and retention. */
 function templateOf({ taskTemplate, labels, retention }: ScheduleMessage): WireTask {
   return {
     ...taskTemplate,
@@ -226,7 +233,7 @@ function scheduleCallbacks(message: ScheduleMessage, context: InputContext): Sch
   })
 }
 
-/** The times of a spec that is not saved. Throws all violations. */
+/** Compiles the times of an unsaved spec for a preview. Throws if the spec is invalid. */
 export function timesOfSpec(
   context: ScheduleContext,
   key: string,
@@ -239,7 +246,10 @@ export function timesOfSpec(
   return compile(context, { v: new Violations(), field }, { key, stored })
 }
 
-/** The last check of a schedule: throws the violations of the spec together with earlier ones. */
+/**
+ * Compiles the schedule's times. This is the last validation step, so it throws the spec's
+ * violations together with all earlier ones.
+ */
 function compile(
   { sources }: ScheduleContext,
   { v, field: at }: FieldPath,
@@ -269,7 +279,7 @@ function compile(
   throw v.toError()
 }
 
-/** Every name is known: the codec has refused others. */
+/** Strips an enum value's prefix. The cast is safe because the codec rejects unknown values. */
 function nameOf<T extends string, P extends string>(
   text: `${P}${NoInfer<T> | 'UNSPECIFIED'}`,
   prefix: P,

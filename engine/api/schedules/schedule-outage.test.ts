@@ -110,7 +110,7 @@ test('a search for the next time that gives up says so, and goes on', async (t) 
     const told = await fixture.schedules<Explained>('ExplainSchedule', asked)
     return `${told.explanations[0]?.code} ${told.explanations[0]?.message}`
   }
-  assert.match(await explained(), /^SEARCHING there is no next time until 2.*the search goes on/)
+  assert.match(await explained(), /^SEARCHING there is no next time until 2.*still searching/)
   for (let minutes = 0; minutes < 30; minutes += 1) await fixture.pass(minuteMs)
   assert.match(await explained(), /^NEXT it runs next at 2151-01-01T07:00/)
 })

@@ -20,15 +20,15 @@ import {
 import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
 import { summaryOf } from './schedule-summary.ts'
 
-/** Runs named at most. */
+/** The maximum length of `running_task_ids`. */
 const runningNamedMax = 100
 
 interface ScheduleView {
   readonly shard: number
   readonly clockMs: number
-  /** BASIC leaves out the payload, the metadata, the runs and all but one of the next times. */
+  /** If false, the message omits the payload, metadata and running tasks, and has one next time. */
   readonly full: boolean
-  /** Undefined: its times can not be computed here. */
+  /** The compiled times, or undefined if this node cannot evaluate the schedule. */
   readonly times: ScheduleTimes | undefined
   /** The task of the newest occurrence, if it is still retained. */
   readonly lastTask: TaskRecord | undefined
@@ -83,7 +83,7 @@ export function stateOf(schedule: ScheduleRecord): ScheduleMessage['state'] {
   return schedule.paused ? 'SCHEDULE_STATE_PAUSED' : 'SCHEDULE_STATE_ACTIVE'
 }
 
-/** The client's fields of a schedule, the payload included. */
+/** Reconstructs the fields that the client defined, including the payload. */
 export function currentOf(schedule: ScheduleRecord): ScheduleMessage {
   const { message } = decodeSchedule(schedule.spec)
   return { ...message, taskTemplate: templateToWire(schedule, message) }
@@ -95,7 +95,7 @@ export function templateToWire(
 ): MessageOutputs['TaskTemplate'] {
   const { target, payload, contentType, labels, metadata } = specToWire(template.spec)
   if (taskTemplate !== null) return { ...taskTemplate, payload }
-  // A record of format 1 has the template only as a definition.
+  // The oldest storage format has no template message, so derive it from the task definition.
   return {
     ...wholeMessage('TaskTemplate'),
     target,
@@ -110,7 +110,9 @@ export function templateToWire(
   }
 }
 
-/** A paused schedule has next times only if the pause ends by itself. */
+/**
+ * Lists the schedule's next times. A paused schedule has some only if its pause has an end time.
+ */
 function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   const life = lifeOf(schedule)
   const { times } = view
@@ -124,12 +126,15 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   }
   const next = awaitedMs(schedule, times)
   if (next === 0) return []
-  // A time that is counted from the end of a run is not among the listed ones.
+  // The preview omits a time that is relative to the end of the previous run, so prepend it.
   const listed = times.evaluator.preview(next, count)
   return listed[0] === next ? listed : [next, ...listed].slice(0, count)
 }
 
-/** The next time that runs. Times within a past pause do not, even if not yet settled. */
+/**
+ * Finds the next scheduled time that will run, or 0 if there is none. It passes over times in a
+ * past pause, which the shard may not have recorded as skipped yet.
+ */
 export function awaitedMs(schedule: ScheduleRecord, times: ScheduleTimes | undefined): number {
   let nextMs = schedule.nextNominalMs
   if (times === undefined || times.evaluator.followsRuns) return nextMs
@@ -144,7 +149,7 @@ export function nextRunMs(schedule: ScheduleRecord, times: ScheduleTimes | undef
   const nextNominalMs = awaitedMs(schedule, times)
   if (schedule.paused || nextNominalMs === 0) return 0
   const jitter = times?.stored.jitter
-  // A random offset is not known before it is drawn.
+  // Random jitter is not known in advance, so it is left out.
   if (times === undefined || jitter?.isRandom === true) return nextNominalMs
   return nextNominalMs + times.jitterMs(nextNominalMs)
 }
@@ -153,7 +158,7 @@ function remainingRuns({ policy, counts }: ScheduleLife): number {
   return policy.runsMax === 0 ? 0 : Math.max(0, policy.runsMax - counts.ownRuns)
 }
 
-/** Infinity: it has no bound. */
+/** Returns how many more runs `max_runs` allows, or Infinity if there is no limit. */
 export function runsLeft(life: ScheduleLife): number {
   return life.policy.runsMax === 0 ? Infinity : remainingRuns(life)
 }

@@ -30,9 +30,12 @@ import {
 import { asksForNextRun, type Match, rowFilterOf, scheduleMatcher } from './schedule-filter.ts'
 import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
 
-/** Schedules per page of a shard. */
+/** The number of schedules to read from a shard in one call. */
 const shardPageMax = 500
-/** Schedules that a count or an order may collect where the shards cannot search. */
+/**
+ * The maximum number of schedules to load for counting or sorting on this node, which is needed
+ * when the shards' search index cannot serve the query.
+ */
 const schedulesSortedMax = 100_000
 
 /** A schedule and the shard that it was found on. */
@@ -51,11 +54,13 @@ interface Page {
 interface Source {
   readonly context: ScheduleContext
   readonly call: CallContext
-  /** '' : all of them. */
+  /** The namespace to list, or '' for all namespaces. */
   readonly namespace: string
   readonly stale: boolean
   readonly matches: Match
-  /** The same as `matches` for the shards. Undefined: they cannot search for it. */
+  /**
+   * The equivalent of `matches` for the shards' search index, or undefined if it cannot be used.
+   */
   readonly filter: RowFilter | undefined
 }
 
@@ -104,17 +109,20 @@ function sourceOf(
   const namespace = given === '-' ? '' : checkNamespace(v, 'namespace', given)
   const matches = scheduleMatcher(context, v, filter)
   const isSearched = context.router.allows('scheduleSearch') && !asksForNextRun(filter)
-  // The matcher has reported the violations.
+  // Discard the violations here, because `scheduleMatcher` has already added them to `v`.
   const ofRows = isSearched ? rowFilterOf(new Violations(), filter) : undefined
   return { context, call, namespace, stale: isStale(request), matches, filter: ofRows }
 }
 
-/** All three ways have the same page tokens, so the way may change between pages. */
+/**
+ * Reads a page from the search index, by a scan in id order, or by sorting in memory. All three
+ * strategies use the same page tokens, so the strategy may change between pages.
+ */
 function findPage(source: Source, order: Order, paging: Paging): Promise<Page> {
   const { filter } = source
   const { by, descending } = order
   const isById = by === 'schedule_id' && !descending
-  // Exports read all schedules once, and need no index for that.
+  // An unfiltered listing in id order, such as an export, needs no search index.
   const isScan = isById && Object.keys(filter ?? {}).length === 0
   if (filter !== undefined && by !== 'next_run_time' && !isScan) {
     return pageByIndex(source, { filter, order: by, descending }, paging)
@@ -157,7 +165,8 @@ async function pageByIndex(
   const after = pageToken === '' ? null : { rank: Number(rank), key }
   const parts = await search(source, { ...query, after, limit: pageSize })
   const compare = comparePositions(query.descending)
-  // A shard whose page is full may have more schedules before those of the others.
+  // A shard that returned a full page may have more schedules that sort before other shards'
+  // results. The merged order is therefore reliable only up to the earliest such cut-off.
   const [cut] = parts.flatMap(({ cutAt }) => cutAt ?? []).sort(compare)
   const sure = parts
     .flatMap(({ schedules, positions, shard, clockMs }) =>
@@ -187,7 +196,8 @@ async function pageById(source: Source, { pageToken, pageSize }: Paging): Promis
   const parts = await Promise.all(shards.map((shard) => scan(source, shard, pageToken, isEnough)))
   const id = ({ schedule: { key } }: Found): string => (source.namespace === '' ? key : idOf(key))
   const sorted = parts.flatMap(({ found }) => found).sort((a, b) => compareText(id(a), id(b)))
-  // A shard whose scan stopped early may have more schedules before those of the others.
+  // A shard whose scan stopped early may have more schedules that sort before other shards'
+  // results. The merged order is therefore reliable only up to the earliest such cut-off.
   const [cut] = parts.flatMap(({ cutAt }) => cutAt ?? []).sort(compareText)
   const sure = cut === undefined ? sorted : sorted.filter((one) => id(one) <= cut)
   const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
@@ -204,7 +214,7 @@ async function pageByOrder(source: Source, order: Order, paging: Paging): Promis
   return { page, nextPageToken: last?.token ?? nextPageToken }
 }
 
-/** A text that sorts in the requested order. It also serves as the page token. */
+/** Builds a string that sorts in the requested order. It also serves as the page token. */
 function sortKey({ context }: Source, { by }: Order, schedule: ScheduleRecord): string {
   const { key } = schedule
   if (by === 'schedule_id') return key
@@ -227,7 +237,7 @@ async function collect(source: Source): Promise<Found[]> {
   return all
 }
 
-/** Reads a shard page by page. `cutAt`: the last id scanned, if it stopped before the end. */
+/** Reads a shard page by page. If it stops before the end, `cutAt` is the last id scanned. */
 async function scan(
   { context, namespace, stale, call, matches }: Source,
   shard: GroupId,
@@ -246,7 +256,7 @@ async function scan(
   }
 }
 
-/** Adds the state of each schedule's newest task, with one call per shard. */
+/** Converts schedules to API messages. Reading their newest tasks takes one call per shard. */
 async function toWire(
   source: Source,
   page: readonly Found[],

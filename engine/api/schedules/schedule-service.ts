@@ -1,6 +1,8 @@
-// ScheduleService methods that define schedules: create, update and delete.
-// An update first settles the occurrences that are due by the old definition, so that it loses none
-// (SCHEDULE-5).
+// Implements the methods of ScheduleService that create, update and delete schedules.
+//
+// An occurrence (one scheduled time) is "settled" once the shard has decided to run or skip it, and
+// a "step" is a batch of such decisions. An update first settles the occurrences that are due under
+// the old definition, so that it loses none of them (SCHEDULE-5).
 
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
@@ -55,16 +57,19 @@ import { runsKeepTarget, scheduleWarnings, skippedInPause } from './schedule-war
 import { planContinuation } from './time-change.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
-/** Tries of an update that conflicts with occurrences or concurrent writes. */
+/** The maximum number of attempts at an update that races with occurrences or other writes. */
 const updateTriesMax = 30
 const updateRetryMs = 20
-/** Times that an update settles by the old definition in one step. */
+/** The maximum number of times that an update examines in one step under the old definition. */
 const settleLooksMax = 100_000
 const settleRunsMax = 256
 /** How long a shard recognises a repeated deletion. */
 const deletionMemoryMs = 3_600_000
 
-/** The first time of a definition: 0 if it has none, or if that depends on the end of a run. */
+/**
+ * The first scheduled time of a definition. `nextNominalMs` is 0 if there is none, or if it depends
+ * on when the current run ends (`awaitsEnd`).
+ */
 interface FirstTime {
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
@@ -87,8 +92,8 @@ export const scheduleWriteMethods: ScheduleMethods = {
       const read = await tryReadSchedule(context, name, call)
       if (read === undefined) {
         if (!request.allowMissing) throw notFound(name.key)
-        // Under the update's hash: an earlier try may have updated a schedule that was deleted
-        // since (TASK-4).
+        // Create the schedule with the update's idempotency hash. An earlier attempt may have
+        // updated a schedule that was deleted since, and a retry must not bring it back (TASK-4).
         const made = await tryCreate(context, request, call, requestHash)
         if (made === 'AGAIN') continue
         return { schedule: made.schedule, inFlightAttempt: null, warnings: made.warnings }
@@ -131,7 +136,10 @@ interface Created {
   readonly warnings: readonly Warning[]
 }
 
-/** `AGAIN`: another call has created the schedule meanwhile, so it is to be updated. */
+/**
+ * Creates the schedule for an update with `allow_missing`. Returns 'AGAIN' if another call has
+ * created it meanwhile, so that the caller retries the update.
+ */
 async function tryCreate(
   context: ScheduleContext,
   request: RequestOf<'UpdateSchedule'>,
@@ -187,7 +195,8 @@ export async function planCreation(
   const nowMs = context.clock.wallMs()
   const checked = await checkSchedule(context, { ...name, nowMs }, given, call)
   const first = staysCompleted(context, given) ? never : firstTime(checked, nowMs)
-  // The only time may have passed before the call was retried: then the schedule exists.
+  // Reject a schedule without a future time, unless it already exists. This call may be a retry
+  // that arrives after the schedule's only time has passed.
   if (!first && (await tryReadSchedule(context, name, call)) === undefined) throw neverRuns()
   const reason = given.initialPauseReason
   const command: Define = {
@@ -202,7 +211,7 @@ export async function planCreation(
   return { name, checked, command, warnings: warningsAbout(key, checked, nowMs) }
 }
 
-/** Whether the schedule existed before the write. Throws if it was refused. */
+/** Returns whether the schedule existed before the write. Throws if the write was refused. */
 export function wasThere(
   { checked }: Creation,
   written: WrittenSchedule,
@@ -223,7 +232,8 @@ export async function createdReply(
   { schedule, clockMs }: WrittenSchedule,
   call: CallContext,
 ): Promise<Output<'Schedule'>> {
-  // An earlier try created it, and it was deleted since: reply as that try would have.
+  // An earlier attempt created the schedule, which has since been deleted. Respond as that attempt
+  // would have.
   if (schedule === undefined) return draft(context, name, checked)
   return await afterWrite(scheduleReply(context, { ...name, schedule, clockMs }, true, call))
 }
@@ -236,7 +246,10 @@ function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: Schedule
   return keepsCompleted && state === 'SCHEDULE_STATE_COMPLETED'
 }
 
-/** Enforces `max_schedules` for the schedules of one call. One that exists adds nothing. */
+/**
+ * Returns a function that checks each schedule of one call against the `max_schedules` quota. A
+ * schedule that already exists does not count again.
+ */
 export function admission(
   context: ServiceContext,
   namespace: string,
@@ -277,16 +290,19 @@ async function tryUpdate(
   const ofRuns = update.updatePendingTasks ? [] : runsKeepTarget(schedule, checked.template)
   const nowMs = context.clock.wallMs()
   const isSameSpec = hasSameTimes(schedule, checked)
-  // ApplyResources checks every schedule as if it were COMPLETED, so that past times are no error.
+  // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
+  // so that times in the past are not an error.
   const completes = staysCompleted(context, changes) && !update.validateOnly
   const usesUpRuns = runsLeft({ ...lifeOf(schedule), policy: checked.policy }) === 0
   const keepsTimes = isSameSpec && !completes && !usesUpRuns
-  // The occurrences of a pause stay undecided, since the resume may catch up with them.
+  // If the times are unchanged, leave the occurrences of the current pause unsettled, since a
+  // resume may still catch up on them.
   const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
   const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
   const step = settlingStep(context, schedule, untilMs)
   if (step !== undefined && isDue(step, untilMs) && !update.validateOnly) {
-    // More is due than one update settles. The leader does the same; the first step wins.
+    // More occurrences are due than one step can settle, so commit this step and start over. The
+    // shard's leader may propose a step too, in which case the first to commit wins.
     await writeSchedule(context, read, { type: 'StepSchedule', key, step }, call)
     return 'AGAIN'
   }
@@ -318,7 +334,7 @@ async function tryUpdate(
   const kept =
     keptNextMs === undefined ? undefined : { nextNominalMs: keptNextMs, awaitsEnd: false }
   const first = open ?? (completes ? never : (kept ?? firstTime(checked, settledMs, runs)))
-  // A schedule that has ended can be changed, but not to other times that have passed.
+  // An ended schedule can still be updated, but a changed spec must have a time in the future.
   if (first === undefined && !isSameSpec) throw neverRuns()
   const command: Define = {
     ...definition(key, checked, first ?? never),
@@ -340,7 +356,7 @@ async function tryUpdate(
   }
 }
 
-/** Where a schedule stands after the step, if occurrences are still due then. */
+/** Returns the schedule's position after the step, if due occurrences are still unsettled then. */
 function undecided(schedule: ScheduleRecord, step: ScheduleStep | undefined, nowMs: number) {
   if (!isDue(step ?? schedule, nowMs)) return undefined
   const { settledMs, awaitsEnd } = step ?? lifeOf(schedule)
@@ -351,7 +367,10 @@ function isDue({ nextNominalMs }: ScheduleRecord | ScheduleStep, nowMs: number):
   return nextNominalMs !== 0 && nextNominalMs <= nowMs
 }
 
-/** The step that the leader would plan by the old definition (SCHEDULE-5), if anything is due. */
+/**
+ * Plans the step that settles the due occurrences under the old definition, as the shard's leader
+ * would (SCHEDULE-5). Returns undefined if nothing is due.
+ */
 function settlingStep(
   context: ScheduleContext,
   schedule: ScheduleRecord,
@@ -359,7 +378,8 @@ function settlingStep(
 ): ScheduleStep | undefined {
   if (!isDue(schedule, nowMs)) return undefined
   const times = tryTimesOf(context, schedule)
-  // Only a new definition can repair a schedule that can not be evaluated.
+  // Let the update proceed, since only a new definition can fix a schedule that cannot be
+  // evaluated.
   if (times === undefined) return undefined
   const bounds = { nowMs, runsMax: settleRunsMax, looksMax: settleLooksMax }
   const allowsOwedRuns = context.router.allows('owedRuns')
@@ -372,7 +392,7 @@ function settlingStep(
   )
 }
 
-/** The attempt that was in flight when the command was applied. */
+/** Reads the attempt that was in flight when the command was applied, if there was one. */
 async function runInFlight(
   context: ShardContext,
   written: WrittenSchedule,
@@ -384,7 +404,7 @@ async function runInFlight(
   return inFlight((await afterWrite(read)).tasks[0], outcome)
 }
 
-/** The Schedule message of a definition that has no record. */
+/** Builds the Schedule message for a definition that is not stored, as for `validate_only`. */
 function draft(
   { clock }: ShardContext,
   name: Located,
@@ -404,17 +424,17 @@ function draft(
   }
 }
 
-/** The part of the command that creation and update have in common. */
+/** Builds the fields of the DefineSchedule command that creation and update share. */
 function definition(key: string, checked: CheckedSchedule, first: FirstTime) {
   const { template, skippedSpec, policy } = checked
   const spec = encodeSchedule(checked.stored)
   return { type: 'DefineSchedule', key, spec, template, skippedSpec, policy, ...first } as const
 }
 
-/** No further time. */
+/** The `FirstTime` of a schedule that will not run again. */
 const never: FirstTime = { nextNominalMs: 0, awaitsEnd: false }
 
-/** The first time after `settledMs`, if there is one. */
+/** Finds the first scheduled time after `settledMs`, if there is one. */
 function firstTime(
   checked: CheckedSchedule,
   settledMs: number,
@@ -432,8 +452,8 @@ function firstTime(
   const until = new Date(searchedMs).toISOString()
   throw invalid(
     'schedule.spec',
-    `has no time until ${until}, and a bounded search comes no further: its exclusions hide ` +
-      'them; list them otherwise',
+    `has no time until ${until}, where the bounded search stopped: its exclusions hide ` +
+      'all times so far; list the wanted times instead of excluding the others',
   )
 }
 
@@ -455,7 +475,7 @@ function isSame(schedule: ScheduleRecord, { stored, template }: CheckedSchedule)
   return Buffer.from(schedule.template.spec).equals(template.spec)
 }
 
-/** Unguessable; the same for a repeated request. */
+/** Generates a random schedule id, or derives it from the request id so that a retry repeats it. */
 function newId({ random }: ServiceContext, namespace: string, requestId: string): string {
   if (requestId === '') return `s-${drawHex(random, 16)}`
   return `s-${digestOf(`${namespace}\n${requestId}`).slice(0, 32)}`

@@ -8,8 +8,9 @@ import { iso } from '../tasks/task-explain.ts'
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
 
 /**
- * `every day at 02:00, Europe/Berlin`. The schedule's `key` determines `H`. `localDays`: as it is
- * stored (schedule-spec.ts).
+ * Describes a spec, for example as `every day at 02:00, Europe/Berlin`. The schedule's `key` is
+ * hashed to resolve `H` in cron expressions. `localDays` is true if the schedule counts intervals
+ * in local calendar days instead of days of 24 hours.
  */
 export function summaryOf(key: string, spec: Spec, localDays: boolean): string {
   const { cron, intervals, rrules, times } = spec
@@ -30,14 +31,20 @@ function isUtc({ timeZone }: Spec): boolean {
   return timeZone === '' || timeZone === 'UTC'
 }
 
-/** Intervals of hours and single times are the same in every zone: naming one would mislead. */
+/**
+ * Returns whether the time zone affects the spec. It does not affect fixed intervals or single
+ * times, so mentioning it for those would mislead.
+ */
 function dependsOnZone({ cron, rrules, excludeCron, calendars }: Spec): boolean {
   return cron.length + rrules.length + excludeCron.length + calendars.length > 0
 }
 
 type Interval = Spec['intervals'][number]
 
-/** How the evaluator counts whole days, where that makes a difference. */
+/**
+ * Returns whether an interval counts LOCAL calendar days or ELAPSED days of 24 hours, or PLAIN if
+ * the distinction does not apply.
+ */
 function daysOf({ every, anchor }: Interval, spec: Spec, localDays: boolean): keyof typeof dayWord {
   const isWhole = (durationMs(every) ?? 0) % 86_400_000 === 0
   if (!isWhole || isUtc(spec) || anchor === 'INTERVAL_ANCHOR_COMPLETION') return 'PLAIN'

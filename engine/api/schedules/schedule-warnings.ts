@@ -1,4 +1,4 @@
-// The warnings about a schedule's definition, for its creation, its update and its explanation.
+// Builds the warnings that are returned when a schedule is created, updated or explained.
 
 import { isDeepStrictEqual } from 'node:util'
 import { shortMonthGaps, type SpecViolation, unnamedTimes, zoneOf } from '#engine/schedule/index'
@@ -8,7 +8,7 @@ import type { ScheduleRecord, ScheduleStep, TaskDefinition } from '#machine'
 import { abbreviatedZone } from '#proto'
 import type { Warning } from '../request/warnings.ts'
 
-/** The definition must be valid. */
+/** Returns the warnings about the times of a schedule that has already passed validation. */
 export function scheduleWarnings(
   key: string,
   { message: { spec }, anchorMs }: Pick<StoredSchedule, 'message' | 'anchorMs'>,
@@ -26,15 +26,18 @@ export function scheduleWarnings(
   return [...warnings, { code: 'AMBIGUOUS_ZONE', field: 'schedule.spec.time_zone', message }]
 }
 
-function ofSpec(code: string, doubts: readonly SpecViolation[]): Warning[] {
-  return doubts.map(({ field, description: message }) => ({
+function ofSpec(code: string, violations: readonly SpecViolation[]): Warning[] {
+  return violations.map(({ field, description: message }) => ({
     code,
     field: `schedule.spec.${field}`,
     message,
   }))
 }
 
-/** `step`: what an update of `schedule` settles by the old definition. */
+/**
+ * Warns if updating a paused schedule permanently skips occurrences of the pause. `step` holds the
+ * update's decisions about the occurrences that were due under the old definition.
+ */
 export function skippedInPause(
   schedule: ScheduleRecord,
   step: ScheduleStep | undefined,
@@ -53,7 +56,10 @@ export function skippedInPause(
   return [{ code: 'PAUSE_SKIPPED', field: 'schedule.spec', message }]
 }
 
-/** A run that waits for a target that was wrong never ends, and holds up the repaired ones. */
+/**
+ * Warns that unfinished runs keep their old target after an update. If that target was wrong, such
+ * a run may never end, and then blocks the runs that have the corrected target.
+ */
 export function runsKeepTarget(schedule: ScheduleRecord, template: TaskDefinition): Warning[] {
   const count = schedule.life?.runningCount ?? 0
   const whereOf = ({ queue, spec }: TaskDefinition) => [queue, decodeSpec(spec).target]
@@ -64,13 +70,16 @@ export function runsKeepTarget(schedule: ScheduleRecord, template: TaskDefinitio
   return [{ code: 'RUNS_KEEP_TARGET', field: 'schedule.task_template', message }]
 }
 
-/** Refuses a new definition, and warns of a stored one. */
+/**
+ * Explains what is wrong with an abbreviated time zone name. The text is an error for a new
+ * schedule, and a warning for a stored schedule.
+ */
 export function zoneFault(name: string): string | undefined {
   const abbreviated = abbreviatedZone(name)
   return abbreviated && `${abbreviated.wrong}; ${abbreviated.mend}`
 }
 
-/** IANA names, but of zones that keep their offset all year. */
+/** Maps valid IANA zones without daylight saving time to the zone that was probably meant. */
 const withoutSummerTime: Readonly<Record<string, string>> = {
   EST: 'America/New_York',
   MST: 'America/Denver',

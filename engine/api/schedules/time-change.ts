@@ -1,7 +1,10 @@
-// Decides where a schedule continues when an update changes its times.
-//   SCHEDULE-17. After a change of time zone, a fixed local time that has had its occurrence gets
-//       no second one, and one that has not is caught up with by the schedule's policy.
-//   SCHEDULE-18. Any other update that repeats or drops a period has a warning that names the run.
+// Decides where a schedule continues when an update changes its times. For example, moving a daily
+// 09:00 schedule to another time zone should neither run it twice that day nor skip the day. The
+// "settled" time is the time up to which every occurrence has been run or skipped.
+//   SCHEDULE-17. After a change of time zone, a fixed local time that has already occurred does not
+//       occur again. A local time that the change jumps over is handled by the catch-up policy.
+//   SCHEDULE-18. If any other update gives a period (such as a day) a second run or no run, the
+//       response has a warning that names the run.
 
 import { comparePeriods, type Evaluator } from '#engine/schedule/index'
 import { planStep } from '#engine/scheduler/schedules/schedule-steps'
@@ -19,27 +22,27 @@ import type { CheckedSchedule } from './schedule-input.ts'
 
 export interface TimeChange {
   readonly schedule: ScheduleRecord
-  /** The step that settles what is due by the old definition. */
+  /** The decisions to run or skip the occurrences that are due under the old definition. */
   readonly step: ScheduleStep | undefined
   /** The old times, unless this node cannot evaluate them. */
   readonly before: ScheduleTimes | undefined
   readonly after: CheckedSchedule
   readonly hasSameTimes: boolean
-  /** Whether all nodes know `DefineSchedule.lastOccurrence`. */
+  /** Whether all nodes support `DefineSchedule.lastOccurrence`. */
   readonly allowsLocalTimes: boolean
   readonly nowMs: number
 }
 
 export interface Continuation {
-  /** The new definition applies to the times after this one, which may be past or still ahead. */
+  /** The new definition applies after this time, which may be in the past or in the future. */
   readonly settledMs: number
   readonly lastOccurrence?: LastOccurrence | undefined
-  /** The time that stays the next one, whatever the new definition says. */
+  /** If set, the schedule keeps this next time regardless of the new definition. */
   readonly keptNextMs?: number
   readonly warnings: readonly Warning[]
 }
 
-/** A change of zone passes over 26 hours at most. Only so many of their times are examined. */
+/** The maximum number of jumped-over times to examine. A change of zone jumps at most 26 hours. */
 const passedTimesMax = 100
 
 export function planContinuation(change: TimeChange): Continuation {
@@ -49,7 +52,8 @@ export function planContinuation(change: TimeChange): Continuation {
   const last = findLastOccurrence(change)
   const plannedMs = (step ?? schedule).nextNominalMs
   const lastOccurrence = hasSameTimes || !allowsLocalTimes ? undefined : last
-  // After a move to the west the settled time lies ahead, and other updates must leave it there.
+  // After a move to a zone further west, the settled time is in the future. Later updates must not
+  // move it back.
   const settledMs =
     lastOccurrence === undefined
       ? Math.max(change.nowMs, (step ?? lifeOf(schedule)).settledMs)
@@ -62,7 +66,8 @@ export function planContinuation(change: TimeChange): Continuation {
 
   const effect = comparePeriods({ before, after, last, plannedMs, nextMs })
   if (effect === undefined) return plain
-  // Only a calendar has changed. Planning by its new days would repeat or lose a run that it moved.
+  // The spec is the same, so only a calendar has changed. Replanning with the calendar's new days
+  // would repeat or lose a run that it had moved to another day.
   if (hasSameTimes && after.moves) return { ...plain, keptNextMs: plannedMs }
   const warning =
     effect === 'REPEATED'
@@ -82,24 +87,26 @@ function findLastOccurrence({ schedule, step, before, after }: TimeChange): Last
 }
 
 /**
- * Applies SCHEDULE-17, and returns the settled time. As at a change of daylight saving time, only
- * fixed hours follow the local clock: a schedule for every minute must not stand still for hours.
+ * Returns the settled time at which no local time is repeated or lost (SCHEDULE-17). As with
+ * daylight saving changes, this applies only to schedules with fixed hours: a schedule that runs
+ * every minute must not stop for hours.
  */
 function continueInLocalTime(change: TimeChange, last: LastOccurrence, plannedMs: number): number {
   const before = change.before?.evaluator
   const after = change.after.times.evaluator
   const nowMs = Math.max(change.nowMs, last.nominalMs)
   if (before?.hasFixedHours !== true || !after.hasFixedHours) return nowMs
-  // In the west, the local time of the last occurrence is still to come.
+  // After a move west, the local time of the last occurrence comes again. Continue after it.
   const repeatedMs = after.fromLocal(last.localMs)
   if (repeatedMs > nowMs && after.occursAt(repeatedMs)) return repeatedMs
-  // In the east, the local time of the planned occurrence has passed.
+  // After a move east, the local time of the planned occurrence may have passed. Continue just
+  // before it, so that it counts as missed.
   if (plannedMs === 0 || before.toLocal(plannedMs) === after.toLocal(plannedMs)) return nowMs
   const passedMs = after.fromLocal(before.toLocal(plannedMs))
   return passedMs <= nowMs && after.occursAt(passedMs) ? passedMs - 1 : nowMs
 }
 
-/** Plans the leader's next step, and warns of the first passed local time that it will not run. */
+/** Simulates the leader's catch-up, and warns of the first jumped-over time that will not run. */
 function checkCatchUp(change: TimeChange, before: Evaluator, settledMs: number): Warning[] {
   const { schedule, after, nowMs } = change
   const life = { ...lifeOf(schedule), policy: after.policy, settledMs, backlog: undefined }

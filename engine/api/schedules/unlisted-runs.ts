@@ -1,5 +1,6 @@
-// Cancels the runs of a schedule that its record does not list. The record lists a bounded number,
-// which the machine cancels; the rest are found by scanning the shard's tasks.
+// Cancels the unfinished runs that are missing from a schedule's record. The record lists only a
+// limited number of runs, which the state machine cancels when the schedule is deleted. This file
+// finds the rest by scanning the shard's tasks.
 
 import type { ListAnswer } from '#engine/scheduler/local-shard'
 import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
@@ -8,7 +9,7 @@ import type { ShardContext } from '../request/context.ts'
 import { locate, writeOf } from '../request/shard-calls.ts'
 import { cancellation } from '../tasks/task-actions.ts'
 
-/** Tasks that one page scans, and that one log entry cancels. */
+/** The maximum number of tasks that one page scans. Its matches are cancelled in one log entry. */
 const scanMax = 5_000
 const cancelledPerPage = 200
 

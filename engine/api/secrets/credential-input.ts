@@ -1,4 +1,4 @@
-// Validates the form of each kind of credential. Whether a server accepts it shows only in use.
+// Validates the format of each kind of credential. It does not check that any server accepts it.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
@@ -11,7 +11,7 @@ export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'heade
 export type CredentialKind = (typeof credentialKinds)[number]
 
 const allowedHostsMax = 64
-/** Characters of a token, password or other secret. */
+/** The maximum length of a token, password or other secret. */
 const materialCharsMax = 8 << 10
 const nameCharsMax = 1_024
 const pemCharsMax = 64 << 10
@@ -20,10 +20,10 @@ const secretHeader = /^[\t\x20-\x7e\x80-\xff]+$/
 
 type Part<Kind extends CredentialKind> = NonNullable<CredentialMessage[Kind]>
 
-/** Checks of the fields of one kind. */
+/** Helpers for validating the fields of one kind of credential. */
 interface FieldChecks {
   readonly at: (name: string) => FieldPath
-  /** 1 to `max` characters. */
+  /** Adds a violation unless the value has 1 to `max` characters. */
   readonly require: (name: string, value: string, max?: number) => void
 }
 
@@ -33,7 +33,7 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
   bearer({ token }, { at, require }) {
     require('token', token)
     if (token !== '' && !/^[\x21-\x7e]+$/.test(token))
-      refuse(at('token'), 'has characters that no header holds')
+      refuse(at('token'), 'has characters that are not allowed in an HTTP header')
   },
   basic({ username, password }, { at, require }) {
     require('username', username, nameCharsMax)
@@ -77,7 +77,7 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
     if (!namePatterns.headerName.test(name)) refuse(at('name'), 'is not the name of an HTTP header')
     else if (isReservedHeader(name.toLowerCase())) refuse(at('name'), 'is set by schedd itself')
     if (value !== '' && !secretHeader.test(value))
-      refuse(at('value'), 'has characters that no header holds')
+      refuse(at('value'), 'has characters that are not allowed in an HTTP header')
   },
 }
 
@@ -98,7 +98,7 @@ export function checkCredential(v: Violations, credential: CredentialMessage): v
   })
 }
 
-/** When the client certificate expires; 0 for other kinds. */
+/** Returns when a TLS client certificate expires, or 0 for other kinds of credential. */
 export function expiryMsOf({ tls }: CredentialMessage): number {
   return tls ? new X509Certificate(tls.certificatePem).validToDate.getTime() : 0
 }
@@ -115,7 +115,7 @@ function parsed<T>(path: FieldPath, what: string, parse: () => T): T | undefined
   try {
     return parse()
   } catch {
-    // The parser's message may quote part of the secret.
+    // Do not pass on the parser's message, which may quote part of the secret.
     refuse(path, `is not ${what}`)
     return undefined
   }

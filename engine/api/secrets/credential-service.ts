@@ -1,5 +1,5 @@
-// Credentials with which webhooks and broker connections authenticate. Their secret material is
-// stored encrypted and never returned.
+// Implements the methods of SecretService that manage credentials, with which webhooks and broker
+// connections authenticate. Their secret parts are stored encrypted and are never returned.
 
 import {
   type CredentialMessage,
@@ -39,7 +39,7 @@ const credentials: EditableType<CredentialMessage, SecretContext> = {
   check: checkCredential,
   assertUnused: unlessNamed('credential'),
 
-  /** The kind that an update sets replaces the previous kind. */
+  /** If an update sets another kind of credential, this removes the fields of the previous kind. */
   complete(merged, update) {
     if (update === undefined) return merged
     const changes = update.changes as CredentialMessage

@@ -14,10 +14,10 @@ export interface SecretContext extends ResourceContext {
   readonly keyring: Keyring
 }
 
-/** Records re-encrypted by one entry of the metadata group. */
+/** The maximum number of records to re-encrypt in one log entry of the metadata group. */
 const batchMax = 100
 
-/** Returns the number of records. Throws if the node lacks the current key or an old one. */
+/** Returns the number of re-encrypted records. Throws if the node lacks a key that is needed. */
 export async function reencryptAll(context: SecretContext, call: CallContext): Promise<number> {
   const { keyring, store, clock } = context
   const keyId = keyring.currentId

@@ -1,12 +1,13 @@
-// Refuses to delete a secret or credential that a channel names: a channel that cannot send could
-// not even report that. A connection without its credential shows as impaired, so it holds none.
+// Prevents deleting a secret or credential that a notification channel uses, because a broken
+// channel could not report its own failure. Broker connections do not prevent a deletion, since a
+// connection without its credential is visibly impaired.
 
 import { shownChannel } from '#engine/catalog/secrets/channel-record'
 import { idOf, keyPrefix } from '#machine'
 import type { ResourceType } from '../service/crud.ts'
 import { busy } from '../service/errors.ts'
 
-/** Users that a refusal names. */
+/** The maximum number of channels that the error lists. */
 const namedMax = 5
 
 export function unlessNamed(

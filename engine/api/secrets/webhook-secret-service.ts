@@ -1,4 +1,6 @@
-// Webhook signing secrets: shown only to their creator, and rotated with an overlap.
+// Implements the methods of SecretService that manage the secrets which sign webhooks. A secret is
+// returned only by the request that creates it. After a rotation, the old secret keeps signing for
+// an overlap period, so that receivers have time to switch.
 
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import {
@@ -41,7 +43,7 @@ import { busy } from '../service/errors.ts'
 import { reencryptAll, type SecretContext } from './reencrypt.ts'
 import { unlessNamed } from './secret-users.ts'
 
-/** Secrets of one name that sign at the same time: each is a signature in every request. */
+/** The maximum number of active versions of a secret. Each adds a signature to every request. */
 const signingAtOnceMax = 4
 const dayMs = 86_400_000
 const overlapLimits = { unset: dayMs, min: 0, max: 90 * dayMs }
@@ -113,7 +115,7 @@ interface Addition {
   readonly expected: ResourceChange['expected']
 }
 
-/** Stores the given or a random secret. Only this request and its retries get to see it. */
+/** Stores the given secret, or a random one. Only this request and its retries return it. */
 async function addSecret(
   context: SecretContext,
   { given, ...name }: ResourceName & { readonly given: string },
@@ -140,7 +142,7 @@ async function addSecret(
   return { webhookSecret, secret: receiverKeyOf(added.text) }
 }
 
-/** The previous secrets that keep signing, at most until the overlap ends. */
+/** Returns the old secrets that stay active after a rotation, at most until the overlap ends. */
 function stillSigning(context: SecretContext, record: ResourceRecord, overlapMs: number) {
   const nowMs = context.clock.wallMs()
   const endMs = nowMs + overlapMs

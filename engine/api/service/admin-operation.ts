@@ -1,4 +1,5 @@
-// Administrative long-running operations (backup, drain, move and so on): starting and polling.
+// Helpers for starting administrative long-running operations, such as a backup or a node drain,
+// and for writing their step functions.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -12,7 +13,7 @@ import type { CallContext, ResourceContext } from '../request/context.ts'
 
 type AdminOperation = Omit<Started, 'namespace'> & { readonly namespace?: string }
 
-/** An operation without a namespace belongs to the cluster. */
+/** Starts an operation. If it has no namespace, it belongs to the whole cluster. */
 export function startAdminOperation(
   context: ResourceContext,
   operation: AdminOperation,
@@ -31,10 +32,10 @@ export interface ClusterStepContext {
   readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
 }
 
-/** Between two polls of an operation that waits for other nodes. */
+/** The time between two polls of an operation that waits for other nodes. */
 export const pollIntervalMs = 300
 
-/** The result of a step. An undefined cursor ends the operation. */
+/** Builds the result of a step. An undefined cursor ends the operation. */
 export function progress(cursor: string | undefined, succeeded = 0): PageResult {
   return { cursor, succeeded, unchanged: 0, failures: [] }
 }

@@ -14,14 +14,14 @@ export function validated<T>(checks: (v: Violations) => T): T {
   return value
 }
 
-/** Throws at once if the message is absent: no further check could run. */
+/** Returns a required message. Throws at once if it is absent or `v` already has violations. */
 export function required<M>(v: Violations, field: string, message: M | null): M {
   if (message === null) v.add(field, 'is required')
   v.check()
   return message as M
 }
 
-/** '-' means all namespaces. */
+/** Validates a namespace, and also accepts '-', which means all namespaces. */
 export function checkNamespaceOrAll(v: Violations, namespace: string): string {
   return namespace === '-' ? '-' : checkNamespace(v, 'namespace', namespace)
 }
