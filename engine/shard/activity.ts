@@ -1,4 +1,5 @@
-// Sliding-window counters, and the shard activity of the last hour that the dashboard draws.
+// Counters over a sliding time window, which is divided into steps of equal length. They record a
+// shard's activity of the last hour for the dashboard's charts.
 
 import { delayBuckets } from './dispatch-delay.ts'
 
@@ -24,9 +25,11 @@ interface RingShape {
 
 export class CounterRing {
   private readonly shape: RingShape
-  /** By slot: the step that it holds, counted from the epoch. Unused slots are holes. */
+  /**
+   * The number of the step that each slot holds, counted from the epoch. Unused slots are holes.
+   */
   private readonly steps: number[] = []
-  /** By slot, then by column. Allocated on first use. */
+  /** The counters, indexed by slot and then by column. They are allocated on first use. */
   private counts: Uint32Array | undefined
 
   constructor(shape: RingShape) {
@@ -38,7 +41,7 @@ export class CounterRing {
     const step = Math.floor(atMs / stepMs)
     const slot = step % stepsMax
     const held = this.steps[slot] ?? -1
-    // The wall clocks of two leaders may differ by more than the window; the later step stays.
+    // The wall clocks of two leaders may differ by more than the window. Keep the later step.
     if (held > step) return
     this.counts ??= new Uint32Array(stepsMax * columns)
     const from = slot * columns

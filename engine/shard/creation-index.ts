@@ -1,6 +1,7 @@
-// The creation index: one index term per namespace that has every task, so that any filter can be
-// read in order of creation. An entry comes and goes with its record; no transition touches it.
-// Owns: when a state has this index, and its backfill.  Does not: pace it (node/replica-jobs.ts).
+// The creation index lists every task of a namespace, so that any filter can be read in order of
+// creation. An entry is added and removed with its record, and no state transition touches it. This
+// file decides whether a shard has the index, and backfills it for tasks that are older than the
+// index. node/replica-jobs.ts paces the backfill.
 //   INDEX-4. In state format 3 every stored task has its entry exactly once, except for those that
 //       the meta row's `backfill` has not reached. Entries and progress are written in one batch.
 
@@ -15,9 +16,11 @@ import { indexTermOf } from './index-terms.ts'
 export const creationIndexFormat = 3
 
 export const backfillLimits = {
-  /** Records that one step reads. A flush of the shard waits for the step. */
+  /**
+   * The number of records that one backfill step reads. The shard's next flush waits for the step.
+   */
   recordsMax: 1_000,
-  /** Their bytes; a last read may go beyond. */
+  /** The number of bytes that one step reads. The last read may exceed it. */
   bytesMax: 2 << 20,
   /** Bytes that are decoded in one turn of the event loop. */
   bytesPerRead: 64 << 10,
@@ -36,12 +39,15 @@ export function hasCreationIndex({ store, group }: ShardStore): boolean {
   return (format ?? 1) >= creationIndexFormat && backfill === undefined
 }
 
-/** Whether there is work for the backfill, once the format is allowed. */
+/** Returns whether stored tasks are missing from the index, and so will need a backfill. */
 export function lacksEntries({ format, backfill, shard }: StoredMeta): boolean {
   return (format ?? 1) < creationIndexFormat ? shard.taskCount > 0 : backfill !== undefined
 }
 
-/** The format of the flush that follows `stored`, and what it leaves to the backfill. */
+/**
+ * Chooses the state format of the next flush after `stored`. If that flush introduces the index,
+ * the result also says which existing tasks have to be backfilled.
+ */
 export function formatAfter(
   stored: StoredMeta,
   allowed: StateFormat,
@@ -58,9 +64,9 @@ export function formatAfter(
 }
 
 /**
- * Indexes the next of the tasks that are older than the index, and returns the meta row that says
- * so. The store must hold exactly `stored` until the batch is written: a flush in between could
- * remove a task, and leave its entry behind.
+ * Adds index entries for the next batch of tasks that are older than the index, and returns the
+ * meta row that records the progress. No flush may change the store until the batch is written,
+ * because it could remove a task and leave its new entry behind.
  */
 export async function backfillInto(
   batch: StateBatch,

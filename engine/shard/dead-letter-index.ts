@@ -1,5 +1,6 @@
-// The index of dead letters by the time of their end, once under their queue and once under their
-// namespace. Tasks that one log entry ends have the same time, so a mass failure fills pages.
+// Maintains the index of dead letters (FAILED tasks) by their end time. Each is listed once under
+// its queue and once under its namespace. Tasks that fail in one log entry have the same end time,
+// so after a mass failure many index entries can share one row, called a page.
 
 import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -8,10 +9,10 @@ import { type DeadRow, deadRowOf, joinKey, type RecordChange } from '#machine'
 import { IndexWriter, keys, type StateStore } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 
-/** Stands for every queue of a namespace; no queue has this name. */
+/** The queue name under which all dead letters of a namespace are listed. No real queue has it. */
 const allQueues = ''
 
-/** Builds of older formats read this index as rows. */
+/** The state format from which pages are written. Older builds expect one row per entry. */
 const pagedFormat = 3
 
 /** Hashes may collide, so readers of the index also check the records. */
@@ -22,7 +23,10 @@ export function deadQueueHash(namespace: string, queue: string): number {
 /** Collects the changes of one flush. */
 export class DeadLetterWriter {
   readonly index: IndexWriter
-  /** A key's prefix has two fields, and `index` takes one number: the position in this list. */
+  /**
+   * The key prefixes that this flush uses. A prefix has two fields, but `index` identifies it by a
+   * single number, so it is given the prefix's position in this list.
+   */
   private readonly prefixes: Omit<keys.DeadLetterPosition, 'number'>[] = []
   private readonly positions = new Map<string, number>()
   private last: { readonly row: DeadRow; readonly positions: readonly number[] } | undefined
@@ -41,7 +45,10 @@ export class DeadLetterWriter {
     if (is !== undefined) for (const at of this.positionsOf(is)) this.index.add(at, is.number, key)
   }
 
-  /** Neighbours in a flush mostly have the same, and building a name costs as much as a row. */
+  /**
+   * Returns the positions of the row's two prefixes. The last result is cached, because consecutive
+   * rows mostly share them, and a lookup costs as much as writing a row.
+   */
   private positionsOf(row: DeadRow): readonly number[] {
     if (this.last === undefined || !hasSamePrefix(this.last.row, row)) {
       const positions = [row.queue, allQueues].map((queue) => this.positionOf(row, queue))

@@ -1,6 +1,9 @@
-// Ring buffer of a replica's state digests after its latest entries, for comparing replicas.
+// A ring buffer of a replica's state hash after each of its latest log entries. Replicas compare
+// their hashes at a common index to detect divergence.
 
-/** Entries that are remembered: replicas that are further apart have no index in common. */
+/**
+ * The number of entries that are remembered. Replicas that are further apart cannot be compared.
+ */
 export const digestsRetained = 8_192
 
 export interface IndexedDigest {
@@ -23,7 +26,7 @@ export class DigestRing {
     this.newest = index
   }
 
-  /** Undefined: the entry is too old, or not applied yet. */
+  /** Returns the hash after an entry, or undefined if the entry is too old or not applied yet. */
   at(index: number): IndexedDigest | undefined {
     const slot = index % digestsRetained
     if (index <= 0 || this.indexes[slot] !== index) return undefined

@@ -1,6 +1,6 @@
 // Dispatch delay (how late attempts start) as a small histogram that shards and nodes can add up.
 
-/** Buckets: four to each doubling, from 1 ms to about 18 hours. */
+/** Each doubling of the delay spans four buckets, from 1 ms to about 18 hours. */
 const perDoubling = 4
 export const delayBuckets = 26 * perDoubling + 1
 
@@ -21,7 +21,9 @@ export function sumHistograms(histograms: readonly (readonly number[])[]): numbe
   )
 }
 
-/** The delay that `share` of the attempts did not exceed; undefined: there were none. */
+/**
+ * Returns the delay that `share` of the attempts did not exceed, or undefined if there were none.
+ */
 export function quantileMs(histogram: readonly number[], share: number): number | undefined {
   const all = histogram.reduce((total, count) => total + count, 0)
   if (all === 0) return undefined

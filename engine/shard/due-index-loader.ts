@@ -1,5 +1,6 @@
-// Loads the due index from disk into the timing wheel, a window ahead of the clock, by cursor.
-// Memory is bounded by what is due soon, not by what is stored.
+// Loads timers from the due index on disk into the timing wheel, for a window of time ahead of the
+// clock. Memory use therefore depends on how many tasks are due soon, and not on how many are
+// stored.
 
 import { keys, scanIndex } from '#storage'
 import { decodeDueRow } from './codec/due-codec.ts'
@@ -42,7 +43,8 @@ export class DueIndexLoader {
   private async load(untilMs: number): Promise<void> {
     const { store, group, machine } = this.source
     const fromMs = machine.loadedUntilMs
-    // The view is taken together with the new bound: later changes go to the wheel directly.
+    // Open the read view in the same turn in which the window grows. Any timer that is set later
+    // goes to the wheel directly, so none is missed.
     machine.beginLoad(untilMs)
     const view = store.view()
     const range = keys.dueRange(group, { fromMs, untilMs })

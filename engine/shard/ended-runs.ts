@@ -1,10 +1,12 @@
-// Counts each schedule's runs that ended since its last retention check, as a hint to check again.
+// Counts how many runs of each schedule have ended since its old runs were last checked for
+// removal. The counts are hints that show which schedules need another check.
 
 import { type MachineEvent, taskStates } from '#machine'
 
 /**
- * Schedules tracked at most; an evicted one returns with its next run. A leader must hold all that
- * run at one time, or the same ones would be evicted every time. Nobody asks a follower.
+ * The number of schedules that are tracked. An evicted schedule returns with its next run. A leader
+ * must have room for all schedules that fire at one time, or the same ones would be evicted every
+ * time. A follower needs few, because only the leader's counts are read.
  */
 export const endedRunsMax = { leader: 2_000_000, follower: 10_000 } as const
 
@@ -19,7 +21,7 @@ export class EndedRuns {
       this.resting.clear()
     }
     for (const { type, key, state } of events) {
-      // The update may have lowered its limit, so the schedule is checked however few have ended.
+      // An update may have lowered the number of runs to keep, so force a check of the schedule.
       if (type === 'SCHEDULE_UPDATED') this.add(key, Infinity)
       if (state === undefined || !taskStates[state].isTerminal) continue
       const schedule = scheduleKeyOf(key)
@@ -41,7 +43,10 @@ export class EndedRuns {
     return found
   }
 
-  /** Whether `count` runs have ended. If not, the schedule is not listed until another one has. */
+  /**
+   * Returns whether `count` runs have ended. If not, `oldest` omits the schedule until another run
+   * ends.
+   */
   hasReached(scheduleKey: string, count: number): boolean {
     const ended = this.counts.get(scheduleKey) ?? 0
     if (ended >= count) return true
@@ -55,7 +60,10 @@ export class EndedRuns {
   }
 }
 
-/** An occurrence's key is `namespace/schedule@time`. Its callbacks and children begin alike. */
+/**
+ * Returns the key of the schedule if the task is one of its runs, whose keys have the form
+ * `namespace/schedule@time`. Keys of callbacks and children also contain an `@`, and are excluded.
+ */
 export function scheduleKeyOf(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
   if (at === -1 || taskKey.startsWith('c-', at + 1)) return undefined

@@ -1,6 +1,7 @@
-// Makes and reads the payloads of one shard's log entries, in the format that the cluster allows.
-//   FORMAT-2. The leader applies the commands that it proposed without reading them back. They
-//       equal what every other replica reads from the entry.
+// Encodes and decodes the payloads of one shard's log entries, in the format that the cluster
+// allows.
+//   FORMAT-2. The leader applies the commands that it proposed without decoding them again. They
+//       equal what every other replica decodes from the entry.
 
 import type { CommandBatch } from '#machine'
 import type { Entry } from '#raft/core'
@@ -9,10 +10,16 @@ import { packedEntryFormat, packEntry, unpackEntry } from './codec/packed-entry.
 
 export class EntryCoder {
   readonly #allowsPacked: () => boolean
-  /** By payload, until it is applied. Weak, because a proposal may be dropped or overwritten. */
+  /**
+   * The decoded batch of each payload that has not been applied yet. The map is weak, because a
+   * proposal may be dropped or overwritten.
+   */
   readonly #known = new WeakMap<Uint8Array, CommandBatch>()
 
-  /** `allowsPacked`: no node can roll back to a build that does not read packed entries. */
+  /**
+   * `allowsPacked` returns true once no node can roll back to a build that cannot read packed
+   * entries.
+   */
   constructor(allowsPacked: () => boolean) {
     this.#allowsPacked = allowsPacked
   }

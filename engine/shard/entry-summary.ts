@@ -30,9 +30,9 @@ export interface AttemptGroup {
 }
 
 export interface QueueSummary {
-  /** `namespace/queue`. */
+  /** The queue's key, `namespace/queue`. */
   readonly name: string
-  /** `namespace/`. */
+  /** The namespace's key prefix, `namespace/`. */
   readonly prefix: string
   createdCount: number
   retriedCount: number
@@ -43,7 +43,7 @@ export interface QueueSummary {
   readonly durationsMs: number[]
   /** The outcome of the last attempt that was not cancelled. */
   lastOutcome: AttemptOutcome | undefined
-  /** Attempts that were given back, and so left no record. */
+  /** The attempts that were snoozed or never sent, and so left no attempt record. */
   readonly released: Counted<AttemptOutcome>[]
   /** Attempts that were granted after one with an unknown outcome. */
   readonly repeated: Counted<RepeatCause>[]
@@ -105,7 +105,10 @@ export class EntrySummary {
     }
   }
 
-  /** Consecutive tasks mostly share their queue, which is then found without building its name. */
+  /**
+   * Finds or creates a queue's summary. Consecutive tasks mostly share their queue, so the last one
+   * is tried first, without building its name.
+   */
   #findQueue(key: string, queue: string): QueueSummary {
     const last = this.#last
     if (last !== undefined && queue === this.#lastQueue && key.startsWith(last.prefix)) return last
@@ -117,7 +120,10 @@ export class EntrySummary {
   }
 }
 
-/** Whether attempts say something about their host. Those that were withdrawn or lost do not. */
+/**
+ * Returns whether the attempts show how healthy their host is. Cancelled, unsent and lost ones do
+ * not.
+ */
 export function reflectsOnHost({ host, outcome }: AttemptGroup): boolean {
   return host !== '' && !['CANCELLED', 'NOT_SENT', 'LEASE_EXPIRED'].includes(outcome)
 }

@@ -1,4 +1,5 @@
-// A shard's event log: the newest events in memory, older ones in rows of the store.
+// A shard's log of events, such as the state changes of its tasks. The newest events are in memory,
+// and older ones are in rows of the store.
 //   EVENT-1. An event has the same position on every replica: its entry's index and its offset.
 //   EVENT-2. Events are written in the same batch as the changes they describe, and are part of
 //       snapshots. A reader that resumes from a position gets every later event, or learns that
@@ -24,7 +25,7 @@ export {
   type ShardEvent,
 } from './codec/event-codec.ts'
 
-/** Events that a shard retains at most; the next flush removes older ones. */
+/** The number of events that a shard retains. The next flush removes older ones. */
 export const eventsRetainedMax = 100_000
 /** How long events are retained at most. */
 export const eventsRetainedMs = 3_600_000
@@ -32,7 +33,7 @@ export const eventsRetainedMs = 3_600_000
 /** A flush begins another row after so many events, since a reader decodes a row whole. */
 export const eventsPerRow = 4_000
 
-/** Events that one search decodes before it gives the event loop back: about 10 ms. */
+/** The number of events that one search examines before it returns, which takes about 10 ms. */
 const searchedMax = 20_000
 
 /** Events about the cluster and its queues, which the metadata group logs. */
@@ -42,14 +43,19 @@ interface Row {
   readonly index: number
   readonly atMs: number
   readonly count: number
-  /** Known once the row has been decoded, so that later searches can pass it over. */
+  /**
+   * The event types in the row. They are noted when it is decoded, so that later searches can skip
+   * it.
+   */
   types?: ReadonlySet<string>
 }
 
-/** What can be decided about an event without its task. It is sent between nodes. */
+/**
+ * The part of an event filter that can be checked without reading tasks. It is sent between nodes.
+ */
 export interface EventSieve {
   readonly keyPrefix: string
-  /** Empty: all. */
+  /** The event types to match. An empty list matches all. */
   readonly types: readonly string[]
   /** The search ends at the first event before this time. */
   readonly stopBeforeMs: number
@@ -58,16 +64,18 @@ export interface EventSieve {
 
 export interface SievedEvents {
   readonly events: readonly ShardEvent[]
-  /** The last event that was looked at; undefined if there is no more to look at. */
+  /** The last event that was examined, or undefined if the search is complete. */
   readonly last: ShardEvent | undefined
 }
 
 export class EventLog {
   private readonly store: StateStore
   private readonly group: GroupId
-  /** Not flushed yet, in order. Most events are never read, so positions are added on demand. */
+  /**
+   * The unflushed events, in order. Most are never read, so their positions are added on demand.
+   */
   private recent: EntryEvents[] = []
-  /** Being written by the flush in progress. */
+  /** The events that the flush in progress is writing. */
   private flushing: readonly EntryEvents[] = []
   private flushingRowCount = 0
   private rows: Row[] = []
@@ -91,7 +99,7 @@ export class EventLog {
         log.retainedCount += key.count
       }
     }
-    // Nothing is known about the rows that were trimmed before the first one.
+    // Older rows may have been trimmed, so the log counts as complete only from its first row on.
     const [first] = log.rows
     log.floor = first === undefined ? appliedIndex : log.floorOf(first)
     return log
@@ -109,7 +117,10 @@ export class EventLog {
     this.waiters.clear()
   }
 
-  /** EVENT-2. Must be called in the same event-loop turn in which the flush takes its changes. */
+  /**
+   * Adds the recent events to a flush's batch. Call this in the same event-loop turn in which the
+   * flush takes its changes, so that both cover the same entries (EVENT-2).
+   */
   flushInto(batch: StateBatch, appliedIndex: number, format: StateFormat = 1): void {
     const { recent, group } = this
     if (recent.length === 0) return
@@ -132,7 +143,7 @@ export class EventLog {
     this.trimInto(batch, atMs)
   }
 
-  /** The flush is on disk. */
+  /** Confirms that the flush is on disk. */
   flushed(): void {
     this.flushing = []
     this.flushingRowCount = 0
@@ -140,7 +151,7 @@ export class EventLog {
 
   private trimInto(batch: StateBatch, nowMs: number): void {
     let drop = 0
-    // The rows of this flush stay, whatever they hold.
+    // The rows of the current flush are never trimmed, even if they exceed the limits.
     while (drop < this.rows.length - this.flushingRowCount) {
       const row = this.rows[drop] as Row
       if (this.retainedCount <= eventsRetainedMax && row.atMs >= nowMs - eventsRetainedMs) break
@@ -179,7 +190,10 @@ export class EventLog {
     return firstMatches(events, limit, (event) => compare(event, position) < 0)
   }
 
-  /** As `before`, but only what passes the sieve. It may stop with fewer than `limit`. */
+  /**
+   * Works like `before`, but returns only matching events. It may stop early with fewer than
+   * `limit`.
+   */
   search(position: EventPosition, limit: number, sieve: EventSieve): SievedEvents {
     const { keyPrefix, types, stopBeforeMs, untilMs } = sieve
     const events: ShardEvent[] = []
@@ -195,7 +209,9 @@ export class EventLog {
     return { events, last: undefined }
   }
 
-  /** Decoding is what takes the time, so a row that cannot hold a match is not decoded. */
+  /**
+   * Reads a row's events, unless the row cannot contain a match. Decoding is the expensive part.
+   */
   private candidatesOf(row: Row, { keyPrefix, types }: EventSieve): ShardEvent[] {
     if (types.length > 0 && types.every((type) => row.types?.has(type) === false)) return []
     const events = this.eventsOf(row, keyPrefix)
@@ -230,13 +246,13 @@ export class EventLog {
     }
   }
 
-  /** Calls `wake` once, when there are more events. Returns how to stop waiting. */
+  /** Calls `wake` once, when there are more events. Returns a function that cancels the wait. */
   whenMore(wake: () => void): () => void {
     this.waiters.add(wake)
     return () => this.waiters.delete(wake)
   }
 
-  /** None if the row's bytes do not contain `text`. */
+  /** Reads and decodes a row. Returns no events if the row's bytes do not contain `text`. */
   private eventsOf(row: Row, text = ''): ShardEvent[] {
     const bytes = this.store.get(keys.eventsKey(this.group, row))
     if (bytes === undefined) return []

@@ -1,4 +1,5 @@
-// Converts what a task's record holds of its family to the messages of the public API.
+// Converts a task's link to its parent, and its counts of awaited tasks, to messages of the public
+// API.
 
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'

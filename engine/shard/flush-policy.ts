@@ -1,5 +1,6 @@
-// Decides when a replica flushes: after a thousand changes or a few seconds, but only when it
-// must while its flushes are postponed. The log holds every change meanwhile.
+// Decides when a replica flushes its changes to the state store. Normally that is after a thousand
+// changes or a few seconds. During a peak, when many tasks are late, flushes are postponed for as
+// long as memory allows. The Raft log keeps every change durable meanwhile.
 //   PEAK-2. A flush waits only while the unflushed records, events and log fit the budgets of the
 //       shard and of the node. That also bounds the replay after a crash.
 
@@ -7,20 +8,21 @@ import type { Clock } from '#base/clock'
 import type { Machine, MachineEvent } from '#machine'
 import { deferralLimits, type FlushScheduler } from './flush-scheduler.ts'
 
-/** Changed records that trigger a flush. */
+/** The number of changed records that triggers a flush. */
 export const flushRecordsMax = 1_000
-/** Changed bytes that trigger a flush. */
+/** The number of changed bytes that triggers a flush. */
 export const flushBytesMax: number = 4 << 20
-/** Age of the oldest unflushed change at most. */
+/** The age of the oldest unflushed change that triggers a flush. */
 export const flushAgeMaxMs = 3_000
-/** Entries without a change of record after which the applied index is written nevertheless. */
+/** After this many log entries a flush records the applied index, even if no record has changed. */
 export const flushEntriesMax = 2_000
 
-/** What counts against the budget beside the records' own bytes: about their size on the heap. */
+/** The approximate heap cost of each unflushed item, in addition to the records' own bytes. */
 const weights = { record: 1_400, event: 100, entry: 300, logByte: 2 } as const
 /**
- * Labels and the errors of earlier attempts can add 20 KiB to the rows of one task, and are not
- * among its counted bytes. So many changes of that kind fit a batch of the store.
+ * The number of "wide" changes that fit into one batch of the store. A change is wide if it may
+ * write labels or the errors of earlier attempts. Those can add 20 KiB to one task's rows, and are
+ * not included in its counted bytes.
  */
 export const wideChangesMax = 8_000
 
@@ -30,7 +32,7 @@ export class FlushPolicy {
   readonly #clock: Clock
   readonly #node: FlushScheduler
   readonly #isPostponed: () => boolean
-  /** These describe what was applied since the last flush began. */
+  /** Statistics of the entries that were applied since the last flush began. */
   #since = nothingApplied()
 
   constructor(clock: Clock, node: FlushScheduler, isPostponed: () => boolean) {
@@ -39,7 +41,7 @@ export class FlushPolicy {
     this.#node = node
   }
 
-  /** After each entry. */
+  /** Accounts for an entry that has just been applied. */
   applied(dirty: Dirty, logBytes: number, events: readonly MachineEvent[]): void {
     const since = this.#since
     const nowMs = this.#clock.monotonicMs()
@@ -56,7 +58,7 @@ export class FlushPolicy {
     if (this.#isPostponed() && this.#fits()) since.deferredCount = dirty.dirtyCount
   }
 
-  /** Whether a flush must begin now. One that was postponed is left to the background job. */
+  /** Returns whether a flush must begin now. A postponed flush is left to the background job. */
   isFull(dirty: Dirty): boolean {
     if (this.#since.deferredCount > 0 && this.#fits()) return false
     return isLarge(dirty)
@@ -71,12 +73,17 @@ export class FlushPolicy {
     return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
   }
 
-  /** Somebody relies on the flushed state being no older than `flushAgeMaxMs`, also in a peak. */
+  /**
+   * Notes that a reader needs the flushed state to be no older than `flushAgeMaxMs`, even in a
+   * peak.
+   */
   keepRecent(): void {
     this.#since.isRead = true
   }
 
-  /** A flush or a snapshot takes all changes. Returns how many of them were postponed. */
+  /**
+   * Starts over after a flush or a snapshot has taken all changes. Returns how many were postponed.
+   */
   reset(): number {
     const { deferredCount, heldBytes } = this.#since
     this.#node.heldBytes -= heldBytes
@@ -84,7 +91,10 @@ export class FlushPolicy {
     return deferredCount
   }
 
-  /** When the node's budget is used up, one shard flushes, which lets the others wait longer. */
+  /**
+   * Returns whether the unflushed changes fit the budgets. When the node's budget is used up, one
+   * shard flushes, which lets the others wait longer.
+   */
   #fits(): boolean {
     const { heldBytes, wideCount } = this.#since
     if (this.#node.heldBytes >= this.#node.budgetBytes) return false

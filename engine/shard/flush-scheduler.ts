@@ -6,11 +6,16 @@
 import { getHeapStatistics } from 'node:v8'
 
 export const deferralLimits = {
-  /** Of a node: about 250,000 small tasks, which a restart replays in seconds. */
+  /**
+   * A node's budget for unflushed changes: about 250,000 small tasks, which a restart replays in
+   * seconds.
+   */
   nodeBytesMax: 512 << 20,
-  /** A smaller heap allows less. */
+  /** The node's budget is also limited to this share of the heap. */
   heapShare: 0.2,
-  /** Of a shard, whose flush is one batch of the store and whose log is bounded. */
+  /**
+   * One shard's budget. Its flush has to fit into one batch of the store, and its log is bounded.
+   */
   shardBytesMax: 64 << 20,
 } as const
 
@@ -18,7 +23,10 @@ export class FlushScheduler {
   /** The estimated memory of the unflushed changes of all shards. Their policies update it. */
   heldBytes = 0
   readonly budgetBytes: number
-  /** Counts the flushes that somebody waits for. The flushes ahead of them must hurry, too. */
+  /**
+   * The number of flushes that a caller is waiting for. The flushes queued ahead of them must hurry
+   * too.
+   */
   urgentCount = 0
   private isTaken = false
   private readonly waiting: (() => void)[] = []

@@ -1,5 +1,6 @@
-// Secondary index terms of a task (queue, state, label, target), derived from its record (INDEX-1).
-// A term is a name hashed to 53 bits. Terms may collide, so readers also check the record.
+// Derives from a task's record the terms under which the secondary index lists it, such as its
+// queue, state, labels and target (INDEX-1). A term is a name hashed to 53 bits. Terms may collide,
+// so readers also check the record.
 
 import { hash53 } from '#engine/kernel/hash'
 import {
@@ -30,13 +31,13 @@ export const indexTermOf = {
   /** The tasks that go through a connection and have not ended. */
   connection: recurring('connection'),
   state: recurring<TaskState>('state'),
-  /** Every task with a concurrency key, of whichever queue. */
+  /** The tasks with a given concurrency key, in any queue. */
   concurrencyKey: (namespace: string, key: string): number => hash53(`${namespace}\nkey\n${key}`),
   /** The tasks of a queue that have a concurrency key and have not ended. */
   keyed: recurring('keyed'),
   /** The dead letters of a queue. */
   dead: recurring('dead'),
-  /** The children of a task, by its key; and those of them in two sets of states. */
+  /** The children of the task with a given key. The next two terms list subsets of them. */
   children: recurring('children'),
   unfinishedChildren: recurring('unfinished'),
   unsuccessfulChildren: recurring('unsuccessful'),
@@ -54,7 +55,9 @@ export function isStateIndexed(state: string): boolean {
   return indexedStates.has(state)
 }
 
-/** A term may occur twice, which indexes it once. */
+/**
+ * Computes all index terms of a task. The list may contain duplicates, which are indexed only once.
+ */
 export function termsOf(namespace: string, part: IndexedPart): number[] {
   const terms = stateTermsOf(namespace, part)
   const { definition } = part
@@ -96,7 +99,10 @@ function addConnection(terms: number[], namespace: string, { spec }: TaskDefinit
   if (id !== '') terms.push(indexTermOf.connection(namespace, id))
 }
 
-/** The term of a name that neighbouring tasks mostly share. */
+/**
+ * Creates the term function for one kind of name. It caches its last result, because consecutive
+ * tasks mostly share the name.
+ */
 function recurring<Name extends string = string>(
   kind: string,
 ): (namespace: string, name: Name) => number {
@@ -109,7 +115,10 @@ function recurring<Name extends string = string>(
   }
 }
 
-/** Cached terms: queues, hosts and states recur, and hashing one costs as much as a whole row. */
+/**
+ * The size of the term cache. Queues, hosts and states recur, and hashing one costs as much as
+ * writing a whole row.
+ */
 const cachedTermsMax = 10_000
 const hashed = new Map<string, number>()
 

@@ -1,17 +1,25 @@
-// A shard's activity of the last hour by namespace, with the columns of activity.ts.
-// A ring for each namespace would take 160 KB, so a finished step keeps only the counts that are
-// not 0. When many namespaces are busy, the history of all gets shorter, and `sinceMs` says so.
+// Counts a shard's activity of the last hour for each namespace, in the time steps and counter
+// columns that activity.ts defines. A full ring buffer would take 160 KB per namespace, so a
+// finished step keeps only its non-zero counts. When many namespaces are busy, the history gets
+// shorter for all of them, and `sinceMs` says where it begins.
 
 import { activityLimits, activityShape, emptyCounts, stepOf } from './activity.ts'
 
 export const namespaceActivityLimits = {
-  /** Of the finished steps. An hour of a namespace that is busy throughout takes about 50 KB. */
+  /**
+   * The memory limit for finished steps. A namespace that is busy for an hour takes about 50 KB.
+   */
   bytesMax: 2 << 20,
-  /** One more namespace finishes the step early; it goes on in a second record. */
+  /**
+   * With more namespaces than this, the current step is finished early and continues in a new
+   * record.
+   */
   openNamespacesMax: 256,
 } as const
 
-/** What the heap spends on a finished step and on each name in it, beside the cells. */
+/**
+ * The heap overhead of a finished step and of each namespace name in it, in addition to the cells.
+ */
 const overheadBytes = { step: 320, name: 64 } as const
 const { columns } = activityShape
 
@@ -27,11 +35,17 @@ export class NamespaceActivity {
   sinceMs = 0
   private step = 0
   private readonly open = new Map<string, Uint32Array>()
-  /** In the order of counting. A step recurs if a new leader's clock is behind. */
+  /**
+   * The finished steps in the order in which they were counted. A step can appear again if a new
+   * leader's clock is behind.
+   */
   private readonly finished: FinishedStep[] = []
   private finishedBytes = 0
 
-  /** The counts of a namespace at this time, by column, for the caller to increase at once. */
+  /**
+   * Returns a namespace's counters for this time, by column. The caller must increment them at
+   * once.
+   */
   countsAt(namespace: string, atMs: number): Uint32Array {
     const step = stepOf(atMs)
     if (step !== this.step) this.finishStep()

@@ -1,5 +1,5 @@
-// Per-queue start rate, failure rate and dispatch delay over the last minute.
-// They live in memory only; after a restart the log replay restores the recent ones.
+// Tracks each queue's start rate, failure rate and dispatch delay over the last minute. The figures
+// are kept only in memory. After a restart, replaying the log restores the recent ones.
 
 import { idOf, joinKey, keyPrefix } from '#machine'
 import { activityColumns, activityCounts, activityShape, CounterRing } from './activity.ts'
@@ -10,11 +10,16 @@ import { NamespaceActivity } from './namespace-activity.ts'
 export const rateLimits = {
   /** The window over which rates are reported. */
   windowMs: 60_000,
-  /** Queues tracked per shard; the one idle longest is evicted first. */
+  /**
+   * The number of queues tracked per shard. The queue that has been idle longest is evicted first.
+   */
   queuesMax: 1_000,
 } as const
 
-/** `written` counts the changes that clients make in a namespace, under its queue ''. */
+/**
+ * `written` counts the changes that clients make in a namespace. It is kept under the queue name
+ * ''.
+ */
 const columns = { started: 0, failed: 1, written: 2 } as const
 const countsShape = { stepMs: 1_000, stepsMax: rateLimits.windowMs / 1_000, columns: 3 }
 const delaysShape = {
@@ -23,12 +28,12 @@ const delaysShape = {
   columns: delayBuckets,
 }
 
-/** Sent between nodes. */
+/** This is sent between nodes. */
 export interface QueueRates {
   /** Attempts that started, and that failed, in the window. */
   readonly started: number
   readonly failed: number
-  /** The histogram of their dispatch delays. */
+  /** The histogram of the dispatch delays of the started attempts. */
   readonly lateness: readonly number[] // released name
 }
 
@@ -40,9 +45,9 @@ interface TrackedQueue {
 
 export class QueueRateTracker {
   private readonly queues = new Map<string, TrackedQueue>()
-  /** The whole shard's last hour. Nothing is known here of the time before `sinceMs`. */
+  /** The whole shard's activity in the last hour. It has no data from before `sinceMs`. */
   readonly activity: CounterRing & { sinceMs: number }
-  /** The same by namespace, each named as in its keys: `shop/`. */
+  /** The activity of each namespace, keyed by its key prefix, such as `shop/`. */
   readonly namespaceActivity = new NamespaceActivity()
 
   constructor(nowMs: number) {
@@ -65,12 +70,12 @@ export class QueueRateTracker {
     return { started, failed, lateness: delays ?? [] } // released name
   }
 
-  /** As `namespace/queue`. */
+  /** Lists the tracked queues as `namespace/queue`. */
   trackedQueues(): Iterable<string> {
     return [...this.queues.keys()].filter((name) => idOf(name) !== '')
   }
 
-  /** Summed over all queues of a namespace. */
+  /** Sums the started attempts and client writes of all queues of a namespace. */
   ofNamespace(namespace: string, nowMs: number): { started: number; written: number } {
     let [started, written] = [0, 0]
     for (const [name, { counts }] of this.queues) {

@@ -4,14 +4,17 @@ import type { Clock } from '#base/clock'
 import type { EventLog, EventPosition, EventSieve, ShardEvent } from './event-log.ts'
 
 export interface EventsRequest {
-  /** Where to start; undefined: at the end of the log. */
+  /** The position to start from. If undefined, it is the end of the log. */
   readonly after: EventPosition | undefined
   /** Reads the events before the position, the newest first. */
   readonly backwards: boolean
   readonly limit: number
   /** Waits this long for an event if there is none. */
   readonly waitMs: number
-  /** With `backwards`. An older node ignores it, so the caller still filters the answer. */
+  /**
+   * A filter for backward reads. An older node ignores it, so the caller must still filter the
+   * answer.
+   */
   readonly sieve?: EventSieve
 }
 
@@ -19,9 +22,12 @@ export interface FoundEvents {
   readonly events: readonly ShardEvent[]
   /** Where the next page starts. */
   readonly next: EventPosition
-  /** False: some events after the position are no longer retained. */
+  /** False if some events after the requested position are no longer retained. */
   readonly reaches: boolean
-  /** Set if the sieve was used. `openMs`: the time at `next`, unless the search is over. */
+  /**
+   * This is set if `sieve` was applied. `openMs` is the time of the event at `next`, or undefined
+   * if the search is complete.
+   */
   readonly sieved?: { readonly openMs: number | undefined }
 }
 

@@ -1,7 +1,9 @@
-// Wait lists: what a due task can wait for. The lanes know a list by its key, `type|…`, and only
-// this file builds or reads one. A namespace cannot contain `|`, so a pause's scope is its own key.
+// A wait list holds the due tasks that cannot start for one particular reason. This file defines
+// those reasons. Elsewhere a list is identified by a string key of the form `type|…`, which only
+// this file builds or parses. A namespace cannot contain `|`, so a pause can use its scope as its
+// key, without a prefix.
 
-/** A `queue` is `namespace/queue`. */
+/** The reason for a wait. Each `queue` field has the form `namespace/queue`. */
 export type WaitList =
   /** The cluster, a namespace, a queue or a concurrency key is paused. */
   | { readonly type: 'pause'; readonly scope: string }
@@ -11,17 +13,17 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
-  /** The archive lacks a change of the task (ARCHIVE-11). */
+  /** A change of the task has not been written to the backup's log archive yet (ARCHIVE-11). */
   | { readonly type: 'archive'; readonly untilMs: number }
 
-/** The circuit breaker of a host, or of a throttled concurrency key, has no room. */
+/** The circuit breaker of a host, or of a throttled concurrency key, admits no more attempts. */
 export interface BreakerWaitList {
   readonly type: 'host' | 'throttle'
   readonly queue: string
   readonly breaker: string
 }
 
-/** Its tasks are not held back, but wait for a worker to pull them. */
+/** The tasks on this list are not held back. They are waiting for a worker to pull them. */
 export interface WorkerWaitList {
   readonly type: 'work'
   readonly queue: string
@@ -88,12 +90,12 @@ export function waitListTypeOf(key: string): WaitListType {
   return 'pause'
 }
 
-/** Cheap enough to ask for each task. */
+/** Tests a key's type without parsing it, which is cheap enough to do for each task. */
 export function isWaitList(key: string, type: keyof typeof prefixes): boolean {
   return key.startsWith(prefixes[type])
 }
 
-/** Those of the keys that name wait lists for workers. */
+/** Parses those keys that name wait lists for workers, and ignores the others. */
 export function workerWaitListsIn(keys: readonly string[]): (WorkerWaitList & { key: string })[] {
   return keys.flatMap((key) => {
     const list = isWaitList(key, 'work') ? parseWaitList(key) : undefined
@@ -103,12 +105,12 @@ export function workerWaitListsIn(keys: readonly string[]): (WorkerWaitList & { 
 
 const releasedPrefix = 'back|'
 
-/** Tasks that were released from a wait list form this group of their own in the fair queue. */
+/** Builds the name of the separate fair-queue group for the tasks that a wait list has released. */
 export function releasedGroupOf(key: string): string {
   return releasedPrefix + key
 }
 
-/** The wait list that a group's tasks were released from; '': none. */
+/** Returns the wait list from which a fair-queue group's tasks were released, or '' if none. */
 export function releasedFrom(group: string): string {
   return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''
 }

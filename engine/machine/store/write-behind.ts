@@ -1,5 +1,7 @@
-// Write-behind: change sets for the shell to flush, and loading the due index into the wheels.
-//   WHEEL-7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
+// Connects the state machine to its store. It hands out the sets of changes that the replica
+// flushes, and loads timers from the due index on disk into the timing wheels.
+//   WHEEL-7. A timer from the index is not loaded if an unflushed change has given its record a
+//       different timer.
 
 import { differsFromRecord } from '../timers/clock.ts'
 import type { ChangeSet, DueRow, RecordChange } from '../machine.ts'
@@ -63,7 +65,8 @@ export function addLoaded(state: State, rows: readonly DueRow[]): void {
     if (isContradicted(state, row)) continue
     state.timers.load(row)
     if (row.extra?.turn === undefined) continue
-    // A flush since the load began may have outdated the row, which must not block others for ever.
+    // A flush since the start of the load may have made the row stale. A stale row would block its
+    // ordering key forever, so check it against the record.
     const task = state.tasks.read(row.key)
     if (task !== undefined && isTimerOf(task, row)) registerOrder(state, row)
   }

@@ -1,4 +1,5 @@
-// Pure functions of one record: a task's legal transitions, its visible state, and its timer.
+// Pure functions of a single record: a task's legal transitions, its visible state, and its timer.
+// A timer (`DueRow`) says when the record next needs attention, and for what.
 //   TASK-1. A task has one terminal result, which never changes. The only exception is the redrive
 //       of a FAILED task, which is counted (`redriveCount`) and continues with higher attempt
 //       numbers and tokens.
@@ -18,14 +19,20 @@ import type { ScheduleRecord } from '../records/schedule-records.ts'
 import { type TaskState, taskStates, type VisibleTaskState } from '../records/states.ts'
 
 export const priorityMax = 9
-/** The lane of all tasks that workers pull. The worker matcher applies their priorities. */
+/**
+ * Due tasks are queued in one lane per priority, except that all tasks which workers pull share
+ * this lane. Their priorities are applied when they are matched with workers.
+ */
 export const workLane = 10
 
-/** From each state, the states a change may lead to. All else is our bug and asserts. */
+/**
+ * The states that each state may change to. Any other transition is a bug and fails an assertion.
+ */
 const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
-  // It completes from here when the children that it started are over.
+  // A PENDING task completes directly when the children that it started have finished.
   PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'],
-  // A late success completes it, or lets it wait for the children that it started (LEASE-9).
+  // A success that is reported late completes a RETRYING task, or makes it PENDING to wait for the
+  // children that it started (LEASE-9).
   RETRYING: ['PENDING', 'RETRYING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
@@ -38,7 +45,7 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
 
 export type InitialFields = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
 
-/** A task's first record. */
+/** Builds the record of a newly created task. */
 export function initialTask(
   { key, definition, requests, origin }: InitialFields,
   { number, atMs }: { readonly number: number; readonly atMs: number },
@@ -101,7 +108,7 @@ export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolea
   return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
 }
 
-/** Priority aging: how many levels a due task has risen by waiting. */
+/** Computes how many priority levels a due task has gained by waiting (priority aging). */
 export function levelsGained(task: TaskRecord, clockMs: number, agingMs: number): number {
   return Math.floor(Math.max(0, clockMs - task.nextAttemptAtMs) / agingMs)
 }
@@ -111,7 +118,7 @@ export function countedAttempts(task: TaskRecord): number {
   return task.attemptCount - (task.extra?.attemptsBefore ?? 0)
 }
 
-/** Waits for an attempt, due or not, or for other tasks. */
+/** Returns whether the task is waiting, either for its next attempt or for other tasks. */
 export function isWaiting(task: TaskRecord): boolean {
   return task.state === 'PENDING' || task.state === 'RETRYING'
 }
@@ -124,25 +131,28 @@ export function waitDeadlineMs(definition: TaskDefinition, barrier: Barrier): nu
   return Math.max(barrier.sinceMs, dueAtMs(definition)) + barrier.timeoutMs
 }
 
-/** The length of a digest's payload, with its commas and brackets; 0 for other tasks. */
+/**
+ * Returns the size of the JSON array of events that a digest task has collected, including commas
+ * and brackets. It is 0 for other tasks.
+ */
 export function collectedBytes({ extra }: Pick<TaskRecord, 'extra'>): number {
   return extra?.collected?.events.reduce((bytes, event) => bytes + event.length + 1, 1) ?? 0
 }
 
-/** The bytes that go to the task's executor. */
+/** Returns the size of the content that is sent to the node or worker which runs the task. */
 export function contentBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task
   return task.definition.spec.length + collectedBytes(task) + (event ? contentBytes(event) : 0)
 }
 
-/** It waited too long for its first attempt. */
+/** Returns whether the task's start deadline has passed without a first attempt. */
 export function missedStart(task: TaskRecord, clockMs: number): boolean {
   const { startDeadlineMs } = task.definition
   if (startDeadlineMs === 0 || task.state !== 'PENDING' || isBlocked(task)) return false
   return clockMs > dueAtMs(task.definition) + startDeadlineMs
 }
 
-/** It is due, and no attempt may start any more: the maximum age of its retry policy is over. */
+/** Returns whether a due task has exceeded the maximum age of its retry policy. */
 export function isTooOld(task: TaskRecord, clockMs: number): boolean {
   const { maxAgeMs } = task.definition.retry
   return maxAgeMs > 0 && isReady(task, clockMs) && clockMs > ageBeginsMs(task) + maxAgeMs
@@ -158,7 +168,9 @@ function timerKind(task: TaskRecord): TimerKind {
   return task.extra?.family?.sweep === undefined ? 'RETENTION' : 'SWEEP'
 }
 
-/** Every record has a timer (TASK-2). A wait without a deadline has one in the year 6429. */
+/**
+ * The due time of a wait without a deadline, in the year 6429. Every task needs a timer (TASK-2).
+ */
 const neverMs = 2 ** 47
 
 export function timerDueMs(task: TaskRecord): number {
@@ -172,7 +184,7 @@ export function timerDueMs(task: TaskRecord): number {
   return sweep === undefined ? retainedUntilMs(task) : sweep.dueMs
 }
 
-/** When an ended task is removed, unless its family still needs it then. */
+/** Returns when an ended task is removed, unless a related task still needs its record then. */
 export function retainedUntilMs(task: TaskRecord): number {
   return Math.max(task.endedAtMs + retentionMsOf(task), task.extra?.family?.keptUntilMs ?? 0)
 }
@@ -183,14 +195,18 @@ export function retentionMsOf({ definition, state }: TaskRecord): number {
   return own?.ms ?? definition.retentionMs
 }
 
-/** Tasks for workers have their own lane, so that they never wait behind pushed tasks. */
+/**
+ * Returns the task's lane. Tasks for workers have their own, so that they never wait behind tasks
+ * that a node delivers.
+ */
 export function laneOf({ priority, extra }: TaskDefinition): number {
   return extra?.handler === undefined ? priority : workLane
 }
 
 /**
- * Gives timers their shape in V8, with doubles, before the first is made. Without it, the profile
- * of `bench burst` shows `TryMigrateInstance` under each grant. Only the export keeps it alive.
+ * This object makes V8 represent the numeric fields of timers as doubles before the first real
+ * timer is created. Without it, the profile of `bench burst` shows `TryMigrateInstance` under each
+ * grant. It is exported only to keep it from being garbage collected.
  */
 export const timerShape: DueRow = { dueMs: 0.5, number: 0.5, kind: 'FIRE', priority: 0, key: '' }
 
@@ -208,7 +224,7 @@ export function timerOfTask(task: TaskRecord): DueRow {
   return extra === undefined ? row : { ...row, extra }
 }
 
-/** Undefined for most tasks, which costs nothing. */
+/** Builds the fairness and ordering data for a task's timer. Most tasks have none. */
 export function dueExtraOf(task: TaskRecord): DueExtra | undefined {
   const { queue, extra, fireAtMs: atMs } = task.definition
   if (extra === undefined) return undefined
@@ -232,7 +248,7 @@ export function isHolder({ kind, extra }: DueRow): boolean {
   return kind === 'LEASE' || extra?.turn?.isBetween === true
 }
 
-/** When the leader has to look at a schedule; 0: never. */
+/** Returns when the leader next has to evaluate a schedule, or 0 for never. */
 export function scheduleDueMs({ paused, life, nextNominalMs }: ScheduleRecord): number {
   if (paused) return life?.pause?.untilMs ?? 0
   if (life === undefined) return nextNominalMs
@@ -263,7 +279,7 @@ export function storedPartOf(task: TaskRecord): StoredTaskPart {
   return { number, state, endedAtMs, definition, extra }
 }
 
-/** A task's row in the dead-letter index; undefined: it is no dead letter. */
+/** Builds a task's row in the dead-letter index, or returns undefined if the task is not FAILED. */
 export function deadRowOf(key: string, task: StoredTaskPart | undefined): DeadRow | undefined {
   if (task?.state !== 'FAILED') return undefined
   const { number, endedAtMs, definition } = task

@@ -1,4 +1,5 @@
-// One machine that is driven by hand, for tests of families and digests.
+// A single state machine that a test drives step by step. It serves the tests of parent and child
+// tasks, and of digests.
 
 import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
@@ -21,7 +22,10 @@ export function child(name: string, more: Partial<NewChild> = {}): NewChild {
   return { key: `n/${name}`, name, definition: plain, contentHash: 0, ...options, ...more }
 }
 
-/** An entry sweeps two children. Each write returns its refusal, or 'ok'. */
+/**
+ * Each write returns its refusal code, or 'ok'. The work budget is so small that one log entry
+ * cancels only two children.
+ */
 export class Shard {
   private readonly shell = new ModelShell(createPrng(1), { expiriesPerEntryMax: 2 })
 
@@ -42,7 +46,9 @@ export class Shard {
     this.apply({ type: 'AdvanceClock', clockMs, sparesSessions: false })
   }
 
-  /** The lost period ends at 5,000, and it is 9,000. */
+  /**
+   * Simulates a restore from a backup. The old cluster ran until time 5,000, and it is now 9,000.
+   */
   restore(): void {
     const { records } = this.shell
     this.shell.flushAll()
@@ -87,7 +93,7 @@ export class Shard {
     this.apply({ type: 'CompleteAttempts', sessionId: 1, results })
   }
 
-  /** Its attempt starts these, and is still running. */
+  /** Begins an attempt of the task that starts these children, and leaves the attempt running. */
   start(id: string, children: NewChild[], policy = strict): void {
     assert.equal(this.grant(id), 'RUNNING')
     assert.equal(this.add(id, children, policy), 'ok')

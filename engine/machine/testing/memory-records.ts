@@ -1,7 +1,7 @@
-// The records of a shard in memory: what a state store holds after each flush, and the due index.
-// Owns: a RecordReader and its writer, for tests and models.  Does not: keep anything beyond the
-// process. Records are copied on the way in and out, as encoding would: the machine's are live
-// objects. One level deep, because what they refer to is never changed but replaced.
+// An in-memory stand-in for a shard's state store, for tests. It holds the flushed records and
+// their indexes. Records are copied on the way in and out, as encoding would do, because the state
+// machine mutates its own. A shallow copy is enough, since nested values are replaced and never
+// mutated.
 
 import { assert } from '#base/assert'
 import { compareText, sortedTextKeys } from '#base/order'
@@ -35,18 +35,18 @@ export class MemoryRecords implements RecordReader {
     return copyOf(this.#reservations.get(key))
   }
 
-  /** Ascending by key. */
+  /** Returns all reservations, sorted by key. */
   reservations(): ReservationRecord[] {
     const reservations = [...this.#reservations.values()].sort((a, b) => compareText(a.key, b.key))
     return reservations.map((reservation) => ({ ...reservation }))
   }
 
-  /** By the key of their task, ascending. */
+  /** Returns the rows of the dead-letter index, sorted by task key. */
   deadRows(): DeadRow[] {
     return sortedTextKeys(this.#dead).map((key) => this.#dead.get(key) as DeadRow)
   }
 
-  /** Ascending by key. */
+  /** Returns all tasks, sorted by key. */
   tasks(): TaskRecord[] {
     const tasks = [...this.#tasks.values()].sort((a, b) => compareText(a.key, b.key))
     return tasks.map((task) => ({ ...task }))
@@ -63,7 +63,7 @@ export class MemoryRecords implements RecordReader {
     return rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
   }
 
-  /** One atomic flush. A change that does not fit what is stored is the machine's mistake. */
+  /** Applies one atomic flush, and asserts that each change is consistent with what is stored. */
   write(set: ChangeSet): void {
     const changed = new Set(set.changes.map(({ type, key }) => `${type} ${key}`))
     assert(changed.size === set.changes.length, 'a record has one change')

@@ -1,6 +1,6 @@
-// A replica's shell in miniature, for tests: flushes, loading windows and restarts at any moment
-// that the real one could choose, drawn from a seed.
-// Owns: one machine on records in memory.  Does not: choose commands (random-commands.ts).
+// A small model of the replica code that hosts a state machine (its "shell"), for tests. It runs
+// one machine on in-memory records. Driven by a seed, it flushes, loads timers and restarts at any
+// moment at which a real replica could. The commands come from random-commands.ts.
 
 import { assert } from '#base/assert'
 import type { Prng } from '#base/prng'
@@ -16,9 +16,9 @@ export class ModelShell {
   machine: Machine
   readonly #prng: Prng
   readonly #bounds: Partial<Bounds>
-  /** A flush under way: taken, then written, then reported to the machine. */
+  /** The flush in progress. Its changes are first taken, then written, and then confirmed. */
   #flush: { readonly set: ChangeSet; isWritten: boolean } | undefined
-  /** A load under way: rows of the view that it began with. */
+  /** The remaining rows of the timer load in progress, as they were when the load began. */
   #load: DueRow[] | undefined
   #round = 0
 
@@ -38,7 +38,7 @@ export class ModelShell {
     return this.machine.apply({ index, term: 1 }, batch)
   }
 
-  /** Something that a shell does between two entries. */
+  /** Performs one random action of those that a replica may take between two log entries. */
   disturb(): void {
     switch (this.#prng.range(0, 10)) {
       case 0:
@@ -72,7 +72,7 @@ export class ModelShell {
     }
   }
 
-  /** The process dies and starts again: what was not written is gone. */
+  /** Simulates a crash and restart, which loses all changes that were not written. */
   restart(): void {
     this.#flush = undefined
     this.#load = undefined

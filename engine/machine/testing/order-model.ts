@@ -1,5 +1,5 @@
-// What an ordering key promises, said of a list of records: the model of order.ts.
-// Owns: the rule, by looking at everything.  Does not: run with the product.
+// A reference model for tests of order.ts. It decides whether a task with an ordering key may start
+// by looking at every task record.
 
 import type { TaskRecord } from '../records/records.ts'
 import { isReady, orderOf } from '../tasks/task-rules.ts'

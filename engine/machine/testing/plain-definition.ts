@@ -1,4 +1,4 @@
-// A definition that says as little as can be: for tests of the machine.
+// A minimal task definition for tests of the state machine.
 
 import type { TaskDefinition } from '../records/records.ts'
 

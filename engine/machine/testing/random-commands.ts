@@ -1,5 +1,5 @@
-// Commands that clients, executors and a leader could send, drawn from a seed; wrong ones included.
-// Owns: the draw.  Does not: apply them.
+// Generates seeded random commands, valid and invalid, such as clients, nodes, workers and a leader
+// could send to the state machine.
 
 import type { Prng } from '#base/prng'
 import type { AttemptResult, Command, CommandBatch } from '../command.ts'
@@ -81,7 +81,7 @@ function nextClock(prng: Prng, leader: Machine): number {
   return Math.max(0, from + prng.pick([-5_000, 0, 1, 1, 10, 200, 3_000, 15_000, 70_000]))
 }
 
-/** A task of a client, or a run of a schedule. */
+/** Picks the key of a client's task or of a schedule's run. */
 function randomKey(prng: Prng, leader: Machine): string {
   const scheduleKey = prng.pick(scheduleKeys)
   const schedule = leader.readSchedule(scheduleKey)
@@ -110,7 +110,7 @@ function randomWrite(prng: Prng, leader: Machine): Command {
   const expectedVersion = prng.pick([0, version, version, version + 1])
   if (kind === 4) {
     const drawn = randomDefinition(prng, leader.clockMs)
-    // Often the time stays: the record changes and its timer does not.
+    // Often keep the due time, to cover records that change while their timer does not.
     const old = leader.readTask(key)?.definition
     const stays = old !== undefined && prng.chance({ numerator: 1, denominator: 2 })
     const definition = stays ? { ...drawn, fireAtMs: old.fireAtMs, priority: old.priority } : drawn
@@ -209,14 +209,14 @@ function randomResults(prng: Prng, leader: Machine): Command {
     const wrong = prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0
     results.push(randomResult(prng, lease.number, lease.token - wrong))
   }
-  // Somebody else's lease.
+  // Sometimes report a result for another session's lease.
   const other = leader.leasesOf(prng.pick(sessionIds))[0]
   if (other !== undefined && prng.chance({ numerator: 1, denominator: 4 })) {
     results.push(randomResult(prng, other.number, other.token))
   }
   const stray = randomResult(prng, prng.range(1, 50), prng.range(1, 300))
   results.push(stray)
-  // A success of an attempt that has ended (LEASE-9).
+  // Report a late success for an attempt that has already ended (LEASE-9).
   const task = leader.readTask(taskKeys[stray.task % taskKeys.length] ?? '')
   const token = task?.attempts.at(-(stray.token % 2))?.token
   if (task !== undefined && token !== undefined) {

@@ -1,5 +1,4 @@
-// Definitions of tasks drawn from a seed, for the machine's models.
-// Owns: the drawing.  Does not: choose commands (random-commands.ts).
+// Generates seeded random task definitions for the model tests of the state machine.
 
 import type { Prng } from '#base/prng'
 import type { Callback, CallbackEvent, TaskDefinition } from '../records/records.ts'

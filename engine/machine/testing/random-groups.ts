@@ -1,5 +1,6 @@
-// Entries for families and digests, drawn from a seed: those of random-commands.ts, aimed at the
-// members, among the commands that make them. Few ids and names, so that they are used again.
+// Generates seeded random log entries for tests of groups and digests. It redirects the commands of
+// random-commands.ts at parent, child and digest tasks, and mixes in the commands that create such
+// tasks. It draws from few ids and names, so that they are often reused.
 
 import type { Prng } from '#base/prng'
 import type { CollectEvent, Command, CommandBatch, NewChild } from '../command.ts'
@@ -37,7 +38,7 @@ function aim(
   const parents = members.filter(({ extra }) => extra?.family?.lastChild)
   switch (command.type) {
     case 'AdvanceClock':
-      // Never so far that an event is forgotten.
+      // Limit the jump, so that the machine never forgets the request of a collected event.
       return { ...command, clockMs: Math.min(command.clockMs, leader.clockMs + 100_000_000) }
     case 'UpdateTask':
       return { ...command, ...among(members), definition: unordered(command.definition) }
@@ -97,7 +98,7 @@ function randomGroupCommand(
     case 3:
       return [randomEvent(prng, leader)]
     default: {
-      // Otherwise few members would get their turn.
+      // Grant extra leases, since few group members would otherwise get to run.
       const keys = members.filter(() => prng.range(0, 3) === 0).map(({ key }) => key)
       const sessionId = prng.range(1, 4)
       return [
@@ -126,7 +127,7 @@ function randomChildren(prng: Prng, leader: Machine, prefix: string): NewChild[]
   })
 }
 
-/** Its one byte is its number. */
+/** Generates an event for a digest. Its payload is one byte, which holds the event's number. */
 function randomEvent(prng: Prng, leader: Machine): CollectEvent {
   const number = prng.range(1, 60)
   return {

@@ -1,6 +1,5 @@
-// What is said about schedules, drawn from a seed: by clients, and by leaders that have seen much,
-// little, or something long past.
-// Owns: the drawing.  Does not: choose what else happens (random-commands.ts).
+// Generates seeded random schedule commands, both from clients and from leaders whose view of the
+// schedule may be out of date. random-commands.ts mixes them with other commands.
 
 import type { Prng } from '#base/prng'
 import type { Command, ScheduleStep, StepItem } from '../command.ts'

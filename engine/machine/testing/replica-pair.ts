@@ -1,5 +1,6 @@
-// A leader that never restarts and a replica that restarts at any moment, with tiny caches and
-// budgets. They apply the same random entries; their flushes, loads and questions differ.
+// A test harness with two state machines that have tiny caches and work budgets: a leader that
+// never restarts, and a replica that restarts at random. They apply the same random entries and
+// must agree, although they flush, load timers and are queried at different moments.
 
 import assert from 'node:assert/strict'
 import { createPrng, type Prng } from '#base/prng'
@@ -51,7 +52,7 @@ export interface World {
 
 function newWorld(seed: number): World {
   const prng = createPrng(seed)
-  // With one, each read displaces the record that was read before it.
+  // With a cache size of 1, each read evicts the record that was read before it.
   const cleanTasksMax = seed % 2 === 0 ? 1 : bounds.cleanTasksMax
   return {
     prng,
@@ -85,7 +86,7 @@ function propose(world: World, batch: CommandBatch): readonly Outcome[] {
   return outcomes
 }
 
-/** The replica applies the next entries it has not applied, and must come to the same. */
+/** Applies up to `count` more entries to the replica, which must match the leader after each. */
 function follow(world: World, count: number): void {
   const { replica, log } = world
   for (let left = count; left > 0; left -= 1) {
@@ -142,7 +143,10 @@ export function assertReplicasAgree(world: World): void {
   assert.deepEqual(world.replica.records.reservations(), world.leader.records.reservations())
 }
 
-/** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
+/**
+ * Checks the store after a flush: each index has one row per record, and the counters match the
+ * records (COUNT-1).
+ */
 function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   const tasks = records.tasks()
   const rows = [
@@ -162,7 +166,7 @@ function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   assert.equal(machine.dirtyBytes, 0)
 }
 
-/** SCHEDULE-3, the slow way: what a schedule says of its runs is what their records say. */
+/** Checks each schedule's lists and counts of runs against the task records (SCHEDULE-3). */
 function assertRunsAreCounted(records: MemoryRecords): void {
   const tasks = records.tasks()
   const timesOf = (runs: typeof tasks): Set<unknown> =>
@@ -192,14 +196,15 @@ function assertRunsAreCounted(records: MemoryRecords): void {
 }
 
 /**
- * DEDUPE-1, the slow way: what was made until its end holds its key, alone, as long as it lives.
+ * Checks that an unfinished task with a dedupe key and no window is that key's only holder, and
+ * that ended tasks have freed such keys (DEDUPE-1).
  */
 function assertReservationsHold(records: MemoryRecords): void {
   const holders = new Map<string, string>()
   for (const task of records.tasks()) {
     const reservation = task.extra?.reservation
     if (reservation === undefined || reservation.windowMs > 0 || hasEnded(task)) continue
-    // A digest that takes no more events gives its key to the next.
+    // A digest that takes no more events passes its key on to the next digest.
     const isOpen = records.readReservation(reservation.key)?.task === task.key
     if (task.extra?.collected !== undefined && !isOpen) continue
     assert.equal(
@@ -217,16 +222,17 @@ function assertReservationsHold(records: MemoryRecords): void {
   }
 }
 
-/** A ready task that the leader's view never offers would wait for ever. */
+/** Checks that the machine offers every ready task to the leader. Any other would wait forever. */
 function assertAllReadyAreOffered({ records, machine }: ModelShell): void {
   if (machine.loadedUntilMs <= machine.clockMs) return
-  // Whatever a leader took was settled by its entry.
+  // No task is still marked as taken, because each entry that the leader proposed has been applied.
   machine.collectDue(1_000_000)
   const { clockMs } = machine
   const every = records.tasks()
   const ready = every.filter((task) => isReady(task, clockMs) && isItsTurn(task, every, clockMs))
   const all = 1_000_000
-  // What an old timer led astray comes with the second look.
+  // `takeReady` moves a worker's task that a stale timer put into the wrong lane, so ask for work
+  // twice.
   const offered = [...machine.takeWork(all), ...machine.takeReady(all), ...machine.takeWork(all)]
   assert.deepEqual(
     offered.map((task) => task.key).sort(),
@@ -258,7 +264,7 @@ export function assertAllEnd(world: World): void {
   for (const task of shell.records.tasks()) assert.ok(hasEnded(task), `${task.key} ${task.state}`)
 }
 
-/** Every attempt succeeds, until nothing is due any more. */
+/** Runs all remaining tasks with successful attempts, until nothing is due any more. */
 function heal(world: World, shell: ModelShell): void {
   let index = shell.machine.appliedIndex
   const sessionId = 9

@@ -1,5 +1,6 @@
-// Plays scheduling words on a machine and tells what came of it, for the files in testdata/.
-// Owns: the words.  Does not: compare (scenarios.test.ts). The lines of a block are one entry.
+// Interprets the scenario language of the files in testdata/. It runs a block of lines on a state
+// machine, and describes the result as text, which scenarios.test.ts compares with the file. A
+// block is either one query, or commands that form one log entry.
 
 import { assert, defined } from '#base/assert'
 import type { AttemptResult, Command, Outcome } from '../command.ts'
@@ -21,7 +22,7 @@ import { MemoryRecords } from './memory-records.ts'
 import { createPlainSchedule, fireOccurrence } from './plain-schedule.ts'
 import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'
 
-/** Scenarios happen within it, so the whole due index is loaded. */
+/** A time after every scenario's end. Loading timers up to this time loads them all. */
 const foreverMs = 10_000_000_000_000
 
 type Verb = (line: Line) => Command
@@ -72,7 +73,7 @@ export class ScenarioPlayer {
     return machine
   }
 
-  /** Tasks that look otherwise than before, ascending by key. */
+  /** Describes the tasks whose description has changed since the last call, sorted by key. */
   #differences(): string[] {
     const keys = new Set([...this.#seen.keys(), ...this.#machine.dirtyTasks().keys()])
     const told: string[] = []
@@ -92,7 +93,7 @@ export class ScenarioPlayer {
   }
 
   readonly #questions: Readonly<Record<string, (line: Line) => string[]>> = {
-    /** Narrows the bounds of an entry; the first line of a scenario. */
+    /** Lowers the work limits of an entry. This must be the first line of a scenario. */
     limits: ({ options }) => {
       this.#bounds = {
         expiriesPerEntryMax: numberOf(options, 'expiry', 1_000),
@@ -108,8 +109,8 @@ export class ScenarioPlayer {
       return [`${set.changes.length} written`]
     },
     /**
-     * The process starts again; what was not flushed comes back by the log, which a scenario has
-     * not.
+     * Restarts the machine from its flushed state. A scenario has no log to replay, so unflushed
+     * changes are lost.
      */
     restart: () => {
       this.#machine = this.#open()
@@ -122,7 +123,7 @@ export class ScenarioPlayer {
       for (const { key } of taken.toReversed()) this.#machine.putBackReady(key)
       return [taken.length === 0 ? 'nothing' : taken.map((task) => task.key).join(' ')]
     },
-    /** Time passes by the proposer's clock alone: the shard's stands while nothing is due. */
+    /** Moves only the proposer's clock. The shard clock does not advance while nothing is due. */
     time: ({ words }) => {
       this.#atMs = Number(words[0])
       return [`it is ${this.#atMs}`]
@@ -139,12 +140,12 @@ export class ScenarioPlayer {
         ...describeOrigin(task),
       ]
     },
-    /** How a schedule stands. */
+    /** Describes the state of a schedule. */
     plan: (line) => {
       const schedule = this.#machine.readSchedule(word(line, 0))
       return schedule === undefined ? ['not there'] : describeSchedule(schedule)
     },
-    /** What the leader is to look at. */
+    /** Lists the schedules that are due. */
     due: () => {
       this.#machine.collectDue(1_000)
       const taken = this.#machine.takeDueSchedules(1_000).map(({ key }) => key)
@@ -158,13 +159,13 @@ export class ScenarioPlayer {
       })
       return all.length === 0 ? ['nothing'] : all
     },
-    /** Who holds a dedupe key. */
+    /** Shows which task holds a dedupe key. */
     reservation: (line) => {
       const reservation = this.#machine.readReservation(word(line, 0))
       if (reservation === undefined) return ['free']
       return [`${reservation.task} until=${reservation.untilMs || 'its end'}`]
     },
-    /** What the last entry took from executors. */
+    /** Lists the leases that the last entry revoked. */
     revoked: () => {
       const told = this.#machine.revoked().map(({ sessionId, token, isAsked }) => {
         return `s${sessionId} token=${token}${isAsked === true ? ' asked to end' : ''}`
@@ -217,7 +218,7 @@ export class ScenarioPlayer {
       fireAtMs: numberOf(line.options, 'fire-at', 0),
       requestHash: numberOf(line.options, 'request', 0),
     }),
-    /** With more options than the time the definition is edited. */
+    /** Redrives a task. The options `attempts`, `priority` and `queue` also edit its definition. */
     retry: (line) => {
       const key = word(line, 0)
       const edits = ['attempts', 'priority', 'queue'].some((name) => line.options.has(name))
@@ -276,7 +277,7 @@ export class ScenarioPlayer {
       start: true,
       keys: line.words.slice(1),
     }),
-    /** `touch s1 t1 started progress=half token=4` */
+    /** Reports progress, for example `touch s1 t1 started progress=half token=4`. */
     touch: (line) => {
       const task = this.#task(word(line, 1))
       const token = numberOf(line.options, 'token', task.lease?.token ?? 0)
@@ -293,7 +294,9 @@ export class ScenarioPlayer {
     },
     level: (line) => ({ type: 'RaiseLevel', level: Number(word(line, 0)) }),
     expire: (line) => ({ type: 'ExpireTasks', keys: line.words }),
-    /** `end-wait t1 for=host`: it waited for that all the time. */
+    /**
+     * Ends tasks that waited too long. In `end-wait t1 for=host`, `for` says what they waited for.
+     */
     'end-wait': (line) => {
       const note = line.options.get('for') ?? ''
       return { type: 'EndWaits', keys: line.words, notes: line.words.map(() => note) }
@@ -307,7 +310,9 @@ export class ScenarioPlayer {
     throttle: (line) => this.#report(line, 'THROTTLED'),
     disable: (line) => this.#report(line, 'TARGET_DISABLED'),
     snooze: (line) => this.#report(line, 'SNOOZED'),
-    /** `accept s1 t1 wait=500`: the receiver has it from now on; its session is s0. */
+    /**
+     * `accept s1 t1 wait=500` hands the lease to the receiver, which then reports as session s0.
+     */
     accept: (line) => this.#report(line, 'ACCEPTED'),
     schedule: (line) =>
       createPlainSchedule({
@@ -335,7 +340,10 @@ export class ScenarioPlayer {
       }),
   }
 
-  /** `<verb> s1 t1 token=4`: the token is the one in force unless it is named. */
+  /**
+   * Builds the result for a line such as `fail s1 t1 token=4`. The token defaults to the current
+   * one.
+   */
   #report(line: Line, outcome: AttemptResult['outcome']): Command {
     const task = this.#task(word(line, 1))
     const result: AttemptResult = {
@@ -368,7 +376,7 @@ function parseLine(text: string): Line {
   return { verb: verb as string, words: rest.filter((one) => !one.includes('=')), options }
 }
 
-/** `s3` is session 3. */
+/** Parses a session name such as `s3` into its id. */
 function sessionOf(line: Line): number {
   return Number(word(line, 0).slice(1))
 }
@@ -397,7 +405,10 @@ function definitionOf({ options }: Line, base?: TaskDefinition): TaskDefinition 
   }
 }
 
-/** `jitter=<ms>`, `tells=SUCCESS,DEAD_LETTER`: one callback for all of these. */
+/**
+ * Parses the options `jitter=<ms>`, `order=<key>` and `tells=SUCCESS,DEAD_LETTER`. The last one
+ * adds a single callback for all the listed events.
+ */
 function extraOf(
   options: ReadonlyMap<string, string>,
   base?: TaskDefinition,
@@ -418,7 +429,7 @@ function extraOf(
   return { extra: { jitterMs, callbacks, basicSpec: new Uint8Array(0), orderingKey } }
 }
 
-/** `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
+/** Parses the options `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
 function reservationOf({ options }: Line): { readonly reservation?: Reservation } {
   const key = options.get('key')
   if (key === undefined) return {}

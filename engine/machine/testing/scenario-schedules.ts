@@ -1,5 +1,5 @@
-// The words of scenarios about schedules.
-// Owns: how they are read, and how a schedule is told of.  Does not: play (scenario-player.ts).
+// The schedule commands of the scenario language in testdata/. This file parses them and describes
+// a schedule's state as text. scenario-player.ts runs them.
 
 import { assert, defined } from '#base/assert'
 import type { Command, StepItem } from '../command.ts'
@@ -19,7 +19,7 @@ import {
 } from '../records/schedule-records.ts'
 import { scheduleDueMs } from '../tasks/task-rules.ts'
 
-/** A line: its verb, its plain words, and what was named as `name=value`. */
+/** A parsed line: its verb, its positional words, and its `name=value` options. */
 export interface Line {
   readonly verb: string
   readonly words: readonly string[]
@@ -86,7 +86,7 @@ export const scheduleVerbs: Readonly<Record<string, Verb>> = {
     isManual: !line.words.includes('by-itself'),
     requestHash: numberOf(line.options, 'request', 0),
   }),
-  /** `trigger nightly 2000 3000 exact`. */
+  /** Requests manual runs at the listed times, for example `trigger nightly 2000 3000 exact`. */
   trigger: (line, _, template) => ({
     type: 'TriggerSchedule',
     key: word(line, 0),
@@ -153,7 +153,10 @@ function isItem(text: string): boolean {
   return text.startsWith('run:') || text.startsWith('skip:') || text.startsWith('missed:')
 }
 
-/** `run:2000:CATCHUP`, `skip:1000-3000:3:PAUSED`, `missed:` likewise for what was missed. */
+/**
+ * Parses an item such as `run:2000:CATCHUP` or `skip:1000-3000:3:PAUSED`. `missed:` has the same
+ * form as `skip:`, and also counts the occurrences as missed.
+ */
 function itemOf(text: string): StepItem {
   const [kind, when = '', more = '', reason = ''] = text.split(':')
   if (kind === 'run') {
@@ -172,7 +175,10 @@ function itemOf(text: string): StepItem {
   return { type: 'skip', ...span, reason: reason as SkipReason, isMissed: kind === 'missed' }
 }
 
-/** What is not named is as the schedule is: a step by who has seen it last. */
+/**
+ * Parses a step. Its preconditions default to the schedule's current state, as if an up-to-date
+ * leader had proposed it.
+ */
 function stepOf(line: Line, machine: Machine): Extract<Command, { type: 'StepSchedule' }>['step'] {
   const schedule = machine.readSchedule(word(line, 0))
   const life = schedule === undefined ? undefined : lifeOf(schedule)
@@ -191,8 +197,6 @@ function stepOf(line: Line, machine: Machine): Extract<Command, { type: 'StepSch
     backlog: undefined,
   }
 }
-
-// ------------------------------------------------------------------------------------------- told
 
 export function describeSchedule(schedule: ScheduleRecord): string[] {
   const { paused, nextNominalMs, version } = schedule

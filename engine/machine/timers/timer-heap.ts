@@ -35,7 +35,7 @@ export class TimerHeap {
     timers[at] = timer
   }
 
-  /** Removes the first. */
+  /** Removes the earliest timer. */
   pop(): void {
     const timers = this.#timers
     const moved = timers.pop()

@@ -1,6 +1,8 @@
-// The timers in memory: three timing wheels over the loaded window of the due index.
-// `fire` holds FIRE and SCHEDULE timers, hints for the leader whose removal changes no record.
-// The others act in `apply`: `removal` holds RETENTION timers, which may wait, `expiry` the rest.
+// A shard's timers in memory. All timers are stored in the due index on disk, and the window of
+// those that are due soon is loaded into three timing wheels. `fire` holds the FIRE and SCHEDULE
+// timers, which only show the leader what is due, so popping them changes no record. The others are
+// handled when a log entry advances the clock: `removal` holds the RETENTION timers, which may be
+// postponed, and `expiry` holds the rest.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
 //       for rows that a load in progress has not delivered yet.
 
@@ -34,7 +36,7 @@ export class Timers {
     return this.#boundMs
   }
 
-  /** A record got this timer. */
+  /** Adds a record's new timer, if it is due within the window. */
   set(row: DueRow): void {
     if (row.dueMs < this.#boundMs) this.#wheelOf(row).insert(row)
   }
@@ -45,7 +47,7 @@ export class Timers {
     this.#boundMs = untilMs
   }
 
-  /** A timer that lay beyond the window until this load began. */
+  /** Adds a timer that lies in the part of the window which is being loaded. */
   load(row: DueRow): void {
     if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs)
       this.#wheelOf(row).insert(row)
@@ -55,7 +57,10 @@ export class Timers {
     this.#loadedUntilMs = this.#boundMs
   }
 
-  /** Drops stale timers when a wheel has doubled: tasks that changed leave theirs behind. */
+  /**
+   * Drops the stale timers of each wheel that has doubled in size. They accumulate because a task
+   * that changes leaves its old timer behind.
+   */
   sweep(isStale: (row: DueRow) => boolean): void {
     for (const [wheel, size] of this.#sweepAt) {
       if (wheel.size <= size) continue
@@ -64,7 +69,10 @@ export class Timers {
     }
   }
 
-  /** The next due timer that acts in `apply`, in the order of WHEEL-5 across both wheels. */
+  /**
+   * Pops the next due timer from `expiry` or `removal`, ordered across both wheels by due time and
+   * then by record number (WHEEL-5).
+   */
   popExpired(clockMs: number, withRemovals: boolean): DueRow | undefined {
     const removal = withRemovals ? this.removal.peek(clockMs) : undefined
     if (removal === undefined) return this.expiry.pop(clockMs)

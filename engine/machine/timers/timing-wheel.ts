@@ -8,7 +8,9 @@
 //   level 3     64 slots of    17 min    holds what is next. `base` is the first millisecond that
 //   overflow    beyond this block        was not gathered yet.
 //
-//   WHEEL-2. A timer is in exactly one place: a slot, the run, the late heap or the free list.
+//   WHEEL-2. A timer is in exactly one place: a slot, the run, the late heap or the free list. The
+//       run holds the timers of the millisecond that was last gathered (taken out of its slot), and
+//       the late heap holds those that were inserted with a due time before `base`.
 //   WHEEL-3. pop(clockMs) never yields a timer due after clockMs.
 //   WHEEL-5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
 
@@ -16,7 +18,10 @@ import { assert } from '#base/assert'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
 import { TimerHeap } from './timer-heap.ts'
 
-/** Timers one wheel holds at most: 16 M, 400 MB. The loading window keeps it far below. */
+/**
+ * A wheel holds at most 16 million timers (400 MB). Loading only the near future keeps it far
+ * below.
+ */
 const timersMax = 2 ** 24
 const timersAtStart = 1_024
 const blockMs = 2 ** 26
@@ -29,12 +34,18 @@ const wordCount = 14
 const none = -1
 
 export class TimingWheel {
-  /** 24 bytes a timer, side by side, because they are used together: due time and number, … */
+  /**
+   * Each timer takes 24 consecutive bytes, because its fields are used together. The first 16 are
+   * two doubles: the due time and the record's number.
+   */
   #times = new Float64Array(timersAtStart * 3)
-  /** … the next free one, and kind (three low bits) with priority. The same buffer. */
+  /**
+   * A view of the same buffer for each timer's last 8 bytes: the next entry of the free list, and
+   * the kind (three low bits) combined with the priority.
+   */
   #links = new Int32Array(this.#times.buffer)
   #key: string[] = []
-  /** Sparse: few timers have one. */
+  /** The `extra` of each timer that has one. Few timers do, so this is a map. */
   readonly #extra = new Map<number, DueExtra>()
   #free: number = none
   #used = 0
@@ -48,17 +59,22 @@ export class TimingWheel {
   #blockStart = 0
   #base = 0
 
-  /** Timers of the last gathered millisecond, by number; those before `#runHead` are gone. */
+  /**
+   * The timers of the last gathered millisecond, sorted by number. Those before `#runHead` have
+   * been popped.
+   */
   #run: number[] = []
   #runHead = 0
-  /** Timers inserted behind `base`. */
+  /** The timers that were inserted with a due time before `base`. */
   readonly #late = new TimerHeap((a, b) => this.#isBefore(a, b))
 
   get size(): number {
     return this.#count
   }
 
-  /** Timers that were due at the last peek or pop and are still here: the size of a burst. */
+  /**
+   * The number of timers that an earlier peek or pop found due and that have not been popped yet.
+   */
   get dueCount(): number {
     return this.#run.length - this.#runHead + this.#late.all().length
   }
@@ -75,7 +91,7 @@ export class TimingWheel {
     this.#place(timer)
   }
 
-  /** When the next timer is due; undefined: there is none. */
+  /** Returns when the next timer is due, or undefined if the wheel is empty. */
   nextDueMs(): number | undefined {
     const front = this.#front()
     if (front !== none) return this.#dueOf(front)
@@ -83,7 +99,7 @@ export class TimingWheel {
     return slot === none ? undefined : this.#earliest[slot]
   }
 
-  /** The next timer if it is due by `untilMs`; it stays. */
+  /** Returns the next timer if it is due by `untilMs`, without removing it. */
   peek(untilMs: number): DueRow | undefined {
     const timer = this.#gather(untilMs)
     return timer === none ? undefined : this.#row(timer)
@@ -100,7 +116,7 @@ export class TimingWheel {
     return row
   }
 
-  /** Drops every timer that `isStale` names. Costs a walk over all of them. */
+  /** Drops every timer for which `isStale` returns true. This visits all timers. */
   sweep(isStale: (row: DueRow) => boolean): void {
     const all = this.#everywhere()
     for (let slot = 0; slot < slotCount; slot += 1) this.#detach(slot)
@@ -113,7 +129,10 @@ export class TimingWheel {
     }
   }
 
-  /** The timers due in [fromMs, untilMs), in no order. They stay, and the wheel may change. */
+  /**
+   * Yields the timers that are due in [fromMs, untilMs), unordered and without removing them. The
+   * wheel may be changed during the iteration.
+   */
   *between(fromMs: number, untilMs: number): Generator<DueRow, void> {
     for (let timer = 0; timer < this.#used && this.#count > 0; timer += 1) {
       const dueMs = this.#dueOf(timer)
@@ -121,12 +140,15 @@ export class TimingWheel {
     }
   }
 
-  /** All timers, in no order: for checks. */
+  /** Returns all timers in no particular order, for invariant checks. */
   rows(): DueRow[] {
     return this.#everywhere().map((timer) => this.#row(timer))
   }
 
-  /** Throws unless every timer is where it belongs (WHEEL-2) and what is derived agrees. */
+  /**
+   * Asserts that every timer is in its proper slot (WHEEL-2), and that the slots' time ranges and
+   * bitmap match their timers.
+   */
   checkInvariants(): void {
     const seen = new Set<number>(this.#everywhere())
     assert(seen.size === this.#count, 'WHEEL-2: a timer is in one place')
@@ -150,7 +172,7 @@ export class TimingWheel {
 
   // ---- slots
 
-  /** Where a timer due at `due` (not behind the base) belongs. */
+  /** Computes the slot for a due time, which must not be before the base. */
   #slotFor(due: number): number {
     const offset = due - this.#blockStart
     if (offset >= blockMs) return overflowSlot
@@ -191,7 +213,10 @@ export class TimingWheel {
     return timers
   }
 
-  /** The slot of the next timer: slots behind the base are empty, so it is the first in use. */
+  /**
+   * Finds the slot of the next timer. Slots before the base are empty, so it is the first one in
+   * use.
+   */
   #firstSlot(): number {
     for (let word = 0; word < wordCount; word += 1) {
       const bits = this.#inUse[word] as number
@@ -228,16 +253,19 @@ export class TimingWheel {
     } else for (const timer of timers) this.#place(timer)
   }
 
-  // ---- what is due first
+  // ---- finding the next timer
 
-  /** The first timer due by `untilMs`, taken out of its slot if it was still in one. */
+  /**
+   * Returns the first timer that is due by `untilMs`, moving it from its slot to the run if
+   * necessary.
+   */
   #gather(untilMs: number): number {
     const front = this.#front()
     if (front !== none) return this.#dueOf(front) <= untilMs ? front : none
     const slot = this.#firstSlot()
     const due = slot === none ? Infinity : (this.#earliest[slot] as number)
     if (due > untilMs) {
-      // Keep the base with the clock: what comes next is then near, on a fine level.
+      // Keep the base close to the clock, so that timers which are due soon land on a fine level.
       if (this.#base <= untilMs) this.#moveBase(untilMs + 1)
       return none
     }
@@ -247,12 +275,12 @@ export class TimingWheel {
     return this.#front()
   }
 
-  /** Makes the run out of one millisecond. Sorted once, whatever slices it is popped in. */
+  /** Makes the timers of one millisecond the run. They are sorted once, however they are popped. */
   #fillRun(slot: number): void {
     const timers = this.#detach(slot)
     this.#run = timers
     this.#runHead = 0
-    // Timers mostly come in the order of their numbers.
+    // Timers are mostly inserted in the order of their numbers, so sort only if necessary.
     let last = -1
     for (const timer of timers) {
       const number = this.#numberOf(timer)

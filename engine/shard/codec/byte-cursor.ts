@@ -1,14 +1,21 @@
-// Writes and reads the fields of a packed record one after the other. Numbers are little-endian
-// doubles, which hold every number of the machine exactly; texts and bytes follow their length u32.
+// Writes and reads the fields of a binary record in sequence. Numbers are little-endian doubles,
+// which hold every number of the state machine exactly. Strings and byte arrays are preceded by
+// their length as a u32.
 
 import { assert } from '#base/assert'
 import { bytesPerCharMax, Scratch, writeText } from '#base/scratch'
 
 const lengthBytes = 4
 const numberBytes = 8
-/** A compact number is one byte, or one of these followed by the number in that form. */
+/**
+ * A compact number is either a single byte, or one of these markers followed by the number in that
+ * form.
+ */
 const follows = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
-/** An empty view would still take 100 bytes of the heap, and keep its log entry in memory. */
+/**
+ * All empty fields share this buffer. An empty view would take 100 bytes of the heap, and keep its
+ * log entry in memory.
+ */
 const noBytes = Buffer.alloc(0)
 
 export class PackedWriter {
@@ -37,7 +44,7 @@ export class PackedWriter {
     this.#at += numberBytes
   }
 
-  /** Any number, in fewer bytes if it is small and whole. */
+  /** Writes any number, using fewer bytes if it is a small non-negative integer. */
   compact(value: number): void {
     this.#reserve(1 + numberBytes)
     const at = this.#at
@@ -66,7 +73,7 @@ export class PackedWriter {
     this.#passOver(value.length)
   }
 
-  /** The record, until the next one is begun. */
+  /** Returns a view of the record, which is valid until the next record is begun. */
   lend(): Uint8Array {
     return this.#scratch.lend(this.#at)
   }
@@ -88,7 +95,7 @@ export class PackedWriter {
 }
 
 export class PackedReader {
-  /** The whole record, for the fields at fixed places. */
+  /** A view of the whole record, for reading fields at fixed offsets. */
   readonly view: DataView
   readonly #bytes: Buffer
   #at: number
@@ -124,21 +131,23 @@ export class PackedReader {
     return first === follows.u16 ? this.view.getUint16(at, true) : this.view.getUint32(at, true)
   }
 
-  /** If the text is `expected`, it is returned as that very string, which costs no new one. */
+  /**
+   * Reads a string. If it equals `expected`, that string is returned, which saves an allocation.
+   */
   text(expected = ''): string {
     const from = this.#passOver()
     if (from === this.#at) return ''
     return this.#isAscii(expected, from) ? expected : this.#bytes.toString('utf8', from, this.#at)
   }
 
-  /** A view, not a copy. */
+  /** Reads a byte array as a view of the record, without copying it. */
   bytes(): Uint8Array {
     const from = this.#passOver()
     return from === this.#at ? noBytes : this.#bytes.subarray(from, this.#at)
   }
 
   list<T>(count: number, read: (from: PackedReader) => T): T[] {
-    // An array that grows by `push` takes room for sixteen.
+    // Use a literal for a single item, because V8 reserves room for sixteen on the first `push`.
     if (count === 1) return [read(this)]
     const list: T[] = []
     while (list.length < count) list.push(read(this))

@@ -1,6 +1,7 @@
-// Log entries as bytes: the code and layout of each command, and the format version of a batch.
-// A code is never reused; a new command gets the next one (docs/internals/storage-layout.md, "Log
-// entries").
+// Encodes and decodes log entries. It declares the numeric code and the field layout of each
+// command, and the format version of a batch. A code is never reused, and a new command gets the
+// next one (docs/internals/storage-layout.md, "Log entries"). `since` is the cluster feature level
+// from which a command or field may be written.
 
 import {
   attemptOutcomes,
@@ -46,12 +47,14 @@ export const result = layout<AttemptResult>({
   backoffMs: optional(number, { since: 0 }),
   resetsAttempts: optional(flag, { since: 0, bit: 1 }),
   agesAnew: optional(flag, { since: 6, bit: 2 }),
-  // Below its level the machine ignores it anyway (`stopsAreFree`).
+  // This is safe to drop, because below its level the state machine ignores it (`stopsAreFree`).
   isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
   key: optional(text, { since: 11, isDroppable: true }),
 })
 
-/** `since`: the feature level that brought the command; 0: it is older than the first release. */
+/**
+ * `since` is the feature level that introduced the command, or 0 if it predates the first release.
+ */
 type Numbered = { readonly code: number; readonly since: number }
 type Declarations = {
   readonly [C in Command as C['type']]: Numbered & Fields<Omit<C, 'type'>>
@@ -120,7 +123,7 @@ const declared: Declarations = {
     fireAtMs: number,
     definition: optional(definition, { since: 0, none: 0 }),
     requestHash: number,
-    // Below its level the machine takes every time for a chosen one.
+    // This is safe to drop, because below its level the state machine treats every time as chosen.
     isTimeChosen: optional(flag, { since: 11, isDroppable: true, none: 0 }),
   },
   DeleteTask: { code: 23, since: 0, ...target, force: flag, ...removal },
@@ -134,7 +137,8 @@ const declared: Declarations = {
         token: number,
         started: flag,
         progress: optional(text, { since: 0 }),
-        // Refusing it would cost the worker its lease.
+        // This is dropped below its level, because refusing the report would cost the worker its
+        // lease.
         output: optional(attemptOutput, { since: 10, isDroppable: true }),
         hasTimedOut: optional(flag, { since: 11, isDroppable: true, none: 0 }),
       }),
@@ -210,7 +214,7 @@ const declared: Declarations = {
   RemoveSchedule: { code: 35, since: 0, ...target, cancelsRuns: flag, ...removal },
 }
 
-/** Schedule commands of builds before 0.1.0. No release proposes them. */
+/** The codes of schedule commands from builds before 0.1.0. No release proposes them. */
 const retiredCodes = [11, 12, 13]
 
 type CommandLayout = Codec<Command, CommandFields> & Numbered
@@ -249,13 +253,14 @@ export function commandFromFields(fields: CommandFields): Command {
 const { CreateTask, CompleteAttempts, RenewSession, TouchLeases } = declared
 const reportCodes = new Set([RenewSession.code, CompleteAttempts.code, TouchLeases.code])
 
-/** Whether all commands are reports of executors, for which no client waits. */
+/** Returns whether all commands are reports from nodes or workers, for which no client waits. */
 export function isReport(commands: readonly CommandFields[]): boolean {
   return commands.every(([code]) => reportCodes.has(code))
 }
 
 /**
- * Whether an attempt did not succeed or was taken over by its receiver, so that a task now waits.
+ * Returns whether the commands report an attempt that did not succeed or that its receiver took
+ * over. In both cases a task begins to wait.
  */
 export function isWaitBegun(commands: readonly CommandFields[]): boolean {
   const succeeded = attemptOutcomes.SUCCEEDED.command
@@ -267,7 +272,7 @@ export function isWaitBegun(commands: readonly CommandFields[]): boolean {
 
 const latestFormat = 3
 
-/** The feature levels of these commands and of their fields: level n is bit n. */
+/** Returns the feature levels that these commands and their fields need, as a bit set. */
 export function levelsIn(commands: readonly CommandFields[]): number {
   let levels = 0
   for (const fields of commands) levels |= byCode[fields[0]]?.levelsIn(fields) ?? 0
@@ -275,8 +280,9 @@ export function levelsIn(commands: readonly CommandFields[]): number {
 }
 
 /**
- * The lowest format that covers the commands: an older build stops there rather than diverge. Later
- * levels need none, because their entries are packed.
+ * Chooses the lowest batch format that covers the commands. A build that does not know the format
+ * stops at the entry instead of diverging. Levels above 7 need no format of their own, because
+ * their entries are packed (packed-entry.ts).
  */
 function formatOf(commands: readonly CommandFields[]): number {
   const levels = levelsIn(commands)
@@ -284,7 +290,10 @@ function formatOf(commands: readonly CommandFields[]): number {
   return levels & (1 << 6) || commands.some(remembersHolder) ? 2 : 1
 }
 
-/** No field of level 6, but a use of `memoryMs` that came with it. */
+/**
+ * Detects a CreateTask that combines `memoryMs` with RETURN_EXISTING. It has no field of level 6,
+ * but this use of `memoryMs` was introduced with that level.
+ */
 function remembersHolder(command: CommandFields): boolean {
   if (command[0] !== CreateTask.code || command.length <= 5) return false
   return (

@@ -32,14 +32,14 @@ import {
 } from './layout.ts'
 
 /**
- * The policy of tasks that set none. Only their age ends them: a receiver that is down for an hour,
- * a bad deploy on a Friday evening or an expired credential must not lose work, and three days span
- * a weekend. Waits grow from a second to ten minutes, so that work resumes soon after the receiver
- * does. A task that never succeeds is tried about 450 times; a bound on attempts would save that
- * cost by giving up work that could still be done.
+ * The retry policy of tasks that set none. Only a task's age ends its retries: a receiver that is
+ * down for an hour, a bad deploy on a Friday evening or an expired credential must not lose work,
+ * and three days span a weekend. Waits grow from a second to ten minutes, so that work resumes soon
+ * after the receiver recovers. A task that never succeeds is tried about 450 times. A limit on
+ * attempts would save that cost, but give up work that could still be done.
  *
- * The receiving node writes it into the definition in full, so replicas of every version read the
- * same policy from the same entry.
+ * The node that receives a task writes this policy into its definition in full, so replicas of
+ * every version read the same policy from the same entry.
  */
 export const defaultRetryPolicy: RetryPolicy = {
   maxAttempts: 0,
@@ -86,7 +86,7 @@ const retry: Codec<RetryPolicy> = {
   },
 }
 
-/** Most tasks have the default: a million of them should share one object. */
+/** Returns the shared default object for a policy that equals it. Most tasks have the default. */
 function sharedPolicy(policy: RetryPolicy): RetryPolicy {
   return isSamePolicy(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
 }

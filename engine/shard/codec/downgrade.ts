@@ -1,6 +1,6 @@
-// Rolling upgrades: fits commands to the cluster's feature level. An older node would ignore a
-// field that it does not know, and its replicas would diverge (TOPOLOGY-17). The levels of commands
-// and fields stand in their layouts.
+// Adapts commands to the cluster's feature level during a rolling upgrade. An older node would
+// ignore a field that it does not know, and its replicas would diverge (TOPOLOGY-17). Each command
+// and field declares the level that introduced it in its layout.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import {
@@ -13,8 +13,8 @@ import {
 import type { Field, Introduction, Shape } from './layout.ts'
 
 /**
- * The commands without the fields that came after `level`. If one of those must not be dropped, or
- * a command itself came later, the refusal of them all.
+ * Removes the fields that are newer than `level` from the commands. If such a field must not be
+ * dropped, or a command itself is too new, it returns an error that refuses the whole batch.
  */
 export function downgrade(
   commands: readonly CommandFields[],
@@ -41,7 +41,10 @@ export function downgrade(
 type Keeps = (field: Introduction, name: string) => boolean
 type Properties = Readonly<Record<string, unknown>>
 
-/** A copy without the optional fields that are not kept, at any depth; or the value itself. */
+/**
+ * Copies a value without the optional fields that `keeps` rejects, at any depth. If nothing is
+ * removed, the value itself is returned.
+ */
 function filterFields<T>(shape: Shape, value: T, keeps: Keeps): T {
   if (value === undefined) return value
   if (shape.type === 'orNone') return filterFields(shape.item.shape, value, keeps)

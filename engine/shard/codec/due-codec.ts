@@ -1,4 +1,6 @@
-// Rows of the due index. Time and number are in the key (storage/keys.ts); the rest is the value.
+// Encodes and decodes the rows of the due index, which stores a shard's timers in order of time.
+// The due time and the record's number are in the row's key (storage/keys.ts), and the rest is in
+// its value.
 
 import { assert } from '#base/assert'
 import { type DueExtra, type DueRow, timerKinds } from '#machine'
@@ -20,10 +22,10 @@ export function encodeDueValue({ kind, priority, key, extra }: DueRow): Uint8Arr
   return keys.encodeDueValue({ ...value, extra: packr.pack(dueExtra.encode(extra)) })
 }
 
-/** By kind, then by priority: all but a few rows have one of these. */
+/** A cache of the value prefixes of rows without `extra`, indexed by kind and then by priority. */
 const plainHeads: Uint8Array[][] = timerKinds.map(() => [])
 
-/** What a row's value holds in front of the key. */
+/** Encodes the part of a row's value that precedes the record's key. */
 export function dueHeadOf(row: DueRow): Uint8Array {
   if (row.extra !== undefined) return encodeDueValue({ ...row, key: '' })
   const heads = plainHeads[timerKind.encode(row.kind)] as Uint8Array[]

@@ -1,5 +1,6 @@
-// A row of a shard's event log. Before state format 3 it is a msgpack array of events. Since then
-// it is packed, and an event leaves out what it shares with the one before it:
+// Encodes and decodes a row of a shard's event log. Before state format 3, a row is a msgpack array
+// of events. From format 3 on it is a packed binary row, in which an event omits the fields that it
+// shares with the previous event:
 //
 //   row   = 3 | event …
 //   event = type u8 | state u8 | changed u8 | index? | atMs? | attempt? | queue? | details? | key
@@ -11,7 +12,9 @@ import type { StateFormat } from './record-codec.ts'
 
 export interface EventPosition {
   readonly index: number
-  /** The offset within the entry, from 0. This name is sent between nodes. */
+  /**
+   * The event's offset within its log entry, from 0. Nodes exchange this field, so keep its name.
+   */
   readonly place: number
 }
 
@@ -19,7 +22,7 @@ export interface LoggedEvent extends Omit<MachineEvent, 'type'> {
   readonly type: (typeof eventTypes)[number]
   /** A description for people, if the type is not enough. */
   readonly message?: string
-  /** The shard that the event is about, if another group logs it. */
+  /** The shard that the event is about, if another Raft group logs it. */
   readonly shard?: number
 }
 
@@ -66,17 +69,20 @@ export const eventTypes = [
 ] as const
 const states = namesByCode(taskStates, 'event')
 
-/** The first byte. A msgpack array begins with 0x90 or more. */
+/** The first byte of a packed row. A msgpack array begins with 0x90 or more. */
 const packedEvents = 3
-/** Bits of `changed`. Details, a message and a shard, are never carried over. */
+/**
+ * The bits of the `changed` byte. The details (a message and a shard) are never inherited from the
+ * previous event.
+ */
 const has = { index: 1, atMs: 2, attempt: 4, queue: 8, details: 16 } as const
-/** What the first event is compared with. */
+/** The values that the first event of a row is compared with. */
 const noEvent = { atMs: 0, attempt: 0, queue: '' }
 
 const packr = new Packr({ useRecords: false })
 const out = new PackedWriter()
 
-/** The bytes are valid until the next call. */
+/** Encodes one row. The returned bytes are valid only until the next call. */
 export function encodeEvents(entries: readonly EntryEvents[], format: StateFormat): Uint8Array {
   if (format >= packedEvents) return packEvents(entries)
   const fields = entries.flatMap(({ index, events }) =>

@@ -1,4 +1,5 @@
-// Layouts of groups: what a task's record holds of its family, and the children of a command.
+// Declares the stored layouts for task groups: a task's links to its parent, siblings and children,
+// and the new children in a command.
 
 import {
   type Barrier,

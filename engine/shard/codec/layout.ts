@@ -1,7 +1,8 @@
-// Layouts: how an object is stored as a msgpack array, declared once for both directions.
-// A field's position in the declaration is its position in the array, so it is a stored format:
-// never reorder fields, only append optional ones. Readers ignore fields that they do not know.
-// Values are not validated here: they come from this code, and checksums cover them.
+// A layout declares how an object is stored as a msgpack array, once for both encoding and
+// decoding. A field's position in the declaration is its position in the array, so it is a stored
+// format: never reorder fields, and append only optional ones. Readers ignore fields that they do
+// not know. Values are not validated here, because they come from this code and checksums cover
+// them.
 //
 // Each codec also describes itself. The packed forms (packed-layout.ts), the commands for older
 // nodes (downgrade.ts) and the manual's tables are derived from these shapes.
@@ -15,7 +16,9 @@ export const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 export interface Codec<T, Stored = unknown> {
   readonly encode: (value: T) => Stored
   readonly decode: (stored: unknown) => T
-  /** The feature levels of the optional fields anywhere in a stored value: level n is bit n. */
+  /**
+   * Returns the feature levels of all optional fields in a stored value, where level n is bit n.
+   */
   readonly levelsIn: (stored: unknown) => number
   readonly shape: Shape
 }
@@ -34,7 +37,9 @@ export interface RecordShape {
   readonly fields: Readonly<Record<string, Field>>
   /** Replaces a value that was read by an equal one that many records share. */
   readonly intern?: (value: never) => unknown
-  /** For the manual: how it is stored, if not simply as the array of its fields. */
+  /**
+   * Explains for the manual how the record is stored, if it is not simply an array of its fields.
+   */
   readonly note?: string
 }
 
@@ -43,20 +48,24 @@ export type Field = Described & Partial<Pick<Optional<unknown>, 'optional'>>
 export type Layout<T> = Codec<T, unknown[]> & { readonly shape: RecordShape }
 
 export interface Introduction {
-  /** The feature level that brought it; 0: it is older than the first release. */
+  /** The feature level that introduced the field, or 0 if it predates the first release. */
   readonly since: number
   /**
-   * Below that level, a command is proposed without the field. Otherwise it is refused, which is
-   * right whenever it would then do something else than was asked.
+   * If true, the field is removed from commands while the cluster is below that level. Otherwise
+   * such commands are refused, which is the right choice if the command would do something other
+   * than what was asked without the field.
    */
   readonly isDroppable?: true
 }
 
 interface Presence extends Introduction {
-  /** Stored for an absent value when a later field is present. Default: nil. */
+  /**
+   * The placeholder that is stored for an absent value if a later field is present. The default is
+   * nil.
+   */
   readonly none?: unknown
   readonly isNone?: (stored: never, fields: readonly unknown[]) => boolean
-  /** It is this bit of a number, which the bits declared next to it share. */
+  /** Stores the flag as this bit of a number that it shares with the adjacent flags. */
   readonly bit?: number
 }
 
@@ -73,7 +82,7 @@ export type Fields<T> = {
 const same = <T>(value: unknown): T => value as T
 const noLevels = (): number => 0
 
-/** For values that msgpack stores as they are. */
+/** Creates a codec for values that msgpack stores as they are. */
 export const verbatim = <T>(shape: Shape = { type: 'plain' }): Codec<T> => {
   return { encode: same, decode: same, levelsIn: noLevels, shape }
 }
@@ -87,7 +96,7 @@ export const flag: Codec<boolean> = {
   shape: { type: 'flag' },
 }
 
-/** A name, stored as its position in `names`. */
+/** Creates a codec that stores a name as its position in `names`. */
 export function oneOf<T extends string>(names: readonly T[], what: string): Codec<T, number> {
   return {
     encode: (name) => names.indexOf(name),
@@ -101,7 +110,9 @@ export function oneOf<T extends string>(names: readonly T[], what: string): Code
   }
 }
 
-/** Most lists of a record are empty, and each would take 32 bytes of the heap. */
+/**
+ * All empty lists share this array. Most lists are empty, and each would take 32 bytes of the heap.
+ */
 const noItems: readonly never[] = []
 
 export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
@@ -129,7 +140,7 @@ export function orNone<T>(item: Codec<T>, none = 0): Codec<T | undefined> {
   }
 }
 
-/** For a record that contains itself. */
+/** Refers to a codec lazily, so that a record can contain itself. */
 export function declaredBelow<T>(codec: () => Codec<T>): Codec<T> {
   return {
     encode: (value) => codec().encode(value),
@@ -191,7 +202,10 @@ export function compile<T>(source: string, scope: Readonly<Record<string, unknow
   return (compileFunction(constants + source, ['scope']) as (scope: unknown) => T)(scope)
 }
 
-/** The names at each position of the array: one, or those of several bits. */
+/**
+ * Lists the field names at each position of the array. Flags that are stored as bits share a
+ * position.
+ */
 export function positionsOf(fields: RecordShape['fields']): string[][] {
   const positions: string[][] = []
   for (const [name, field] of Object.entries(fields)) {
@@ -201,7 +215,7 @@ export function positionsOf(fields: RecordShape['fields']): string[][] {
   return positions
 }
 
-/** The source code that writes, reads and examines one position. */
+/** Generates the source code that writes and reads one position, and finds its feature levels. */
 function sourceOf(fields: RecordShape['fields'], names: readonly string[], at: number) {
   const [name = ''] = names
   const declared = fields[name] as Field & Partial<Codec<unknown>>

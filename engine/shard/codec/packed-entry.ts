@@ -21,12 +21,15 @@ import { definition } from './definition-codec.ts'
 import { packr, sameIn } from './layout.ts'
 import { packed } from './packed-layout.ts'
 
-/** The first byte. An entry of an older format is a msgpack array, which begins with 0x93. */
+/** The first byte of a packed entry. Older formats are msgpack arrays, which begin with 0x93. */
 export const packedEntryFormat = 4
 
 export const forms = { others: 0, settings: 1, creation: 2, grant: 3, results: 4 } as const
 
-/** They hold for all creations up to the next: the tasks of a batch mostly share them. */
+/**
+ * The task settings that apply to all following creations, until the next settings part. The tasks
+ * of a batch mostly share them.
+ */
 const settings = packed<TaskDefinition, never, Partial<TaskDefinition>>(definition, {
   isExact: true,
   body: {
@@ -105,7 +108,7 @@ const out = new PackedWriter()
 
 export interface PackedEntry {
   readonly payload: Uint8Array
-  /** What `unpackEntry` makes of the payload. */
+  /** The batch that `unpackEntry` would decode from the payload. */
   readonly batch: CommandBatch
 }
 
@@ -120,7 +123,8 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
     if (!isPackable(command)) {
       let until = at + 1
       while (until < commands.length && !isPackable(commands[until] as Command)) until += 1
-      // Read back, because msgpack changes some values, such as half a surrogate pair.
+      // Use the decoded commands, because msgpack changes some values, such as half a surrogate
+      // pair.
       for (const stored of writeOthers(proposed.slice(at, until))) commands[at++] = stored
       continue
     }
@@ -135,7 +139,7 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
     } else if (command.type === 'GrantLeases') {
       out.byte(forms.grant)
       grant.write(out, command)
-      // The list of keys is still the proposer's, who may change it.
+      // Copy the keys, because the proposer still owns its list and may change it.
       commands[at] = { ...command, keys: [...command.keys] }
     } else {
       out.byte(forms.results)
@@ -163,7 +167,10 @@ export function unpackEntry(payload: Uint8Array): CommandBatch {
   return { atMs, commands }
 }
 
-/** It is read back exactly as it is, so the leader may apply the very object (FORMAT-3). */
+/**
+ * Returns whether the command survives packing unchanged. The leader can then apply the original
+ * object without decoding it (FORMAT-3).
+ */
 function isPackable(command: Command): command is CreateTask | GrantLeases | CompleteAttempts {
   if (command.type === 'GrantLeases') return grant.fits(command)
   if (command.type === 'CompleteAttempts') return results.fits(command)

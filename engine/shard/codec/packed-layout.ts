@@ -1,5 +1,6 @@
-// Packed layouts: a faster form for the usual values of a layout. A packing lists the layout's
-// fields in the order of their bytes, and is compiled to straight-line code.
+// Compiles packed layouts, a binary form that is faster than msgpack for the common values of a
+// record layout. A packing lists the layout's fields in the order of their bytes, and is compiled
+// to straight-line code.
 //   FORMAT-3. No field is lost in packing. A value with an optional field that the packing does
 //       not list does not fit, and is stored as msgpack. An unlisted required one fails at startup.
 
@@ -15,38 +16,53 @@ type Path<T, Depth extends unknown[] = []> = Depth['length'] extends 3
     : { [K in keyof T & string]-?: K | `${K}.${Path<T[K], [...Depth, K]>}` }[keyof T & string]
 
 /**
- * A method of `PackedWriter`, or a list of texts or of packed values. A `repeatedText` is mostly
- * the one that was read last, an `expectedText` the context of `read`: that saves a string.
+ * How a field is written: by the `PackedWriter` method of that name, or as a list of texts or of
+ * packed values. Two forms avoid allocating a string when reading. A `repeatedText` usually equals
+ * the last one read, and an `expectedText` usually equals the context that is passed to `read`.
  */
 type Form = 'byte' | 'number' | 'compact' | 'bytes' | TextForm | 'texts' | { packing: Declared }
 type TextForm = 'text' | 'repeatedText' | 'expectedText'
 
 export interface Packing<T, Context = never, Rest = unknown> {
-  /** After the byte `format`, at fixed offsets. Of a list, its length; else that precedes it. */
+  /**
+   * The fields at fixed offsets after the `format` byte. For a list, this stores its length, which
+   * otherwise precedes the list in the body.
+   */
   readonly head?: { readonly [P in Path<T>]?: 'byte' | 'number' }
   readonly format?: number
-  /** The bits of a first byte, from the lowest: whether the field is true, or is present. */
+  /**
+   * The fields of a leading flag byte, from its lowest bit. A bit says that its field is true or
+   * present.
+   */
   readonly flags?: readonly Path<T>[]
   readonly body: { readonly [P in Path<T>]?: Form }
-  /** Fields that the caller stores, by their names in what `readRest` returns after the body. */
+  /**
+   * The fields that the caller stores itself. Each maps to a property of the object that `readRest`
+   * returns after the body has been read.
+   */
   readonly rest?: { readonly [P in Path<T>]?: keyof Rest }
   readonly readRest?: (from: PackedReader, context: Context) => Rest
-  /** A value fits only if UTF-8 can hold its texts, so that it equals what is read back. */
+  /**
+   * If set, a value fits only if its strings are well-formed, so that it equals what is read back.
+   */
   readonly isExact?: true
 }
 
 export interface Packed<T, Context = never> {
   readonly fits: (value: T) => boolean
-  /** With a head, it begins a record; otherwise it appends. */
+  /**
+   * Writes a value. A packing with a head begins a new record, and any other appends to the current
+   * one.
+   */
   readonly write: (out: PackedWriter, value: T) => void
-  /** `from` stands after the head. */
+  /** Reads a value. `from` must be positioned after the head. */
   readonly read: (from: PackedReader, context?: Context) => T
   readonly packing: Declared
   readonly headOffsets: Readonly<Record<string, number>>
   readonly headBytes: number
 }
 
-/** A packing without its type. */
+/** A `Packing` with its type parameters erased. */
 export interface Declared {
   readonly head: Readonly<Record<string, 'byte' | 'number'>>
   readonly flags: readonly string[]
@@ -88,7 +104,10 @@ const readText = (from: PackedReader): string => from.text()
 const isWellFormed = (text: string): boolean => text.isWellFormed()
 const viewTypes = { byte: 'Uint8', number: 'Float64' } as const
 
-/** The statements of one packing. `read` gives each field a constant, then builds objects. */
+/**
+ * Generates the source code for one packing. The generated `read` stores each field in a constant,
+ * and then builds the objects.
+ */
 class PackingSource {
   readonly writes: string[] = []
   readonly reads: string[] = []
@@ -108,7 +127,10 @@ class PackingSource {
     for (const [path, form] of Object.entries(packing.body)) this.#addToBody(path, form)
   }
 
-  /** Adds what builds the record at `prefix`, its properties in their declared order. */
+  /**
+   * Adds the statements that build the record at `prefix`, with its properties in their declared
+   * order. Returns the expression for that record.
+   */
   objectOf(shape: Shape, prefix: string): string {
     assert(shape.type === 'record', `FORMAT-3: the required field ${prefix} is packed`)
     const name = `object_${nameOf(prefix)}`
@@ -205,7 +227,9 @@ class PackingSource {
     }
   }
 
-  /** Names and flags are stored as the numbers of their layout. */
+  /**
+   * Generates the expression that encodes a field. Names and flags use the numbers of their layout.
+   */
   #encoded(path: string): string {
     const field = this.#fieldAt(path)
     if (field.shape.type === 'plain') return `value.${path}`

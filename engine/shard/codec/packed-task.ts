@@ -1,6 +1,7 @@
-// A task's record in state format 2: what every task has lies at fixed offsets, and is written and
-// read without an array or a lookup in between (docs/internals/storage-layout.md, "Task records").
-// The order of the fields below is the stored format.
+// Encodes and decodes a task's record in state format 2. The fields that every task has are stored
+// at fixed offsets, and are written and read without an intermediate array or lookup
+// (docs/internals/storage-layout.md, "Task records"). The order of the fields below is the stored
+// format.
 
 import { assert } from '#base/assert'
 import type { AttemptRecord, IdempotencyRecord, TaskRecord } from '#machine'
@@ -9,7 +10,9 @@ import { packr } from './layout.ts'
 import { packed } from './packed-layout.ts'
 import { attempt, type RareParts, rareParts, request, task } from './task-layout.ts'
 
-/** The first byte. A record of format 1 is a msgpack array, which begins with 0x90 or more. */
+/**
+ * The first byte of a packed record. Format 1 is a msgpack array, which begins with 0x90 or more.
+ */
 export const packedFormat = 2
 
 const packedRequest = packed<IdempotencyRecord>(request, {
@@ -86,7 +89,10 @@ const noRareParts: RareParts = {
   definitionExtra: undefined,
 }
 
-/** One that does not fit keeps format 1 (FORMAT-3). The bytes are valid until the next call. */
+/**
+ * Encodes a task. A record with fields that the packed form lacks is written in format 1 instead
+ * (FORMAT-3). The returned bytes are valid only until the next call.
+ */
 export function packTask(record: TaskRecord): Uint8Array {
   if (!packedTask.fits(record)) return packr.pack(task.encode(record))
   packedTask.write(out, record)
@@ -98,7 +104,7 @@ export function packTask(record: TaskRecord): Uint8Array {
   return out.lend()
 }
 
-/** A caller that knows the key saves a string, and a Map's hashing of it. */
+/** Decodes a task. Passing its key saves allocating the string, and hashing it again in a Map. */
 export function unpackTask(stored: Uint8Array, expectedKey?: string): TaskRecord {
   assert(stored[0] === packedFormat, 'a packed record begins with its format')
   const from = new PackedReader(stored, packedTask.headBytes)

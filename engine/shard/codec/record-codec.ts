@@ -19,14 +19,17 @@ import { life } from './schedule-codec.ts'
 import { requests, task } from './task-layout.ts'
 
 /**
- * 1: task records are msgpack, and each index entry is a row. 2: records that were written since
- * are packed, and entries may lie in pages. 3: so are rows of events, and flushes maintain the
- * creation index. Older rows stay readable.
+ * In format 1, task records are msgpack and each index entry is a row. From format 2 on, newly
+ * written task records are packed, and several index entries may share a row (a page). From format
+ * 3 on, event rows are packed too, and flushes maintain the creation index. Rows in older formats
+ * stay readable.
  */
 export type StateFormat = 1 | 2 | 3
 export const latestStateFormat = 3
 
-/** The first byte of a msgpack array at least. Smaller ones name a state format. */
+/**
+ * The lowest first byte of a msgpack array. A smaller first byte is the number of a state format.
+ */
 const firstArrayByte = 0x90
 
 export function encodeTask(record: TaskRecord, format: StateFormat = 1): Uint8Array {
@@ -43,7 +46,7 @@ export const reservationRecord = recordLayout<ReservationRecord>(6, {
   number,
   task: text,
   untilMs: number,
-  // Before `cancelled`, an absent one is read back as 0.
+  // If `cancelled` is present, an absent `attempt` is read back as 0.
   attempt: optional(number, { since: 0, none: 0, isNone: () => false }),
   cancelled: optional(number, { since: 0 }),
 })
@@ -80,13 +83,16 @@ export function decodeSchedule(stored: Uint8Array): ScheduleRecord {
   return schedule.decode(packr.unpack(stored))
 }
 
-/** One row per group, written in the same batch as the records that it describes. */
+/**
+ * The meta row of a Raft group, which is written in the same batch as the records that it
+ * describes.
+ */
 export interface StoredMeta {
   readonly shard: ShardMeta
   readonly membership: StoredMembership
-  /** Bytes of payloads by namespace. Absent: written before they were counted. */
+  /** The payload bytes of each namespace. Rows from builds that did not count them have none. */
   readonly payloadBytes?: readonly (readonly [namespace: string, bytes: number])[]
-  /** Absent: 1. It never goes back (FORMAT-1). */
+  /** The state format, which defaults to 1 and never decreases (FORMAT-1). */
   readonly format?: Exclude<StateFormat, 1>
   /** The tasks that the creation index still lacks: below this number, and after this key. */
   readonly backfill?: { readonly belowNumber: number; readonly afterKey: string }
@@ -134,7 +140,10 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
   lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number }), { since: 10 }),
 })
 
-/** The format goes in front: there a build without formats fails rather than skip it. */
+/**
+ * Encodes the meta row. The format byte comes first, so that a build which predates formats fails
+ * on it. A trailing field would be silently ignored.
+ */
 export function encodeMeta({ shard, format, ...rest }: StoredMeta): Uint8Array {
   const fields = packr.pack(meta.encode({ ...shard, ...rest }))
   return format === undefined ? fields : Buffer.concat([Buffer.of(format), fields])

@@ -83,7 +83,10 @@ export const policy = recordLayout<SchedulePolicy>(13, {
   callbacks: listOf(scheduleCallback),
 })
 
-/** Makes consecutive records share one object for a part that is equal, and is never changed. */
+/**
+ * Wraps a codec of immutable values, so that consecutive equal values are decoded as one shared
+ * object.
+ */
 function shareRepeated<T>(codec: Codec<T>, isSame: (a: T, b: T) => boolean): Codec<T> {
   let last: T | undefined
   const decode = (stored: unknown): T => {
@@ -158,7 +161,7 @@ export const life = recordLayout<ScheduleLife>(25, {
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
 
-/** It must not get a fifth field: see `item`. */
+/** Do not add a fifth field here, because `item` distinguishes runs from skips by their length. */
 const runItem = recordLayout<Item<'run'>>(4, {
   nominalMs: number,
   fireAtMs: number,

@@ -1,5 +1,6 @@
-// The bytes of `ScheduleRecord.spec`: the client's Schedule message, which is opaque to the state
-// machine, and its conversion to the plain values that the evaluator takes.
+// Encodes and decodes `ScheduleRecord.spec`, which holds the client's Schedule message and is
+// opaque to the state machine. It also converts the message to the plain values from which
+// engine/schedule computes times.
 
 import { Packr } from 'msgpackr'
 import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -16,13 +17,17 @@ const codec = apiCodec('Schedule')
 export interface StoredSchedule {
   /** The client's fields, defaults filled in, without the payload of the template. */
   readonly message: ScheduleMessage
-  /** What START, COMPLETION and recurrence rules are counted from. */
+  /**
+   * The time from which recurrence rules, and intervals anchored at START or COMPLETION, are
+   * counted.
+   */
   readonly anchorMs: number
-  /** Its own, or its queue's when it was defined. */
+  /** The schedule's own jitter, or the one that its queue had when the schedule was defined. */
   readonly jitter: { readonly maxMs: number; readonly isRandom: boolean }
   /**
-   * Intervals of whole days follow the wall clock. Absent: a day is 24 hours, as in 0.1.0. Its
-   * schedules keep that, because a time that depends on the leader's version could run twice.
+   * If true, intervals of whole days follow the wall clock. Otherwise a day is 24 hours, as in
+   * 0.1.0. Schedules from that version keep the old rule, because an occurrence whose time depends
+   * on the leader's version could run twice.
    */
   readonly localDays?: boolean
 }
@@ -48,14 +53,14 @@ export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
 }
 
 export interface ScheduleParts extends Pick<StoredSchedule, 'anchorMs' | 'jitter'> {
-  /** Opaque. Equal only for schedules with the same `spec` and `localDays`. */
+  /** An opaque string that is equal only for schedules with the same `spec` and `localDays`. */
   readonly times: string
 }
 
 /** The tag of sched.v1.Schedule.spec. */
 const specTag = delimited(6)
 
-/** What a step needs, without decoding the message. */
+/** Extracts what the leader needs to fire a schedule, without decoding the whole message. */
 export function splitSchedule(bytes: Uint8Array): ScheduleParts {
   const [version, message, anchorMs, maxMs, isRandom, localDays] = packr.unpack(bytes) as NewFields
   if (version !== formatVersion) return splitSchedule(encodeSchedule(decodeSchedule(bytes)))
@@ -64,7 +69,10 @@ export function splitSchedule(bytes: Uint8Array): ScheduleParts {
   return { times, anchorMs, jitter: { maxMs, isRandom: isRandom === 1 } }
 }
 
-/** [format, Schedule, anchorMs, jitterMaxMs, isRandom, localDays]; version 0.1.0 reads five. */
+/**
+ * The fields are the format, the Schedule message, anchorMs, jitterMaxMs, isRandom and localDays.
+ * Version 0.1.0 reads the first five.
+ */
 type NewFields = [number, Uint8Array, number, number, number, number?]
 
 /** The `localDays` to keep if an update leaves the intervals unchanged; otherwise undefined. */
@@ -81,9 +89,9 @@ export function retainedLocalDays(
   return countedBy(spec) === countedBy(changed) ? stored.localDays === true : undefined
 }
 
-// ------------------------------------------------------------------------------------- its times
+// ---- conversion for computing times
 
-/** A calendar of the schedule's namespace by its id; undefined: there is none. */
+/** Looks up a calendar by its id in the schedule's namespace. */
 export type CalendarOf = (id: string) => PlainCalendar | undefined
 
 const noDays: PlainCalendar = { days: [], annualDays: [], weekdays: [] }
@@ -109,7 +117,7 @@ const overlaps = {
   DST_OVERLAP_POLICY_BOTH: 'BOTH',
 } as const
 
-/** A missing calendar counts as empty. */
+/** Converts a spec message to plain values. A missing calendar counts as empty. */
 export function plainSpecOf(
   spec: SpecMessage,
   { anchorMs, localDays = false }: Partial<StoredSchedule>,
@@ -151,7 +159,10 @@ type OldFields = [
   Readonly<Record<string, string>>,
 ]
 
-/** Upgrades never rewrite a spec. This format had no policies: every occurrence ran. */
+/**
+ * Decodes a spec of format 1, which may still exist because upgrades never rewrite specs. That
+ * format had no policies, so every occurrence runs.
+ */
 function oldSchedule(fields: OldFields): StoredSchedule {
   const [, times, jitterMs, description, labels, metadata] = fields
   const intervals = times[1] as [number, 'EPOCH' | 'START', number][]

@@ -1,6 +1,7 @@
-// Reads single parts of an encoded task spec, for attempts, indexes and limits. A full decode is
-// slower and copies the payload. A webhook target stays bytes until its fields are wanted, so it
-// can travel to the webhook thread, which cannot afford to load the schema of task-spec.ts.
+// Reads single fields of a task's spec, the protobuf message that holds its target, payload and
+// labels. A full decode is slower and copies the payload. A webhook target stays encoded until its
+// fields are needed, so that it can be passed to the webhook thread, which cannot afford to load
+// the schema that task-spec.ts uses.
 
 import protobuf from 'protobufjs/minimal.js'
 import { compareBytes } from '#base/order'
@@ -8,16 +9,16 @@ import { compareBytes } from '#base/order'
 export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
 export interface SpecParts {
-  /** A view of the encoded webhook target; undefined: the target is of another kind. */
+  /** A view of the encoded webhook target, or undefined if the target is of another kind. */
   webhook: Uint8Array | undefined
-  /** A view, too. */
+  /** A view of the payload, not a copy. */
   payload: Uint8Array
   contentType: string
   traceContext: { traceparent: string; tracestate: string } | undefined
   hasRetryPolicy: boolean
 }
 
-/** sched.v1.WebhookTarget. */
+/** The decoded form of sched.v1.WebhookTarget. */
 export interface WebhookTarget {
   /** The bytes that the other fields were read from. */
   encoded: Uint8Array
@@ -36,7 +37,9 @@ export interface WebhookTarget {
 const varint = (field: number): number => field << 3
 export const delimited = (field: number): number => (field << 3) | 2
 
-/** The tags of sched.internal.v1.TaskSpec, and of the messages within it that lead somewhere. */
+/**
+ * The tags that this file reads in sched.internal.v1.TaskSpec and in the messages nested within it.
+ */
 const tags = {
   target: delimited(4),
   payload: delimited(5),
@@ -77,14 +80,17 @@ export function splitSpec(spec: Uint8Array): SpecParts {
   return parts
 }
 
-/** Consecutive tasks mostly share their target. */
+/** The target that was decoded last. Consecutive tasks mostly share their target. */
 let last: Readonly<WebhookTarget> | undefined
 
-/** Throws if the bytes are malformed. Equal bytes in a row give the same object. */
+/**
+ * Decodes a webhook target, and throws if it is malformed. Consecutive calls with equal bytes
+ * return the same object.
+ */
 export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
   if (last !== undefined && compareBytes(bytes, last.encoded) === 0) return last
   const target: WebhookTarget = {
-    // A copy, since a view would keep a whole batch of payloads alive.
+    // Copy the bytes, since a view would keep a whole batch of payloads alive.
     encoded: Buffer.from(bytes),
     url: '',
     method: 0,
@@ -113,10 +119,10 @@ export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
   return target
 }
 
-// ---- for indexes and limits: malformed bytes yield empty values
+// ---- Readers for indexes and limits. They return empty values for malformed bytes.
 
 interface SearchedPart {
-  /** As `target` of a filter names it. */
+  /** The host or connection name, which the `target` of a task filter is matched against. */
   readonly target: string
   readonly labels: readonly (readonly [key: string, value: string])[]
 }
@@ -137,7 +143,7 @@ export function searchedPart(spec: Uint8Array): SearchedPart {
   })
 }
 
-/** The place in a spec of a webhook's URL, or of the name of a broker connection. */
+/** The byte range within a spec of a webhook's URL, or of the name of a broker connection. */
 interface AddressRange {
   readonly isBroker: boolean
   readonly from: number
@@ -159,7 +165,7 @@ export function locateAddress(spec: Uint8Array): AddressRange | undefined {
   })
 }
 
-/** '': the target is not a broker. */
+/** Reads the name of the broker connection, or returns '' if the target is not a broker. */
 export function connectionOf(spec: Uint8Array): string {
   return unlessMalformed('', () => {
     const reader = protobuf.Reader.create(spec)
@@ -168,7 +174,6 @@ export function connectionOf(spec: Uint8Array): string {
   })
 }
 
-/** Bytes of the payload in a spec. */
 export function payloadLengthOf(spec: Uint8Array): number {
   return unlessMalformed(0, () => {
     const reader = protobuf.Reader.create(spec)
@@ -180,11 +185,11 @@ export function payloadLengthOf(spec: Uint8Array): number {
 let lastTarget: Uint8Array = noBytes
 let lastName = ''
 
-/** A connection or a host; '' : neither. */
+/** Reads the target's broker connection or webhook host, or returns '' if it has neither. */
 function targetNameOf(target: Uint8Array): string {
   if (compareBytes(target, lastTarget) !== 0) {
     lastName = connectionIn(target) || hostOf(urlIn(target))
-    lastTarget = new Uint8Array(target) // a copy: `slice` of a Buffer is none
+    lastTarget = new Uint8Array(target) // This copies, unlike `slice` on a Buffer.
   }
   return lastName
 }
@@ -202,7 +207,10 @@ const hostsMax = 10_000
 const originPattern = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i
 const hosts = new Map<string, string>()
 
-/** Cached, because parsing a URL costs as much as all other index terms together. */
+/**
+ * Parses the host of a URL. Results are cached, because parsing a URL costs as much as computing
+ * all other index terms of a task.
+ */
 function hostOf(url: string): string {
   const origin = originPattern.exec(url)?.[0]
   if (origin === undefined) return ''
@@ -224,19 +232,24 @@ function unlessMalformed<T>(otherwise: T, read: () => T): T {
 
 // ---- fields of a message
 
-/** A message of two strings: the entry of a map, or a trace context. */
+/** Reads a message of two strings, such as a map entry or a trace context. */
 function pairIn(bytes: Uint8Array): [string, string] {
   return [textOf(fieldIn(bytes, delimited(1))), textOf(fieldIn(bytes, delimited(2)))]
 }
 
-/** A view of the first field with this tag; undefined: the message, if there is one, has none. */
+/**
+ * Returns a view of the first field with this tag, or undefined if the message or field is missing.
+ */
 export function fieldIn(message: Uint8Array | undefined, tag: number): Uint8Array | undefined {
   if (message === undefined) return undefined
   const reader = protobuf.Reader.create(message)
   return enter(reader, tag) ? restOf(reader) : undefined
 }
 
-/** Narrows the reader to the first field with this tag, without making a view; false: none. */
+/**
+ * Narrows the reader to the first field with this tag, without allocating a view. Returns false if
+ * there is no such field.
+ */
 function enter(reader: protobuf.Reader, wanted: number): boolean {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()

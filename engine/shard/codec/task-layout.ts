@@ -1,5 +1,6 @@
-// A task's record as msgpack: state format 1, and the form in which nodes send tasks to each other.
-// Format 2 (packed-task.ts) stores the parts that few tasks have in the same layouts.
+// Declares the msgpack layout of a task's record. This is state format 1, and also the form in
+// which nodes send tasks to each other. Format 2 (packed-task.ts) reuses these layouts for the
+// parts that few tasks have.
 
 import {
   type AttemptDetails,
@@ -110,7 +111,7 @@ const extra = recordLayout<TaskExtra>(12, {
   reservation: orNone(reservation),
   cause: orNone(cause),
   isReplaced: optional(flag, { since: 0, none: 0 }),
-  // No lease has the token 0.
+  // A token of 0 marks the field as absent, since no lease has that token.
   released: optional(released, {
     since: 0,
     none: [0, 0],
@@ -122,7 +123,7 @@ const extra = recordLayout<TaskExtra>(12, {
   slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
 })
 
-/** In the order of `initialTask`, so that V8 gives all records one shape. */
+/** The fields are in the same order as in `initialTask`, so that V8 gives all records one shape. */
 export const task: Layout<TaskRecord> = recordLayout<TaskRecord>(16, {
   key: text,
   number,

@@ -1,5 +1,6 @@
-// The bytes of `TaskDefinition.spec`: target, payload, labels and metadata. The API writes them,
-// executors and queries read them, and the state machine never looks inside.
+// Encodes and decodes `TaskDefinition.spec`, which holds a task's target, payload, labels and
+// metadata. The API writes these bytes, delivery and queries read them, and the state machine never
+// looks inside.
 
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
@@ -7,12 +8,12 @@ import { apiCodec, type Codec, fieldsExcept, internalCodec, type MessageOutputs 
 
 export { httpMethods } from './spec-parts.ts'
 
-/** Exactly one is set. */
+/** A task's target. Exactly one of the fields is set. */
 export interface SpecTarget {
   readonly webhook?: SpecWebhook | null | undefined
-  /** Published to a message broker. */
+  /** The task is published to a message broker. */
   readonly queue?: SpecMessage | null | undefined
-  /** Workers pull it. */
+  /** Workers pull the task. */
   readonly worker?: { readonly handler: string } | null | undefined
 }
 
@@ -21,12 +22,12 @@ export interface SpecWebhook {
   /** Index in httpMethods. */
   readonly method: number
   readonly headers: Readonly<Record<string, string>>
-  /** Response bytes to store; 0 or absent: the default, -1: none. */
+  /** How many bytes of the response to store. 0 or absent means the default, and -1 means none. */
   readonly responseBytesMax?: number
-  /** Name of a secret; '' or absent: `default`, if there is one. */
+  /** The name of the signing secret. If empty, the secret `default` is used if it exists. */
   readonly signingSecret?: string
   readonly unsigned?: boolean
-  /** Name of a credential; '' or absent: none. */
+  /** The name of a credential. If empty, no credential is sent. */
   readonly credential?: string
   /** Placeholders in the payload are filled in for each attempt. */
   readonly templatePayload?: boolean
@@ -34,7 +35,7 @@ export interface SpecWebhook {
 
 /** Exactly one destination is set, as in sched.v1.QueueTarget. */
 export interface SpecMessage {
-  /** A connection of the namespace. */
+  /** The name of a broker connection in the task's namespace. */
   readonly connection: string
   readonly headers: Readonly<Record<string, string>>
   readonly rabbitmq?: {
@@ -54,7 +55,7 @@ export interface Spec {
   readonly contentType: string
   readonly labels: Readonly<Record<string, string>>
   readonly metadata: Readonly<Record<string, string>>
-  /** Only its `rareRetryFields`; enums are numbers. */
+  /** The fields of the retry policy that are in `rareRetryFields`. Enums are stored as numbers. */
   readonly retryPolicy?: SpecRetry | null
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | null
 }
@@ -78,15 +79,18 @@ export interface SpecRetry {
 
 const codec = internalCodec('TaskSpec') as unknown as Codec<Spec, Spec>
 
-/** The fields that need no place of their own: a new field of Task is among them. */
+/**
+ * The fields of Task that are stored in the spec just as the client sent them. A new field of Task
+ * is included automatically.
+ */
 const rareFields = fieldsExcept('Task', [
-  // In every spec.
+  // These are encoded explicitly in every spec.
   'target',
   'payload',
   'contentType',
   'labels',
   'metadata',
-  // In the task's record.
+  // These are stored in the task's record.
   'namespace',
   'taskId',
   'queue',
@@ -99,11 +103,11 @@ const rareFields = fieldsExcept('Task', [
   'deliveryGuarantee',
   'dedupe',
   'retention',
-  // Only for its creation.
+  // This is used only while the task is created.
   'ifExists',
 ])
 
-/** The parts that the state machine's `RetryPolicy` lacks. */
+/** The fields of a retry policy that the state machine's `RetryPolicy` lacks. */
 const rareRetryFields = fieldsExcept('RetryPolicy', [
   'maxAttempts',
   'maxAge',
@@ -114,7 +118,10 @@ const rareRetryFields = fieldsExcept('RetryPolicy', [
   'waits',
 ])
 
-/** `more`: rarely used fields, appended as sent. Task and TaskSpec share their field numbers. */
+/**
+ * Encodes a spec, and appends the rarely used fields of `more` as they were sent. Appending works
+ * because Task and TaskSpec use the same field numbers.
+ */
 export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
   const common = codec.encode(spec)
   if (more === undefined) return common
@@ -144,7 +151,7 @@ export function decodeSpec(bytes: Uint8Array): Spec {
   return codec.decode(bytes)
 }
 
-/** The client's fields as a Task message of the public API. */
+/** Decodes a spec as a Task message of the public API. */
 export function specToWire(bytes: Uint8Array): MessageOutputs['Task'] {
   return apiCodec('Task').decode(bytes)
 }

@@ -1,5 +1,5 @@
-// Prints a stored task record for people who debug a state: each field of a packed head with its
-// offset, then the rest.
+// Formats a stored task record for debugging. It lists each fixed-offset field of a packed record
+// with its offset, followed by the remaining fields.
 
 import { inspect } from 'node:util'
 import { packedFormat, packedTask } from './packed-task.ts'

@@ -1,4 +1,4 @@
-// Whether a task or one of its callbacks publishes through a broker connection.
+// Checks whether a task or one of its callbacks publishes through a given broker connection.
 
 import type { TaskDefinition } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'

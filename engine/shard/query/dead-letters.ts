@@ -13,15 +13,15 @@ export interface DeadCursor {
 }
 
 export interface DeadLetterQuery extends Omit<TaskQuery, 'after'> {
-  /** '': all queues. */
+  /** The queue to list, or '' for all queues. */
   readonly queue: string
-  /** Where the page starts, inclusive; undefined: at the newest. */
+  /** The inclusive start of the page. If undefined, it starts at the newest dead letter. */
   readonly from: DeadCursor | undefined
 }
 
 export interface FoundDeadLetters {
   readonly tasks: TaskRecord[]
-  /** Where the next page starts; undefined: nothing is left. */
+  /** The start of the next page, or undefined if this is the last page. */
   readonly next: DeadCursor | undefined
 }
 
@@ -33,7 +33,8 @@ export async function findDeadLetters(
   const { machine, store, group } = source
   const { namespace, queue, from, scanMax } = query
   const { fromMs = 0, untilMs } = query.filter.endTime ?? {}
-  // Dead letters added after the first page are newer, and belong on no later page.
+  // Only the first page needs the latest changes to be flushed. Dead letters that are added
+  // afterwards are newer, and belong on no later page.
   await written(from === undefined)
   const page = new TaskPage(machine, query)
   const range = keys.deadRange(group, deadQueueHash(namespace, queue), from ?? startOf(untilMs))
@@ -46,8 +47,8 @@ export async function findDeadLetters(
       if (page.isFull) return { tasks: page.tasks, next: { endedMs, number } }
       page.scanned += 1
       const task = machine.readTask(keys.decodeLeaseValue(row.value))
-      // It may have been redriven or removed since the row was written; another queue or
-      // namespace may have the same hash.
+      // Check the record. The task may have been redriven or removed since the row was written, and
+      // another queue or namespace may have the same hash.
       if (task?.state !== 'FAILED' || task.number !== number) continue
       if (task.endedAtMs !== endedMs) continue
       if (!task.key.startsWith(keyPrefix(namespace))) continue
@@ -57,7 +58,7 @@ export async function findDeadLetters(
   return { tasks: page.tasks, next: undefined }
 }
 
-/** The first position that ended before `untilMs`. The index holds times of 48 bits. */
+/** Builds the cursor of the newest position before `untilMs`. The index stores times in 48 bits. */
 function startOf(untilMs: number | undefined): DeadCursor | undefined {
   if (untilMs === undefined || untilMs >= 2 ** 48) return undefined
   return { endedMs: Math.max(0, Math.ceil(untilMs) - 1), number: 0 }

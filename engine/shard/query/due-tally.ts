@@ -5,28 +5,30 @@ import { type Clock, nextTurn, pause } from '#base/clock'
 import { joinKey, type Machine, siblingKey, type TaskRecord } from '#machine'
 
 export const tallyLimits = {
-  /** Due tasks that one count reads. */
+  /** The maximum number of due tasks that one count reads. */
   keysMax: 500,
-  /** Tasks read per event-loop turn: each may be a read of the state store. */
+  /**
+   * The number of tasks read per turn of the event loop. Each may need a read of the state store.
+   */
   sliceMax: 50,
   /** The pause between two slices of a large count. */
   sliceRestMs: 10,
   /** The result of a count that read more tasks than this is cached. */
   freshMax: 100,
   /**
-   * It is cached this long per task read, or `restPerLook` times its duration if that is longer, so
-   * that monitoring stays cheap during a burst.
+   * A result is cached for this long per task read, or for `restPerLook` times the duration of the
+   * count if that is longer. This keeps monitoring cheap during a burst.
    */
   ageMsPerKey: 10,
   restPerLook: 10,
 } as const
 
 export interface DueOfQueue {
-  /** First attempts that are due. */
+  /** The number of first attempts that are due. */
   pending: number
-  /** Further attempts that are due. */
+  /** The number of retries that are due. */
   retrying: number
-  /** When the oldest was due; Infinity: there is none. */
+  /** When the oldest of these tasks became due, or Infinity if there is none. */
   oldestMs: number
 }
 
@@ -54,7 +56,7 @@ export class DueTally {
     return found.get(joinKey(namespace, queue)) ?? nothingDue
   }
 
-  /** By `namespace/queue`. */
+  /** Returns the counts of due tasks, keyed by `namespace/queue`. */
   async look(): Promise<ReadonlyMap<string, DueOfQueue>> {
     const machine = this.machine()
     const nowMs = this.clock.monotonicMs()
@@ -103,7 +105,9 @@ export class DueTally {
     return found
   }
 
-  /** A large count means a burst, which needs the CPU more. */
+  /**
+   * Yields between two slices. A large count pauses, because it means that a burst needs the CPU.
+   */
   private async rest(readCount: number): Promise<void> {
     if (readCount > tallyLimits.freshMax) await pause(this.clock, tallyLimits.sliceRestMs)
     else await nextTurn(this.clock)

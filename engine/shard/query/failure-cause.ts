@@ -1,5 +1,6 @@
-// The cause of a task's failure: what is left of its path, error and response without the ids and
-// numbers that differ from task to task. A filter names a cause by a hash of that.
+// Classifies task failures, so that similar ones can be grouped. The symptom is the coarse class:
+// target, kind of failure and status. The cause is finer: the URL path, error and response, without
+// the ids and numbers that differ from task to task. A filter selects a cause by a hash of these.
 
 import { hash53 } from '#engine/kernel/hash'
 import {
@@ -14,21 +15,23 @@ import { lastFailure, lastFailureKind } from '../task-view.ts'
 
 export type FailureKind = Exclude<RecordedKind, 'NONE'>
 
-/** Bytes of a response that are read, and characters of a pattern that tell causes apart. */
+/**
+ * How many bytes of a response are read, and how many characters of a pattern distinguish causes.
+ */
 const responseBytesMax = 2_048
 const patternCharsMax = 300
 
-/** What the failures of a receiver have in common, whatever their causes. */
+/** The coarse class of a failure, which several causes can share. */
 export interface Symptom {
   readonly targetKind: string
   readonly target: string
-  /** EXPIRED: it did not start in time. */
+  /** The kind of failure. EXPIRED means that the task did not start in time. */
   readonly kind: FailureKind | 'EXPIRED'
-  /** 0: there was no response. */
+  /** The response's status, or 0 if there was no response. */
   readonly status: number
 }
 
-/** Undefined: the task's last attempt did not fail, and it has not expired. */
+/** Returns the task's symptom, or undefined if the task has neither failed nor expired. */
 export function symptomOf(task: TaskRecord, spec: Spec): Symptom | undefined {
   const kind = task.state === 'EXPIRED' ? 'EXPIRED' : failureKindOf(task)
   if (kind === undefined) return undefined
@@ -36,7 +39,10 @@ export function symptomOf(task: TaskRecord, spec: Spec): Symptom | undefined {
   return { targetKind: targetKindOf(spec), target: targetOf(spec), kind, status }
 }
 
-/** A task that failed by the children it started has a status, but that of a success. */
+/**
+ * Returns the status of the last attempt, or 0 if the task failed because of tasks that it waited
+ * for. Its last attempt may then have the status of a success.
+ */
 export function lastStatusOf(task: TaskRecord): number {
   return hasFailedWaiting(task) ? 0 : (task.attempts.at(-1)?.status ?? 0)
 }
@@ -45,13 +51,13 @@ export function symptomName({ targetKind, target, kind, status }: Symptom): stri
   return `${targetKind} ${kind} ${status} ${target}`
 }
 
-/** What tells the causes of one symptom apart. */
+/** The details that distinguish failures with the same symptom. */
 export interface Cause {
   readonly hash: string
-  /** With `*` for its ids; '': the request did not get as far as a path. */
+  /** The URL path with `*` in place of ids. It is '' if no request reached the receiver. */
   readonly path: string
   readonly errorType: string
-  /** Only of expired tasks, which their queue held back. */
+  /** The queue that held an expired task back. It is '' for other tasks. */
   readonly queue: string
 }
 
@@ -66,7 +72,9 @@ export function causeOf(task: TaskRecord, spec: Spec, { kind }: Symptom): Cause 
   return { hash: shortHash([path, errorType, queue, ...texts].join('\n')), path, errorType, queue }
 }
 
-/** An id names one cause of a symptom, or all of its causes but some. */
+/**
+ * A cause id selects one cause of a symptom or, with `-not`, all its causes except those listed.
+ */
 export const causeIdPattern: RegExp = /^[0-9a-z]{6}(?:-[0-9a-z]{6}|-not(?:-[0-9a-z]{6}){0,50})$/
 
 export function causeId(symptom: Symptom, hash: string): string {
@@ -95,12 +103,13 @@ export function errorOf(task: TaskRecord): string {
   return task.state === 'EXPIRED' ? note : lastFailure(task)?.error || note
 }
 
-/** The beginning of a response as one line, without markup; '': it is no text. */
+/** Formats the beginning of a response as one line without markup. Returns '' if it is not text. */
 export function responseOf(attempt: AttemptRecord | undefined): string {
-  // A worker's failure stores its stack there, which changes with every deployment.
+  // A worker's failure stores a stack trace as its response, which changes with every deployment.
   if (attempt === undefined || attempt.details?.kind === 'WORKER') return ''
   const text = utf8.decode(attempt.response.subarray(0, responseBytesMax)).trim()
-  // The cut may have split the last character.
+  // Treat invalid UTF-8 as binary, except in the last character, which the truncation may have
+  // split.
   if (/\0|\ufffd./s.test(text)) return ''
   const plain = text.startsWith('<') ? text.replaceAll(/<[^<>]*(?:>|$)/g, ' ') : text
   return plain.replaceAll(/\s+/g, ' ').trim()
@@ -111,7 +120,7 @@ const utf8 = new TextDecoder()
 /** The path of a URL, with `*` for its ids. */
 export function pathPatternOf(url: string): string {
   const path = /^[^/]*\/\/[^/?#]*([^?#]*)/.exec(url)?.[1] || '/'
-  // An escape is part of a name, and its digits are no number.
+  // Decode percent escapes first, so that their digits are not mistaken for ids.
   return withoutIds(path.replaceAll(/(?:%[0-9a-f]{2})+/gi, decodedOrSame)).slice(0, patternCharsMax)
 }
 
@@ -125,21 +134,26 @@ export function messagePatternOf(text: string): string {
 
 /** A word with a digit or an `@`. The lookbehind keeps the search linear. */
 const variableWord = /(?<![\w.+@-])[\w.+-]*[\d@][\w.+@-]*/g
-/** From this length on a word is taken for one id, such as a UUID, whose parts may lack digits. */
+/**
+ * A word of at least this length is treated as one id, such as a UUID, whose parts may lack digits.
+ */
 const wholeIdCharsMin = 20
 
 function withoutIds(text: string): string {
   const replaced = text.replaceAll(variableWord, (word) => {
     const isOneId = word.length >= wholeIdCharsMin && word.replaceAll(/\D/g, '').length > 1
     if (isOneId || word.includes('@')) return '*'
-    // A version, as in /v2/, is the same for all tasks.
+    // Keep a version, as in /v2/, because it is the same for all tasks.
     return word.replaceAll(/[a-z\d]+/gi, (part) => (/^(?:\D+|v\d)$/.test(part) ? part : '*'))
   })
-  // 7, -1.5, 1,200 and 12:30 are one number each.
+  // Collapse signs and separators, so that 7, -1.5, 1,200 and 12:30 each become a single `*`.
   return replaced.replaceAll(/(?<!\w)-(?=\*)|(?<=\*)(?:[.,:-]\*)+/g, '')
 }
 
-/** A dead letter that has no failed attempt grew too old while it waited for its host. */
+/**
+ * Returns how the task failed. A FAILED task without a failed attempt counts as CONNECT, because it
+ * exceeded its maximum age while it waited for its host.
+ */
 export function failureKindOf(task: TaskRecord): FailureKind | undefined {
   if (hasFailedWaiting(task)) return 'DEPENDENCY'
   const kind = lastFailureKind(task) ?? 'NONE'
@@ -147,7 +161,7 @@ export function failureKindOf(task: TaskRecord): FailureKind | undefined {
   return task.state === 'FAILED' ? 'CONNECT' : undefined
 }
 
-/** Stands for the empty handler, which a filter cannot name. No handler has parentheses. */
+/** The name that a filter uses for the empty handler. No real handler name contains parentheses. */
 const unnamedHandler = '(unnamed)'
 
 /** The name that a filter's `target` matches: a connection, a handler or a webhook's host. */

@@ -1,5 +1,6 @@
-// Groups a shard's dead letters, retrying and expired tasks by receiver and error, newest first and
-// up to a bound.
+// Groups a shard's failed, retrying and expired tasks by receiver and error. It reads a bounded
+// number of tasks, newest first. The tasks of a group share a symptom (target, kind of failure and
+// status), and optionally a cause (URL path and error text without ids).
 //   FAILURE-1. Tasks are grouped by values that a filter can ask for, so a filter selects exactly
 //       one group, and retrying a group touches no other.
 
@@ -22,44 +23,46 @@ import type { TaskSource } from './task-scan.ts'
 import type { Written } from './task-search.ts'
 import { entriesBefore, numberCeiling } from './term-entries.ts'
 
-/** Groups in one answer; the smallest are left out. */
+/** The maximum number of groups in one answer. The smallest groups are left out. */
 export const failureGroupsMax = 200
-/** Causes that are listed for one symptom; the others form one group. */
+/** The number of causes that are listed for one symptom. All others are merged into one group. */
 export const causesPerSymptomMax = 10
-/** Characters of a response that a group shows. */
+/** The length at which a group's sample response is truncated. */
 const responseCharsMax = 300
-/** Records that are read in one turn of the event loop. */
+/** The number of records that are read in one turn of the event loop. */
 const readSizeMax = 250
 
-/** Sent between nodes, like the answer. */
+/** This query and its answer are sent between nodes. */
 export interface FailureQuery {
   readonly namespace: string
-  /** Its `endTime` does not apply to retrying tasks. */
+  /** The tasks to include. The filter's `endTime` does not apply to retrying tasks. */
   readonly filter: TaskFilter
-  /** Tasks of each state that are read at most. */
+  /** The maximum number of tasks to read in each state. */
   readonly scanMax: number
   /** Splits the groups by cause, and counts expired tasks too. */
   readonly byCause?: boolean
-  /** The `groupName`s of the causes to list. Absent: the largest of this shard. */
+  /**
+   * The causes to list, as `groupName` formats them. By default, this shard's largest are listed.
+   */
   readonly listed?: readonly string[]
 }
 
 export interface FailureGroup extends Symptom {
-  /** Absent: any, or by cause all that are not listed. */
+  /** The group's cause. If absent, the group covers all causes that are not listed separately. */
   readonly cause?: Cause | undefined
-  /** Dead letters, or expired tasks if that is the kind. */
+  /** The number of dead letters, or of expired tasks if `kind` is EXPIRED. */
   readonly deadCount: number
   readonly retryingCount: number
-  /** Of those, the ones that are due. Version 0.5.0 does not send it. */
+  /** How many of the retrying tasks are due. Version 0.5.0 does not send this field. */
   readonly readyCount?: number
-  /** When the first task began to fail in this way, and the newest failure. */
+  /** When the first task began to fail in this way. `lastMs` is the time of the newest failure. */
   readonly firstMs: number
   readonly lastMs: number
-  /** When the newest dead letter ended; 0: there is none. */
+  /** When the newest dead letter ended, or 0 if there is none. */
   readonly lastDeadMs: number
-  /** The URL without its query, if all have the same; otherwise ''. */
+  /** The URL without its query if all the tasks share it, and otherwise ''. */
   readonly url: string
-  /** Of the task that failed last. */
+  /** The error of the task that failed last. The next two fields describe the same task. */
   readonly lastError: string
   readonly lastResponse?: string
   readonly lastTaskId: string
@@ -103,7 +106,7 @@ export function groupName(group: FailureGroup): string {
   return `${group.cause?.hash ?? ''} ${symptomName(group)}`
 }
 
-/** True: it has visited all of them. */
+/** Visits the matching dead letters. Returns false if it stopped at `scanMax`. */
 async function visitDead(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
@@ -123,7 +126,7 @@ async function visitDead(
   return false
 }
 
-/** True: it has visited all of them. */
+/** Visits the matching tasks in one state. Returns false if it stopped at `scanMax`. */
 async function visitState(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
@@ -149,7 +152,9 @@ async function visitState(
   return false
 }
 
-/** A group of one; undefined: the task waits again without having failed. */
+/**
+ * Builds a group for a single task, or returns undefined if the task is retrying without a failure.
+ */
 function groupOf(task: TaskRecord, byCause: boolean): FailureGroup | undefined {
   const spec = decodeSpec(task.definition.spec)
   const symptom = symptomOf(task, spec)
@@ -172,7 +177,9 @@ function groupOf(task: TaskRecord, byCause: boolean): FailureGroup | undefined {
   }
 }
 
-/** The first of the attempts in a row that failed like the last one, redrives included. */
+/**
+ * Returns when the current series of similar failures began, including attempts before a redrive.
+ */
 function failingSinceMs({ attempts, definition }: TaskRecord): number {
   const failures = attempts.map((attempt) => {
     const kind = lastFailureKind({ attempts: [attempt] })
@@ -181,7 +188,7 @@ function failingSinceMs({ attempts, definition }: TaskRecord): number {
   const at = failures.findLastIndex((one) => one !== undefined && one !== failures.at(-1)) + 1
   const first = attempts[failures.indexOf(failures.at(-1), at)]
   if (first === undefined) return Infinity
-  // A record keeps only the last attempts. Those before them began when the task was due.
+  // A record keeps only its last attempts. If the series may reach further back, use the due time.
   const isCut = at === 0 && (attempts[0]?.attempt ?? 1) > 1
   return isCut ? Math.min(first.endedAtMs, dueAtMs(definition)) : first.endedAtMs
 }
@@ -204,7 +211,10 @@ function joined(a: FailureGroup, b: FailureGroup): FailureGroup {
   }
 }
 
-/** Messages that differ for every task must not crowd out the failures of other receivers. */
+/**
+ * Merges the unlisted causes of each symptom, and keeps the largest groups. Error messages that
+ * differ for every task would otherwise crowd out the failures of other receivers.
+ */
 function bounded(
   all: readonly FailureGroup[],
   isCut: boolean,

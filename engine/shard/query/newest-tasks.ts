@@ -1,6 +1,7 @@
-// Pages through a shard's tasks in reverse order of creation, which is that of their numbers.
-// Index terms are in that order. A filter that no narrower term covers reads the creation index;
-// until a shard has that, it is answered from the records, and only while these are few.
+// Pages through a shard's tasks, newest first. Task numbers ascend with creation, and the secondary
+// index lists the tasks of each term (a queue, state, label and so on) by number. A filter that no
+// narrower term covers reads the creation index, which lists all tasks. Until a shard has that
+// index, such a filter is answered by sorting the records, and only if they are few.
 
 import { countedStates, keyPrefix, type Machine, noSession, type VisibleTaskState } from '#machine'
 import { hasCreationIndex } from '../creation-index.ts'
@@ -22,23 +23,26 @@ import { entriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts
  * change of leader. A time range is searched this much beyond its ends.
  */
 export const clockSkewMsMax = 5_000
-/** Entries of a term, or records, that are read at a time. */
+/** The number of index entries or records that are read at a time. */
 const readSizeMax = 500
 
-/** Sent between nodes, like the answer. */
+/** This query and its answer are sent between nodes. */
 export interface NewestQuery extends Omit<TaskQuery, 'after'> {
-  /** Only tasks with a lower number; 0: from the newest. */
+  /** Only tasks with a lower number are returned. 0 starts from the newest task. */
   readonly before: number
 }
 
 export interface NewestTasks extends Pick<TaskPage, 'tasks'> {
-  /** Where the next page starts, and the time that the search has reached. Null: the end. */
+  /** The start of the next page and the time that the search has reached, or null at the end. */
   readonly next: { readonly before: number; readonly createdAtMs: number } | null
   /** The creation index is not complete yet, and the tasks are too many to sort. */
   readonly isUnordered?: boolean
 }
 
-/** Entries below a number, descending. It may stop short, but is empty only at the end. */
+/**
+ * Reads the entries below a task number in descending order. It may return fewer than `limit`, but
+ * returns none only at the end.
+ */
 type Entries = (before: number, limit: number) => Promise<IndexEntry[]>
 
 export async function findNewest(
@@ -70,7 +74,7 @@ export async function findNewest(
   }
 }
 
-/** Binary search for a number from which on all tasks were created after `untilMs`. */
+/** Finds by binary search a task number from which on all tasks were created after `untilMs`. */
 async function seek(machine: Machine, entries: Entries, untilMs?: number): Promise<number> {
   if (untilMs === undefined) return numberCeiling
   const [newest] = await entries(numberCeiling, 1)
@@ -87,7 +91,10 @@ async function seek(machine: Machine, entries: Entries, untilMs?: number): Promi
   return high
 }
 
-/** The cursor is a number whichever way is taken, so the way may change between pages. */
+/**
+ * Chooses how to read the candidate tasks. Every method uses a task number as its cursor, so the
+ * choice may change between pages.
+ */
 async function entriesOf(
   source: TaskSource,
   query: NewestQuery,
@@ -99,21 +106,25 @@ async function entriesOf(
   const plan = planByNumber(source, query.namespace, query.filter)
   const isFew = plan === undefined && countOf(machine, query.namespace) <= query.scanMax
   if (isFew || hasOtherOrder(machine, query)) {
-    // The due index holds the timers of all namespaces, so few tasks are read from their records.
+    // If the namespace has few tasks, scan its records. The due index would also return the timers
+    // of all other namespaces.
     const sorted = await sortedEntries(query, (part) =>
       isFew ? scanTasks(source, part) : searchTasks(source, part, written),
     )
     if (sorted !== undefined) return merged(source, [], sorted)
   }
   if (plan === undefined) return undefined
-  // Taken before the flush: a task whose attempt ends meanwhile is not under its new term yet.
+  // Read the leases before the flush. Otherwise a task whose attempt ends during the flush would be
+  // missed: it would have no lease, and not be indexed under its new state yet.
   const leases = plan.some(({ type }) => type === 'leases') ? leasedEntries(machine) : []
   await written(query.before === 0)
   const terms = plan.flatMap((path) => (path.type === 'term' ? [path.term] : []))
   return merged(source, terms, leases)
 }
 
-/** The filter names a range of ids or of due times, which may hold few of many tasks. */
+/**
+ * Returns whether the filter selects a range of ids or due times, which may hold only a few tasks.
+ */
 export function hasOtherOrder(
   { clockMs }: Machine,
   { namespace, filter }: Pick<TaskQuery, 'namespace' | 'filter'>,
@@ -122,7 +133,10 @@ export function hasOtherOrder(
   return planOf(namespace, filter, clockMs).some(({ type }) => type === 'due')
 }
 
-/** Undefined: the matching tasks may be pending, and no term covers them yet. */
+/**
+ * Plans a read in order of task number. Returns undefined if the matching tasks may be pending, and
+ * the shard has no creation index yet.
+ */
 function planByNumber(
   source: TaskSource,
   namespace: string,
@@ -145,7 +159,7 @@ function planByNumber(
   return planOf(namespace, { states }, machine.clockMs)
 }
 
-/** The stored state behind a visible one, if no task is stored as pending. */
+/** Maps a visible state to its stored state, assuming that no task is stored as PENDING. */
 function unlessPending(state: VisibleTaskState): VisibleTaskState[] {
   if (state === 'PENDING') return []
   return [state === 'READY' ? 'RETRYING' : state]
@@ -164,7 +178,9 @@ function leasedEntries(machine: Machine): IndexEntry[] {
   return leases.sort(newestFirst)
 }
 
-/** All matching tasks, newest first; undefined: more than `scanMax` records would be read. */
+/**
+ * Returns all matching tasks, newest first, or undefined if that needs more than `scanMax` reads.
+ */
 async function sortedEntries(
   { namespace, filter, scanMax }: NewestQuery,
   find: (part: TaskQuery) => Promise<FoundTasks>,
@@ -182,7 +198,7 @@ async function sortedEntries(
   return undefined
 }
 
-/** The union of some terms and a sorted list. */
+/** Creates a reader for the union of some index terms and a sorted list. */
 function merged(source: TaskSource, terms: number[], sorted: readonly IndexEntry[]): Entries {
   return async (before, limit) => {
     const ofTerms = await Promise.all(
@@ -190,7 +206,7 @@ function merged(source: TaskSource, terms: number[], sorted: readonly IndexEntry
     )
     const listed = sorted.filter(({ number }) => number < before).slice(0, limit)
     const unique = new Map([listed, ...ofTerms].flat().map((entry) => [entry.number, entry]))
-    // Each part has given its first `limit`, so the first `limit` of all are among them.
+    // Each source has returned its first `limit` entries, which include the first `limit` overall.
     return [...unique.values()].sort(newestFirst).slice(0, limit)
   }
 }

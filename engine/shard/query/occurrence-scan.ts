@@ -4,20 +4,22 @@ import { type Machine, occurrenceKey, type ScheduleRecord, type TaskRecord } fro
 import { keys } from '#storage'
 import type { TaskSource } from './task-scan.ts'
 
-/** Rows scanned past the bound to find a range of skipped occurrences that spans it. */
+/**
+ * How many rows after `beforeMs` are scanned to find a range of skipped occurrences that spans it.
+ */
 const coverRowsMax = 500
 
 export interface OccurrenceQuery {
   readonly scheduleKey: string
-  /** Nominal times before this. */
+  /** Only occurrences with a nominal time before this are listed. */
   readonly beforeMs: number
   readonly limit: number
 }
 
 interface FoundOccurrences {
-  /** Descending; a range of skipped occurrences sorts by its last time. */
+  /** The records, newest first. A range of skipped occurrences sorts by its last time. */
   readonly tasks: TaskRecord[]
-  /** There may be older ones. */
+  /** True if the limit was reached, so there may be older occurrences. */
   readonly isCut: boolean
 }
 
@@ -25,11 +27,11 @@ export interface OccurrencePage {
   readonly tasks: readonly TaskRecord[]
   /** The schedule itself, unless it was deleted. */
   readonly schedules: readonly ScheduleRecord[]
-  /** The time that the next page lies before; undefined: there is none. */
+  /** The `beforeMs` of the next page as a string, or undefined if this is the last page. */
   readonly nextAfterId: string | undefined
 }
 
-/** The caller must flush first. */
+/** Reads one page of occurrences. It scans only the store, so the caller must flush first. */
 export async function occurrencePage(
   source: TaskSource,
   query: OccurrenceQuery,
@@ -62,7 +64,7 @@ async function scanOccurrences(
   return { tasks, isCut: scanned >= limit }
 }
 
-/** A range that begins before the bound and ends at it or later. */
+/** Finds the record of a skipped range that begins before `beforeMs` and ends at or after it. */
 async function coverOf(
   source: TaskSource,
   { scheduleKey, beforeMs }: OccurrenceQuery,

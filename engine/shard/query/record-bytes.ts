@@ -4,10 +4,10 @@
 import { contentBytes, logBytes, type ScheduleRecord, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
-/** The fixed fields of a record or an attempt. */
+/** The estimated size of the fixed fields of a record or an attempt. */
 const fixedBytes = 512
 
-/** Rough bytes of a task in full view: payload, labels, results. */
+/** Estimates the size of a task in the full view, with its payload, labels and results. */
 export function recordBytes(task: TaskRecord): number {
   const { attempts, lease } = task
   let bytes = fixedBytes + contentBytes(task) + logBytes(lease?.output)

@@ -1,6 +1,6 @@
-// The rows of all of a shard's schedules, in memory, so that a search or a count among 100,000
-// decodes none of them. The first query reads them, flushes keep them current, and they are dropped
-// when nobody asks.
+// Keeps a summary row for each of a shard's schedules in memory, so that searching or counting
+// 100,000 schedules does not decode them all. The first query loads the rows, flushes keep them
+// current, and they are dropped after a while without queries.
 
 import type { Clock } from '#base/clock'
 import { compareText } from '#base/order'
@@ -25,16 +25,16 @@ export interface Position {
   readonly key: string
 }
 
-/** Sent between nodes, like the answer. */
+/** This query and its answer are sent between nodes. */
 export interface ScheduleSearch {
-  /** '': all. */
+  /** The namespace to search, or '' for all. */
   readonly namespace: string
   readonly filter: RowFilter
   readonly order: RowOrder
   readonly descending: boolean
-  /** Null: from the start. */
+  /** The position after which the page begins, or null for the first page. */
   readonly after: Position | null
-  /** 0: it only counts. */
+  /** The page size. With 0, the schedules are only counted. */
   readonly limit: number
 }
 
@@ -51,14 +51,17 @@ export interface FoundSchedules {
   readonly positions: readonly Position[]
   /** The last position that was looked at, if there are more after it. */
   readonly cutAt: Position | null
-  /** Of all that match, whatever the page. */
+  /** The counts of all matching schedules, and not only of this page. */
   readonly counts: ScheduleCounts
 }
 
 interface Rows {
-  /** A snapshot replaces the machine and the store's records without a flush. */
+  /**
+   * The state machine that the rows belong to. Installing a snapshot replaces the machine and the
+   * stored records without a flush, which invalidates the rows.
+   */
   readonly machine: Machine
-  /** Undefined: deleted while the store was being read. */
+  /** An undefined row marks a schedule that was deleted while the store was being read. */
   readonly byKey: Map<string, ScheduleRow | undefined>
   reading: Promise<void> | undefined
 }
@@ -83,7 +86,7 @@ export class ScheduleIndex {
     }
   }
 
-  /** Sees what has been flushed. */
+  /** Searches the schedules as of the last flush. */
   async search(source: TaskSource, query: ScheduleSearch): Promise<FoundSchedules> {
     const { counts, first } = select(await this.rowsOf(source), query)
     const found = first.slice(0, query.limit).flatMap((position) => {
@@ -117,7 +120,7 @@ export class ScheduleIndex {
     try {
       for await (const page of store.scan(keys.scheduleRange(group, { prefix: '' }))) {
         const schedules = page.map(({ value }) => decodeSchedule(value))
-        // What a flush has brought meanwhile is newer than the scan's view.
+        // Keep any row that a flush has set meanwhile, because it is newer than the scan's view.
         const missing = schedules.filter(({ key }) => !rows.byKey.has(key))
         for (const schedule of missing) rows.byKey.set(schedule.key, rowOf(schedule))
       }
@@ -133,7 +136,9 @@ export function comparePositions(descending: boolean): (a: Position, b: Position
   return (a, b) => (descending ? -1 : 1) * (a.rank - b.rank || compareText(a.key, b.key))
 }
 
-/** Counts the matches, and keeps the first of them: one more than the limit, if there are more. */
+/**
+ * Counts the matches and returns the first positions, at least `limit + 1` if there are that many.
+ */
 function select(
   rows: Iterable<ScheduleRow | undefined>,
   { namespace, filter, order, descending, after, limit }: ScheduleSearch,
@@ -142,7 +147,9 @@ function select(
   const prefix = namespace === '' ? '' : keyPrefix(namespace)
   const compare = comparePositions(descending)
   let first: Position[] = []
-  /** Enough rows before this one are known. Sorting all would take ten times as long. */
+  /**
+   * Rows after this position cannot be on the page. Sorting all rows would take ten times as long.
+   */
   let bound: Position | undefined
   for (const row of rows) {
     if (row === undefined || !row.key.startsWith(prefix) || !rowMatches(filter, row)) continue

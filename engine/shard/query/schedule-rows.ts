@@ -1,4 +1,5 @@
-// What lists and counts need of a schedule, and the filter over that.
+// Defines the summary row by which schedules are listed and counted, and filters and orders such
+// rows.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import { idOf, lifeOf, type ScheduleRecord } from '#machine'
@@ -13,18 +14,21 @@ export interface ScheduleRow {
   readonly createdAtMs: number
   readonly updatedAtMs: number
   readonly queue: string
-  /** The two that are costly to decode, and the number and version that they are of. */
+  /**
+   * `target` and `labels` are costly to decode, so they are reused while `number` and `version`
+   * stay the same.
+   */
   readonly target: string
   readonly labels: Readonly<Record<string, string>>
   readonly number: number
   readonly version: number
 }
 
-/** Sent between nodes. Absent: any. */
+/** A filter for schedules, which is sent between nodes. An absent field matches everything. */
 export interface RowFilter {
   readonly states?: readonly string[]
   readonly idPrefix?: string
-  /** In lower case. */
+  /** A substring of the id, which must be given in lower case. */
   readonly idContains?: string
   readonly queues?: readonly string[]
   readonly target?: string
@@ -34,7 +38,9 @@ export interface RowFilter {
 
 export type RowOrder = 'schedule_id' | 'create_time' | 'update_time' | 'failing_first'
 
-/** `before`: an earlier row of the same key. */
+/**
+ * Builds a schedule's row. `before` is the key's previous row, whose decoded fields may be reused.
+ */
 export function rowOf(schedule: ScheduleRecord, before?: ScheduleRow): ScheduleRow {
   const { key, number, version, template, createdAtMs, updatedAtMs } = schedule
   const { isExhausted, failuresInRow } = lifeOf(schedule)
@@ -66,7 +72,7 @@ export function rowMatches(filter: RowFilter, row: ScheduleRow): boolean {
   )
 }
 
-/** Above any count of failures. */
+/** A number that is larger than any count of failures. */
 const failuresCeiling = 1e9
 
 /** Rows are ordered by this number, then by key. */
@@ -74,6 +80,6 @@ export function rankOf(order: RowOrder, row: ScheduleRow): number {
   if (order === 'schedule_id') return 0
   if (order === 'create_time') return row.createdAtMs
   if (order === 'update_time') return row.updatedAtMs
-  // A schedule that has ended would stay on top for ever.
+  // Ignore the failures of a completed schedule, which would otherwise stay on top forever.
   return failuresCeiling - (row.state === 'COMPLETED' ? 0 : row.failuresInRow)
 }

@@ -8,9 +8,9 @@ import { scheduleBytes } from './record-bytes.ts'
 import type { TaskSource } from './task-scan.ts'
 
 export interface ScheduleQuery {
-  /** '' stands for all; `afterId` then names the namespace too. */
+  /** The namespace to list, or '' for all. In that case `afterId` has the form `namespace/id`. */
   readonly namespace: string
-  /** Ids after this one; '' from the start. */
+  /** The id after which the page begins, or '' for the first page. */
   readonly afterId: string
   readonly limit: number
 }

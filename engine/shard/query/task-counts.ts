@@ -8,9 +8,9 @@ import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
 import { searchTasks } from './task-search.ts'
 
-/** Due tasks that are read to distinguish READY from PENDING and RETRYING. */
+/** The maximum number of due tasks that are read to distinguish READY from PENDING and RETRYING. */
 export const dueLookedAtMax = 10_000
-/** Records that one count scans. */
+/** The maximum number of records that one count scans. */
 export const countScanMax = 50_000
 const pageLimit = 1_000
 
@@ -33,11 +33,13 @@ export async function countTasks(
   const { states: _, queues: __, ...others } = query.filter
   const isCounted = Object.values(others).every((value) => value === undefined)
   if (isCounted) return fromCounters(source, query)
-  // A search begins at the oldest task, and would stop long before it reaches a recent range.
+  // A plain search begins at the oldest task. In a large namespace it would hit its limit long
+  // before a recent range of creation times, so such a filter is counted in order of creation.
   const seeksRange =
     others.createTime !== undefined && countOf(source.machine, query.namespace) > countScanMax
   if (!seeksRange) return await bySearch(source, query, written)
-  // Unless it reads a range of ids or due times, which may be far shorter than that of creation.
+  // If the filter also has a range of ids or due times, try that first. It may hold far fewer
+  // tasks.
   const isNarrow = hasOtherOrder(source.machine, query)
   const searched = isNarrow ? await bySearch(source, query, written) : undefined
   if (searched?.lowerBound === false) return searched
@@ -91,7 +93,7 @@ async function bySearch(
   return { byState, lowerBound: true }
 }
 
-/** Undefined: the shard has no creation index yet. */
+/** Counts in order of creation. Returns undefined if the shard has no creation index yet. */
 async function byCreation(
   source: TaskSource,
   { namespace, filter }: TaskCountQuery,

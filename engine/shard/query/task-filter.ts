@@ -1,4 +1,5 @@
-// The API's TaskFilter as plain data that is sent to shard leaders, and its match against a task.
+// Defines the API's TaskFilter as plain data that is sent to shard leaders, and matches tasks
+// against it.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import {
@@ -25,13 +26,15 @@ import {
   targetOf,
 } from './failure-cause.ts'
 
-/** Half open, in milliseconds; absent: no bound. */
+/** A half-open interval in milliseconds. An absent end is unbounded. */
 export interface TimeBounds {
   readonly fromMs?: number
   readonly untilMs?: number
 }
 
-/** Absent: any. Values of a list are joined by OR, fields by AND. */
+/**
+ * An absent field matches everything. The values of a list are joined by OR, and the fields by AND.
+ */
 export interface TaskFilter {
   readonly states?: readonly VisibleTaskState[]
   readonly queues?: readonly string[]
@@ -39,7 +42,9 @@ export interface TaskFilter {
   readonly scheduleId?: string
   readonly idPrefix?: string
   readonly parentId?: string
-  /** With `parentId`: leaves out the children of an earlier task with that id. */
+  /**
+   * The number of the task `parentId`. It excludes the children of an earlier task with that id.
+   */
   readonly parentNumber?: number
   readonly stage?: Stage
   readonly includesDescendants?: boolean
@@ -50,14 +55,20 @@ export interface TaskFilter {
   readonly nominalTime?: TimeBounds
   readonly nextAttemptTime?: TimeBounds
   readonly target?: string
-  /** No task has `target` as its host, so it is looked for among the handlers (INDEX-3). */
+  /**
+   * If true, `target` is also looked for among worker handlers although it looks like a host name.
+   * This is set when no task has it as its host (INDEX-3).
+   */
   readonly seeksHandler?: boolean
   /** Tasks that have not ended and go through this connection. */
   readonly connectionInUse?: string
   readonly concurrencyKey?: string
   readonly orderingKey?: string
   readonly errorContains?: string
-  /** `errorContains` also searches the response: the caller may read it. */
+  /**
+   * If true, `errorContains` also searches the response. It is set if the caller may read
+   * responses.
+   */
   readonly searchesResponse?: boolean
   readonly causeId?: string
   readonly failureKinds?: readonly FailureKind[]
@@ -75,7 +86,10 @@ export interface Moment {
   readonly nowMs: number
 }
 
-/** Cheap checks come first; the spec is decoded only if needed. Descendants need the machine. */
+/**
+ * Creates the predicate for a filter. Cheap checks come first, and a task's spec is decoded only if
+ * needed. `machine` is required to match descendants.
+ */
 export function matcherOf(
   filter: TaskFilter,
   machine?: Machine,
@@ -139,7 +153,8 @@ function matchesError({ errorContains, searchesResponse }: TaskFilter, task: Tas
   const last = lastFailure(task)
   if (has(last?.error) || has(errorOf(task)) || has(last?.details?.errorType)) return true
   if (searchesResponse !== true || last === undefined) return false
-  // A group shows the response as one line, and people search for what they see.
+  // Also search the one-line form that failure summaries show, since users search for what they
+  // see.
   return has(Buffer.from(last.response).toString()) || has(responseOf(last))
 }
 
@@ -164,7 +179,7 @@ function isEqual(wanted: string | undefined, value: string | undefined): boolean
   return wanted === undefined || wanted === value
 }
 
-/** The time 0 means "not set", and is within no bounds. */
+/** A time of 0 means "not set", and never matches bounds. */
 function isWithin(bounds: TimeBounds | undefined, timeMs: number): boolean {
   if (bounds === undefined) return true
   const { fromMs = -Infinity, untilMs = Infinity } = bounds

@@ -1,4 +1,6 @@
-// Query planner: chooses the narrowest index for a task filter.
+// The query planner chooses the narrowest index for a task filter. A plan is a list of access
+// paths. An index term is the hash of one value, such as a queue or a label, under which tasks are
+// listed.
 //   INDEX-3. Every task that matches a filter is in one of the access paths of its plan. The one
 //       exception is a handler named like a host, unless the filter asks for workers or handlers.
 
@@ -10,7 +12,7 @@ import type { TaskFilter } from './task-filter.ts'
 export type AccessPath =
   /** The rows of one index term, in ascending order of task numbers. */
   | { readonly type: 'term'; readonly term: number; readonly leavesOut?: TaskState }
-  /** Attempts under way. */
+  /** The tasks with an attempt in flight. */
   | { readonly type: 'leases' }
   /** Waiting tasks, in order of due time. */
   | {
@@ -20,16 +22,21 @@ export type AccessPath =
       /** Tasks in this state are covered by another path of the plan. */
       readonly leavesOut?: TaskState
     }
-  /** Keys in order, from a prefix. */
+  /** A scan of the task keys with a given prefix, in key order. */
   | { readonly type: 'keys' }
   /** The tasks of workers, by a scan of all keys. It is the last path of its plan. */
   | { readonly type: 'workers' }
-/** Undefined: the index does not apply to the filter. */
+/** The access paths for one index, or undefined if that index does not apply to the filter. */
 type Plan = readonly AccessPath[] | undefined
 
-/** Values of a label or a queue that are looked up one by one; more are not worth it. */
+/**
+ * The most label values or queues that are looked up one by one. Beyond that the index is not used.
+ */
 const lookUpsMax = 16
-/** A name with a dot, a port or an IPv6 address is seldom worth a scan for a handler. */
+/**
+ * Returns whether a target has a dot, a port or an IPv6 address. Such a name is seldom a worker's
+ * handler, so it is not worth a full scan.
+ */
 export const isTakenForHost = (target: string): boolean => /[.[]|:\d+$/.test(target)
 
 export const waitingStates: readonly string[] = ['PENDING', 'READY', 'RETRYING']
@@ -37,7 +44,10 @@ const underWay: readonly string[] = ['CLAIMED', 'RUNNING']
 /** States in which the last attempt may have failed. */
 const failing: readonly TaskState[] = ['RETRYING', 'FAILED', 'CANCELLED']
 
-/** `nowMs` is shard time. The plan keeps its shape when a later page passes a later time. */
+/**
+ * Plans a query. `nowMs` is shard time. A later page with a later time gets the same list of path
+ * types, so its cursor stays valid.
+ */
 export function planOf(
   namespace: string,
   filter: TaskFilter,
@@ -95,7 +105,7 @@ function byStates(namespace: string, { states }: TaskFilter, rare?: readonly str
   if (states === undefined) return undefined
   if (rare !== undefined && !states.every((state) => rare.includes(state))) return undefined
   const paths: AccessPath[] = []
-  // In lifecycle order, so that a task that advances meanwhile is found on a later path.
+  // Read the leases first, so that a task whose attempt ends meanwhile is found on a later path.
   if (states.some((state) => underWay.includes(state))) paths.push({ type: 'leases' })
   for (const state of unique(states)) {
     if (underWay.includes(state)) continue
@@ -109,13 +119,14 @@ function byFailure(namespace: string, filter: TaskFilter): Plan {
   const { failureKinds, errorContains, causeId, statuses } = filter
   const isFailure = (failureKinds ?? errorContains ?? causeId) !== undefined
   if (!isFailure && statuses === undefined) return undefined
-  // Retry rules can declare any status a success.
+  // A filter on status alone includes COMPLETED, because retry rules can declare any status a
+  // success.
   const wanted: readonly TaskState[] = [...failing, isFailure ? 'EXPIRED' : 'COMPLETED']
   const paths = wanted.map((state) => termPath(indexTermOf.state(namespace, state)))
   return [{ type: 'leases' }, ...paths]
 }
 
-/** Hosts and connections are indexed, the handlers of workers are not. */
+/** Plans by target. Hosts and connections are indexed, but the handlers of workers need a scan. */
 function byTarget(namespace: string, { target, targetKinds, seeksHandler }: TaskFilter): Plan {
   if (target === undefined || targetKinds?.includes('worker') === true) return undefined
   const indexed = termPath(indexTermOf.target(namespace, target))
@@ -130,7 +141,7 @@ function byQueue(namespace: string, { queues }: TaskFilter): Plan {
   return unique(queues).map((queue) => termPath(indexTermOf.queue(namespace, queue)))
 }
 
-/** Waiting tasks, by the due time of their next attempt. */
+/** Plans a search for waiting tasks by the due time of their next attempt. */
 function byDueTime(namespace: string, filter: TaskFilter, nowMs: number): Plan {
   const { states, nextAttemptTime, scheduleTime } = filter
   const { fromMs = 0, untilMs = Number.MAX_SAFE_INTEGER } = nextAttemptTime ?? scheduleTime ?? {}

@@ -14,18 +14,18 @@ export type { TaskSource }
 export interface TaskQuery {
   readonly namespace: string
   readonly filter: TaskFilter
-  /** The cursor returned with the previous page; '': from the start. */
+  /** The cursor that the previous page returned, or '' for the first page. */
   readonly after: string
-  /** Records scanned, matching or not: bounds the work of one call. */
+  /** The maximum number of records to scan, matching or not. It bounds the work of one call. */
   readonly scanMax: number
   readonly limit: number
-  /** Rough bytes of the tasks found; a last one may go beyond. */
+  /** The approximate size limit for the tasks found. The last task may exceed it. */
   readonly bytesMax?: number | undefined
 }
 
 export interface FoundTasks {
   readonly tasks: TaskRecord[]
-  /** The cursor of the next page; undefined: nothing is left. */
+  /** The cursor of the next page, or undefined if this is the last page. */
   readonly next: string | undefined
 }
 
@@ -38,7 +38,7 @@ function prefixOf({ namespace, filter }: TaskQuery): string {
   return joinKey(namespace, longer)
 }
 
-/** The cursor is the id of the last task scanned. */
+/** Reads one page in key order. The cursor is the id of the last task scanned. */
 export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<FoundTasks> {
   const { machine, store, group } = source
   const prefix = prefixOf(query)
@@ -46,7 +46,8 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
   const from = query.after === '' ? prefix : `${start}${query.after}`
   const isIn = (key: string): boolean =>
     key.startsWith(prefix) && (query.after === '' || key > from)
-  // Taken together with the scan's view, so a task flushed during the scan is in one of the two.
+  // List the unflushed keys in the same turn in which the scan opens its view. A task that is
+  // flushed during the scan is then in at least one of the two.
   const dirty = [...machine.dirtyTasks().keys()].filter(isIn).sort()
   const page = new TaskPage(machine, query)
   let last = ''
@@ -82,7 +83,7 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
 /** Collects matching tasks until a bound of the query is reached. */
 export class TaskPage {
   readonly tasks: TaskRecord[] = []
-  /** Rows read, matching or not; the caller counts them. */
+  /** The number of rows read, matching or not. The caller increments it. */
   scanned = 0
   private bytes = 0
   private readonly machine: Machine

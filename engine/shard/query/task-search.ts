@@ -14,15 +14,19 @@ import {
 } from './task-scan.ts'
 
 /**
- * Indexes cover only flushed records. For a first page this waits until everything applied is on
- * disk; for a later one, everything that a previous leader's page may have reflected.
+ * Waits until the indexes, which cover only flushed records, are recent enough. For a first page,
+ * everything applied must be on disk. For a later page, it is enough to have everything that an
+ * earlier page from a previous leader may have reflected.
  */
 export type Written = (isFirst: boolean) => Promise<void>
 
-/** Entries of an index that are read at a time. */
+/** The maximum number of index entries that are read at a time. */
 const readSizeMax = 500
 
-/** A cursor is `path~row`: the position in the plan, and the last row read on that path. */
+/**
+ * Reads one page of matching tasks. A cursor has the form `path~row`: the position in the plan, and
+ * the last row read on that path.
+ */
 export async function searchTasks(
   source: TaskSource,
   query: TaskQuery,
@@ -58,12 +62,17 @@ class IndexSearch {
     this.prefix = keyPrefix(query.namespace)
   }
 
-  /** Starts at a page's worth and grows with each read. A size of 0 would never advance. */
+  /**
+   * The number of rows to read next. It starts at the page size, grows with each read, and is never
+   * 0.
+   */
   private get readSize(): number {
     return Math.min(Math.max(1, this.query.limit) + 2 * this.page.scanned, readSizeMax)
   }
 
-  /** The row at which the page became full; undefined: the path was read to its end. */
+  /**
+   * Reads one path. Returns the row at which the page became full, or undefined at the path's end.
+   */
   async walk(path: AccessPath, after: string): Promise<string | undefined> {
     switch (path.type) {
       case 'term':
@@ -147,12 +156,16 @@ class IndexSearch {
     return next
   }
 
-  /** The row's `number` must match: a key that was deleted and reused is another task. */
+  /**
+   * Adds an indexed task if it matches. `number` is compared in case the key was deleted and
+   * reused.
+   */
   private take(key: string, number: number, path?: DuePath | TermPath): void {
     this.page.scanned += 1
     if (!key.startsWith(this.prefix) || this.seen.has(key)) return
     const { machine } = this.source
-    // A range of due times may hold thousands of other tasks, a term mostly those that are meant.
+    // Bypass the cache for a range of due times, which may hold thousands of tasks that do not
+    // match. Most tasks under an index term do match.
     const task = path?.type === 'due' ? machine.peekTask(key) : machine.readTask(key)
     if (task === undefined || task.number !== number || task.state === path?.leavesOut) return
     if (this.page.addIfMatches(task)) this.seen.add(key)

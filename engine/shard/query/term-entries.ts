@@ -1,15 +1,16 @@
-// Reads the entries of an index term backwards, so the task created last comes first.
+// Reads the tasks that the secondary index lists under one term (such as a queue or a label),
+// newest first.
 
 import { keys, scanIndex } from '#storage'
 import type { TaskSource } from './task-scan.ts'
 
-/** A task as an index names it. The record may have changed or gone since. */
+/** An index's reference to a task. The record may have changed or been removed since. */
 export interface IndexEntry {
   readonly number: number
   readonly key: string
 }
 
-/** Above the number of every task. */
+/** A number that is larger than every task number. */
 export const numberCeiling = 2 ** 52
 
 /** Up to `limit` entries with a number below `before`, by descending number. */

@@ -1,4 +1,5 @@
-// Resource usage of a namespace or queue, per shard and summed, for quotas.
+// Measures the resource usage of a namespace or queue on one shard, and sums it over shards, for
+// quotas.
 
 import { type Machine, type TaskState, taskStates } from '#machine'
 import type { NamespaceBytes } from '../payload-bytes.ts'
@@ -6,21 +7,23 @@ import type { QueueRateTracker } from '../queue-rates.ts'
 
 export interface UsageQuery {
   readonly namespace: string
-  /** '' : of all queues. */
+  /** The queue to measure, or '' for all queues. */
   readonly queue: string
   /** Whether to count schedules too, which needs a scan. */
   readonly countsSchedules: boolean
 }
 
-/** Sent between nodes. */
+/** This is sent between nodes. */
 export interface Usage {
-  /** Tasks that wait for an attempt, due or not. */
+  /** The number of tasks that are waiting for an attempt, due or not. */
   readonly waiting: number
   readonly inFlight: number
   readonly scheduleCount: number
-  /** Flushed payloads only. */
+  /** The size of the stored payloads, excluding changes that have not been flushed. */
   readonly payloadBytes: number
-  /** In the last minute. */
+  /**
+   * The number of attempts started in the last minute. `written` counts client writes in that time.
+   */
   readonly started: number
   readonly written: number
 }
