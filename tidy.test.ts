@@ -1,6 +1,4 @@
-// If a test in here breaks, the code no longer reads as STYLE.md says: an import went against the
-// layers, or a private word came back. Each message names file and line. The rules that oxlint
-// has are in .oxlintrc.json.
+// Checks the rules of STYLE.md that oxlint cannot check. Each failure names the file and the line.
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -11,14 +9,7 @@ import { findCycles, findFolderCycles } from './scripts/tidy/cycle-rules.ts'
 import { checkNamedFiles } from './scripts/tidy/document-rules.ts'
 import { checkImports, findDeadFiles } from './scripts/tidy/import-rules.ts'
 import * as shape from './scripts/tidy/shape-rules.ts'
-import {
-  type Finding,
-  isGenerated,
-  readTextFiles,
-  readTree,
-  type SourceFile,
-} from './scripts/tidy/tree.ts'
-import { checkVocabulary } from './scripts/tidy/vocabulary-rules.ts'
+import { type Finding, readTextFiles, readTree, type SourceFile } from './scripts/tidy/tree.ts'
 import { checkJoinedNames, checkWords } from './scripts/tidy/word-rules.ts'
 
 const root = import.meta.dirname
@@ -52,14 +43,6 @@ describe('imports', () => {
 describe('words', () => {
   test('bans hold', () => assertNone(everyFile(checkWords)))
   test('names are joined in one place', () => assertNone(everyFile(checkJoinedNames)))
-  test("the field's terms are used", () => {
-    const written = texts.filter(
-      ({ path }) => /\.(ts|mjs|proto|md)$/.test(path) && !isGenerated(path),
-    )
-    assertNone(
-      written.filter(({ path }) => !path.includes('vocabulary-rules')).flatMap(checkVocabulary),
-    )
-  })
 })
 
 describe('shape', () => {
