@@ -1,4 +1,6 @@
-// Calendars as sets of days: which days are excluded, and where a closed day's times move to.
+// Applies calendars, which are sets of days, to a schedule. A day is "left out" if it is in an
+// EXCLUDE calendar or missing from an ONLY calendar, and its times are dropped. A day is "closed"
+// if it is in a NEXT_DAY calendar, and its times move to a later day.
 //   CALENDAR-1. A closed day's times move to the next day that is not closed; exclusions apply
 //       after that move.
 
@@ -8,9 +10,9 @@ import type { Zone } from './zone.ts'
 export type CalendarMode = 'EXCLUDE' | 'ONLY' | 'NEXT_DAY'
 
 export interface PlainCalendar {
-  /** `2027-12-25`. */
+  /** Single dates, such as `2027-12-25`. */
   readonly days: readonly string[]
-  /** `12-25`. */
+  /** Dates that recur every year, such as `12-25`. */
   readonly annualDays: readonly string[]
   /** 1 is Monday, 7 is Sunday. */
   readonly weekdays: readonly number[]
@@ -21,7 +23,7 @@ export interface CalendarUse {
   readonly calendar: PlainCalendar
 }
 
-/** A day number: days since 1970-01-01. */
+/** Tests a day, which is given as the number of days since 1970-01-01. */
 type DayTest = (day: number) => boolean
 
 /** A time is dropped if more consecutive days than this are closed. */
@@ -58,7 +60,7 @@ export class DayRules {
     return this.closed.some((has) => has(day))
   }
 
-  /** This day or the first after it that is not closed; undefined: none for more than a year. */
+  /** Finds the first day from `from` on that is not closed. Gives up after `closedDaysMax` days. */
   openDay(from: number): number | undefined {
     for (let day = from; day <= from + closedDaysMax; day += 1) {
       if (!this.isClosed(day)) return day
@@ -66,7 +68,7 @@ export class DayRules {
     return undefined
   }
 
-  /** The closed days whose times go to this one, which is open. */
+  /** Lists the closed days whose times move to the given open day. */
   closedBefore(open: number): number[] {
     const days: number[] = []
     for (let day = open - 1; this.isClosed(day) && days.length < closedDaysMax; day -= 1) {
@@ -79,7 +81,7 @@ export class DayRules {
     return Math.floor(this.wallOf(timeMs) / daySeconds)
   }
 
-  /** Wall time in seconds, including the fraction. */
+  /** Converts an instant to local wall-clock seconds since 1970, including the fraction. */
   wallOf(timeMs: number): number {
     return timeMs / 1000 + this.zone.at(Math.floor(timeMs / 1000)).offset
   }
@@ -90,7 +92,10 @@ export class DayRules {
   }
 }
 
-/** The instants of a wall time, ascending; in a DST gap, the one that it is shifted to. */
+/**
+ * Returns the instants at which a wall time occurs, in ascending order. For a time in a DST gap, it
+ * returns the instant that the time is shifted to.
+ */
 export function timesOfWall(zone: Zone, wall: number): number[] {
   const second = Math.floor(wall)
   const offsetBefore = zone.at(second - daySeconds).offset

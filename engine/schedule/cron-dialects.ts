@@ -1,4 +1,5 @@
-// Recognises cron dialects of other schedulers (EventBridge, systemd, Quartz) and suggests ours.
+// Recognises expressions that are written for other schedulers (EventBridge, systemd, Quartz), and
+// suggests the equivalent for schedd.
 
 const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
 
@@ -52,7 +53,7 @@ export function ambiguousWeekdays(text: string): string | undefined {
   )
 }
 
-/** Weekdays in a field, without steps and the "3" of "6#3". */
+/** Matches the weekday numbers in a field, but not steps or the "3" of "6#3". */
 const weekdayNumber = /(?<![#/\d])\d(?!\d)/g
 
 function numbersOf(field: string): number[] {

@@ -1,4 +1,5 @@
-// Cron syntax: grammar, ranges, aliases and error messages. cron.ts then expands the fields.
+// Validates the syntax of a cron expression, resolves aliases and produces the error messages.
+// cron.ts then expands the fields with the cron-parser library.
 //   CRON-1. cron-parser reads every expression accepted here as its author meant it.
 //       cron-parser itself takes '' for every minute, '0' for every minute on Sundays and '*/90'
 //       for every hour.
@@ -17,7 +18,7 @@ export class CronError extends Error {
 export interface CronSyntax {
   /** Second, minute, hour, day of month, month, day of week. */
   readonly fields: readonly string[]
-  /** Sorted; undefined means every year. */
+  /** The matching years in ascending order, or undefined for every year. */
   readonly years: readonly number[] | undefined
   readonly hourIsWild: boolean
   readonly dayOfMonthIsStar: boolean
@@ -36,8 +37,8 @@ interface Field {
 const second: Field = { name: 'second', min: 0, max: 59, names: [], hash: 'H' }
 const minute: Field = { name: 'minute', min: 0, max: 59, names: [], hash: 'H' }
 const hour: Field = { name: 'hour', min: 0, max: 23, names: [], hash: 'H' }
-// A plain H must come in every month and hit each weekday alike; cron-parser draws from 1-31 and
-// 0-7.
+// A plain H (a value hashed from the schedule's id) must exist in every month, and must choose each
+// weekday equally often. cron-parser alone would draw from 1-31 and 0-7.
 const dayOfMonth: Field = { name: 'day of month', min: 1, max: 31, names: [], hash: 'H(1-28)' }
 const month: Field = {
   name: 'month',
@@ -172,11 +173,11 @@ function rangeOf(field: Field, item: string, base: string, stepped: boolean): [n
   const from = valueOf(field, item, ends[0] ?? '')
   if (ends.length === 1) return [from, stepped ? Math.max(max, from) : from]
   let until = valueOf(field, item, ends[1] ?? '')
-  // "FRI-SUN": Sunday ends the week when it ends a range.
+  // At the end of a range such as "FRI-SUN", Sunday is day 7.
   if (field === dayOfWeek && until === 0 && from > 0) until = 7
   if (from <= until) return [from, until]
-  const mended = `${ends[0]}-${max},${field.min}-${ends[1]}`
-  return refuse(field, item, 'runs backwards', `write "${mended}"`)
+  const corrected = `${ends[0]}-${max},${field.min}-${ends[1]}`
+  return refuse(field, item, 'runs backwards', `write "${corrected}"`)
 }
 
 function stepOf(field: Field, item: string, text: string, range: [number, number]): number {
@@ -203,7 +204,9 @@ function valueOf(field: Field, item: string, text: string): number {
   return refuse(field, item, `${value} is out of range`, `write ${allowed}`)
 }
 
-/** `L` in the days of the month, `5L` or `FRIL` in the days of the week. */
+/**
+ * Validates a "last" item: `L` as the day of the month, or `5L` or `FRIL` as the day of the week.
+ */
 function checkLast(field: Field, item: string): string {
   if (field === dayOfMonth) {
     if (item === 'L') return 'L'
@@ -218,7 +221,7 @@ function checkLast(field: Field, item: string): string {
   return `${value % 7}L`
 }
 
-/** `MON#2`: the second Monday of the month. */
+/** Validates an item such as `MON#2`, the second Monday of the month. */
 function checkNth(field: Field, atom: string): CheckedField {
   if (field !== dayOfWeek) refuse(field, atom, '"#" is for days of the week', 'move it there')
   if (atom.includes(',')) {
@@ -232,7 +235,9 @@ function checkNth(field: Field, atom: string): CheckedField {
   return { text: `${value % 7}#${nth}`, values: undefined }
 }
 
-/** `H`, `H(0-29)`, `H/15`, `H(0-29)/10`: a value hashed from the schedule's id. */
+/**
+ * Validates `H`, `H(0-29)`, `H/15` or `H(0-29)/10`, whose value is hashed from the schedule's id.
+ */
 function checkHash(field: Field, atom: string): CheckedField {
   const match = /^H(?:\(([^()]*)\))?(?:\/(.*))?$/.exec(atom)
   if (match === null || field === year) {
@@ -250,7 +255,7 @@ function checkHash(field: Field, atom: string): CheckedField {
   return { text, values: undefined }
 }
 
-/** "30 2" would wait for the 30th of February for ever. */
+/** Rejects days that none of the months has. "30 2" would wait for 30 February forever. */
 function checkDaysExist(
   days: readonly number[] | undefined,
   months: readonly number[] | undefined,

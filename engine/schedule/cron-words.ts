@@ -1,5 +1,5 @@
-// Says a cron expression in English. The words are made from the values that the evaluator uses and
-// not from the text, so "*/7" is not called "every 7 minutes", and "H" has its true value.
+// Describes a cron expression in English. The description is built from the parsed values and not
+// from the text, so "*/7" is not called "every 7 minutes", and a hashed "H" shows its actual value.
 //   CRON-2. The words name exactly the wall times that the expression matches.
 
 import { type CronFields, parseCron } from './cron.ts'
@@ -16,7 +16,10 @@ const everyDay = 'every day'
 
 type Run = readonly [first: number, last: number]
 
-/** `Monday to Friday at 09:00`. `seed` as for {@link parseCron}, which also says what it throws. */
+/**
+ * Returns a description such as `Monday to Friday at 09:00`. `seed`, the schedule's id, determines
+ * the values of `H`. Throws a CronError if the expression is invalid.
+ */
 export function cronWords(text: string, seed: string): string {
   const fields = parseCron(text, seed)
   const { seconds, minutes, hours, years } = fields
@@ -31,7 +34,7 @@ export function cronWords(text: string, seed: string): string {
   return `${days} at ${list(times)}${inYears}`
 }
 
-/** `every 15 minutes from 09:00 to 17:45`. */
+/** Describes repeating times of day, such as `every 15 minutes from 09:00 to 17:45`. */
 function repeatWords(fields: CronFields): string {
   const { seconds, minutes, hours } = fields
   const inHour = isOnlyZero(seconds) ? minuteWords(minutes) : secondWords(fields)
@@ -67,7 +70,9 @@ function stepWords(values: readonly number[], unit: string): string | undefined 
   return step === 1 ? `every ${unit}` : `every ${step} ${unit}s`
 }
 
-/** The distance between values that begin at 0, if it also leads from the last to the next 0. */
+/**
+ * Returns the step if the values begin at 0 and divide the period evenly, and otherwise undefined.
+ */
 function stepOf(values: readonly number[], period: number): number | undefined {
   const step = period / values.length
   return values.length > 1 && values.every((value, at) => value === at * step) ? step : undefined
@@ -100,7 +105,10 @@ function dayWords(fields: CronFields): string {
   ].join(' and also ')
 }
 
-/** `Monday to Friday`, and `the last Saturday`; '' if there are none of that kind. */
+/**
+ * Describes the weekly days (`Monday to Friday`) and the monthly ones (`the last Saturday`). Each
+ * description is '' if there are no such days.
+ */
 function weekdayWords({ daysOfWeek, lastDaysOfWeek, nthDayOfWeek }: CronFields) {
   const fromMonday = (days: readonly number[]): number[] =>
     [...new Set(days.map((day) => (day + 6) % 7))].sort((a, b) => a - b)
@@ -116,7 +124,7 @@ function clock({ seconds }: CronFields, time: readonly (number | undefined)[]): 
   return shown.map((value) => String(value).padStart(2, '0')).join(':')
 }
 
-/** `minute 5`, `days 1 to 7 and 15`. */
+/** Formats values with their unit, such as `minute 5` or `days 1 to 7 and 15`. */
 function numbered(unit: string, values: readonly number[]): string {
   return `${unit}${values.length === 1 ? '' : 's'} ${ranges(values, String)}`
 }

@@ -14,25 +14,28 @@ export interface CronFields {
   readonly daysOfMonth: readonly number[]
   /** The last day of the month matches, too. */
   readonly lastDayOfMonth: boolean
-  /** It also matches for those of `daysOfMonth` that lie beyond it. */
+  /** If true, a day in `daysOfMonth` that a month lacks matches the last day of that month. */
   readonly usesLastDay?: boolean
   readonly months: readonly number[]
   /** 0 is Sunday. */
   readonly daysOfWeek: readonly number[]
-  /** Weekdays of which the month's last one matches, too. */
+  /** The weekdays whose last occurrence in the month matches, as in `FRIL`. */
   readonly lastDaysOfWeek: readonly number[]
-  /** 1 to 5: only the nth of `daysOfWeek` in the month; 0: all of them. */
+  /** With 1 to 5, only the nth occurrence of `daysOfWeek` in the month matches. With 0, all do. */
   readonly nthDayOfWeek: number
   readonly dayRule: DayRule
-  /** Undefined: every year. */
+  /** The matching years, or undefined for every year. */
   readonly years: readonly number[] | undefined
-  /** The hour is written as a wildcard or a step: exempt from the policies for clock changes. */
+  /** True if the hour is a wildcard or a step. The policies for DST changes then do not apply. */
   readonly hourIsWild: boolean
-  /** It has `H`, so the values hold for one seed only. */
+  /** True if the expression contains `H`, so that its values are valid for only one seed. */
   readonly isHashed: boolean
 }
 
-/** By text. Many schedules have few expressions, and parsing one costs as much as a whole run. */
+/**
+ * A cache of parsed expressions by their text. Many schedules share few expressions, and parsing
+ * one costs as much as a whole run.
+ */
 const known = new Map<string, { readonly fields: CronFields; readonly seed: string }>()
 const knownMax = 2_000
 
@@ -75,7 +78,8 @@ function parseAnew(text: string, seed: string): CronFields {
 type ParsedFields = ReturnType<typeof CronExpressionParser.parse>['fields']
 
 function parseFields(syntax: CronSyntax, seed: string): ParsedFields {
-  // A fixed current date: only the fields are used, and nothing here reads a clock.
+  // Pass a fixed current date, so that the library does not read the clock. Only the fields are
+  // used.
   const options = { hashSeed: seed, tz: 'UTC', currentDate: new Date(0) }
   try {
     return CronExpressionParser.parse(syntax.fields.join(' '), options).fields

@@ -1,5 +1,5 @@
-// Which days of a month match a cron expression, as a mask of 31 bits.
-// A month's first weekday and length determine its mask, so all 28 masks are computed up front.
+// Computes which days of a month match a cron expression, as a mask of 31 bits. A month's first
+// weekday and length determine its mask, so all 28 masks are computed up front.
 
 import type { CronFields } from './cron.ts'
 import { firstDayOf, monthCount, monthLengthOf, monthOf, weekdayOf, yearOf } from './months.ts'
@@ -7,7 +7,7 @@ import { firstDayOf, monthCount, monthLengthOf, monthOf, weekdayOf, yearOf } fro
 /** Bit d - 1 is set when day d of the month matches. */
 export interface DayTable {
   maskOf(monthIndex: number): number
-  /** No month outside of [from, until) has a day. */
+  /** No month outside of [monthFrom, monthUntil) has a matching day. */
   readonly monthFrom: number
   readonly monthUntil: number
 }

@@ -1,11 +1,12 @@
-// Sets of seconds of a day (cron products, residue classes, bitsets), searchable in order.
+// Represents sets of times of day, in seconds, that can be searched in order. There are three
+// forms: the combinations of cron fields, evenly spaced times, and a general bit set.
 
 import { daySeconds } from './months.ts'
 
 /** Seconds since midnight of a wall clock, in [0, 86400). */
 export interface DayTimes {
   has(second: number): boolean
-  /** The first one at or after `second`; -1 when there is none that day. */
+  /** Returns the first time at or after `second`, or -1 if the day has no more. */
   next(second: number): number
   toSet(): SecondSet
 }
@@ -117,7 +118,7 @@ export class SecondSet implements DayTimes {
   }
 }
 
-/** For each n in [0, size]: the smallest value at or after n, or -1. */
+/** Builds a table that maps each n in [0, size] to the smallest value at or after n, or to -1. */
 function atOrAfter(values: readonly number[], size: number): Int8Array {
   const table = new Int8Array(size + 1).fill(none)
   const present = new Set(values)

@@ -1,4 +1,5 @@
-// Checks for new definitions only: a running schedule must not stop when parsing gets stricter.
+// Validation that applies only to new schedule definitions. A schedule that is already running must
+// not stop because a later version is stricter.
 
 import { ambiguousWeekdays } from './cron-dialects.ts'
 import { untilFault } from './rrule-syntax.ts'
@@ -17,7 +18,10 @@ const checks = [
   { name: 'rrules', field: 'rrules', faultOf: untilFault },
 ] as const
 
-/** `known`: the definition being replaced; expressions that it already has are not checked. */
+/**
+ * Lists a spec's violations. Expressions that are already in `known`, the definition being
+ * replaced, are not checked.
+ */
 export function definitionFaults(spec: SpecTexts, known?: SpecTexts): SpecViolation[] {
   return checks.flatMap(({ name, field, faultOf }) =>
     spec[name].flatMap((text, at) => {

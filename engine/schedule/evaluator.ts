@@ -1,4 +1,6 @@
-// Computes a schedule's next occurrence: the union of its rules, less exclusions, without jitter.
+// Computes a schedule's next occurrence: the union of its rules, less exclusions, without jitter. A
+// time is "listed" if a rule produces it and no exclusion covers it. Calendars may then drop a
+// listed time, or move it from a closed day to the next open one. Each search has a work budget.
 //   EVALUATOR-1. next(a) is the first time after a, regardless of earlier calls: for any b in [a,
 //       next(a)), next(b) is next(a). So a new leader continues where the old one was.
 //   EVALUATOR-2. next(a) > a, and its work is bounded: a search that gives up reports that, and the
@@ -26,7 +28,7 @@ const firstWindowMs = 366 * 86_400_000
 /** If a rule runs out of budget, the window shrinks by this factor. */
 const windowShrink = 8
 const windowMinMs = 1_000
-/** Each rule's budget per window. */
+/** Each rule's work budget for one window. */
 const ruleBudget = 10_000
 
 /** A time that a rule names but that does not run. */
@@ -38,7 +40,7 @@ export interface SkippedTime {
 /** The result of a bounded search. */
 export interface Search {
   readonly timeMs: number | undefined
-  /** False: the budget ran out, so an occurrence may still exist (WALLTIME-2). */
+  /** False if the budget ran out, so that an occurrence may still exist (WALLTIME-2). */
   readonly isComplete: boolean
   /** No occurrence lies between the start of the search and this time. */
   readonly searchedMs: number
@@ -56,18 +58,19 @@ interface SearchWindow {
   readonly ofRules: readonly Budget[]
 }
 
-/** Steps that a COMPLETION interval takes to get past excluded times. */
+/** How many excluded times an interval that counts from the end of a run may step over. */
 const completionTriesMax = 1_000
 
 export class Evaluator {
-  /** Its times depend on the spec's `anchorMs`. */
+  /** True if the schedule's times depend on the spec's `anchorMs`. */
   readonly isAnchored: boolean
   /**
-   * It serves every seed: it has no `H`, and none of its searches has given up. Such a search
-   * continues from `empty`, which the searches of another schedule would reset.
+   * True if other schedules with the same spec may use this evaluator. That requires that it has no
+   * `H`, which depends on the schedule's id, and that none of its searches has given up. Such a
+   * search continues from `empty`, which the searches of another schedule would reset.
    */
   isShareable: boolean
-  /** All its times are hours of the local clock, such as 09:00, and none is "every hour". */
+  /** True if all times are at fixed local hours, such as 09:00, and no rule means "every hour". */
   readonly hasFixedHours: boolean
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
@@ -81,7 +84,10 @@ export class Evaluator {
   private readonly anchorMs: number
   /** A range known to be empty, so that a search that gave up can continue after it. */
   private empty = { fromMs: Infinity, untilMs: Infinity }
-  /** The last two answers: each schedule of a peak asks for its due time and for the next. */
+  /**
+   * A cache of the last two answers. When many schedules share this evaluator and fire together,
+   * each asks for the same due time and the same next time.
+   */
   private newer: Answer | undefined
   private older: Answer | undefined
 
@@ -108,22 +114,25 @@ export class Evaluator {
     this.skipsGaps = spec.gap === 'SKIP' && walls.length > 0
   }
 
-  /** Some of its times are counted from the end of a run. */
+  /** Whether some of the times are counted from the end of a run. */
   get followsRuns(): boolean {
     return this.completions.length > 0
   }
 
-  /** Listed times may be left out with a reason. */
+  /** Whether a DST gap or a calendar can cause times to be skipped. */
   get skips(): boolean {
     return this.skipsGaps || this.days.leavesOut
   }
 
-  /** Times of a closed day go to a later one. */
+  /** Whether a calendar moves the times of closed days to later days. */
   get moves(): boolean {
     return this.days.moves
   }
 
-  /** The first time after `afterMs`; undefined: none before 2200, or none within the budget. */
+  /**
+   * Returns the first time after `afterMs`, or undefined if none is found before the year 2200 and
+   * within the budget.
+   */
   next(afterMs: number): number | undefined {
     return this.search(afterMs).timeMs
   }
@@ -176,8 +185,8 @@ export class Evaluator {
   }
 
   /**
-   * The first time after `afterMs` that is counted from the end of a run at `endMs`; 0: from the
-   * anchor, since none has ended.
+   * Returns the first time after `afterMs` among the intervals that count from the end of a run.
+   * `endMs` is that end. If no run has ended it is 0, and they count from the anchor.
    */
   nextAfterEnd(endMs: number, afterMs: number): number | undefined {
     let earliestMs: number | undefined
@@ -194,7 +203,7 @@ export class Evaluator {
     return earliestMs
   }
 
-  /** Up to `count` times from `fromMs` on, that one included. */
+  /** Returns up to `count` times at or after `fromMs`. */
   preview(fromMs: number, count: number): number[] {
     const times: number[] = []
     let timeMs = this.next(fromMs - 1)
@@ -221,7 +230,7 @@ export class Evaluator {
       .sort((a, b) => a - b)
   }
 
-  /** Listed times in [fromMs, untilMs) that do not run, at most `limit` of a kind. */
+  /** Returns the times in [fromMs, untilMs) that are skipped, at most `limit` for each reason. */
   skippedBetween(fromMs: number, untilMs: number, limit: number): SkippedTime[] {
     if (!this.skips || fromMs >= untilMs) return []
     const inGaps = this.skipsGaps ? this.skippedInGaps(fromMs, untilMs) : []
@@ -251,7 +260,9 @@ export class Evaluator {
     return this.next(timeMs - 1) === timeMs
   }
 
-  /** What the clock in the schedule's zone shows at an instant, counted as if it were UTC. */
+  /**
+   * Converts an instant to the wall-clock time of the schedule's zone, encoded as if it were UTC.
+   */
   toLocal(timeMs: number): number {
     return Math.round(this.days.wallOf(timeMs) * 1000)
   }
@@ -290,7 +301,7 @@ export class Evaluator {
 
   // ------------------------------------------------------------------------------ with calendars
 
-  /** The first time after `afterMs` that runs. */
+  /** Finds the first time after `afterMs` that runs once all calendars are applied. */
   private open(afterMs: number, look: SearchWindow): number | undefined {
     const { days } = this
     let timeMs = this.placed(afterMs, look)
@@ -307,7 +318,9 @@ export class Evaluator {
     return timeMs
   }
 
-  /** The first listed time after `afterMs`, where the times of closed days have moved. */
+  /**
+   * Finds the first listed time after `afterMs`, with the times of closed days moved to open days.
+   */
   private placed(afterMs: number, look: SearchWindow): number | undefined {
     if (!this.days.moves) return this.listed(afterMs, look)
     const { days } = this
@@ -325,7 +338,10 @@ export class Evaluator {
     return undefined
   }
 
-  /** The first time of an open day, its own or one of the closed days before it. */
+  /**
+   * Finds the first time on an open day, including times moved there from the closed days before
+   * it.
+   */
   private firstOn(
     day: number,
     of: { readonly afterMs: number; readonly isToday: boolean; readonly look: SearchWindow },
@@ -356,7 +372,7 @@ export class Evaluator {
   /** The first listed time after `afterMs` that is not excluded. */
   private listed(afterMs: number, look: SearchWindow): number | undefined {
     let fromMs = Math.max(Math.floor(afterMs) + 1, this.startMs)
-    // Each turn passes one excluded time, so there are at most as many as those.
+    // Each iteration passes one excluded time, so their number bounds the loop.
     for (;;) {
       const foundMs = this.nextOfRules(fromMs, look)
       if (foundMs === undefined) return undefined
@@ -365,7 +381,7 @@ export class Evaluator {
     }
   }
 
-  /** EVALUATOR-3. */
+  /** Returns whether no earlier occurrence falls in the same second (EVALUATOR-3). */
   private isFirstOfSecond(timeMs: number, look: SearchWindow): boolean {
     const secondMs = timeMs - (timeMs % 1000)
     if (secondMs === timeMs) return true

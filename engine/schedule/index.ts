@@ -1,5 +1,6 @@
-// Schedule evaluation: cron, intervals, recurrence rules, time zones and calendars. Zone data
-// differ between nodes, so it never runs inside `apply`: the leader writes its results to the log.
+// Evaluates schedules: cron, intervals, recurrence rules, time zones and calendars. Time zone data
+// can differ between nodes, so this code never runs in the replicated state machine. The leader
+// runs it and writes the results to the log.
 
 export type { CalendarUse, PlainCalendar } from './calendar-days.ts'
 export { compileSpec, type Evaluator, type SkippedTime } from './evaluator.ts'

@@ -1,5 +1,6 @@
-// Interval rules and lists of single times, which use the wall clock only for exclusions; and
-// intervals of whole days, which follow the wall clock.
+// Implements three kinds of schedule rules. Fixed intervals and lists of single times count in
+// absolute time, and use the local wall clock only to check exclusions. Intervals of whole days
+// follow the wall clock.
 
 import { everyDay } from './day-table.ts'
 import { createResidue } from './day-times.ts'
@@ -16,7 +17,10 @@ import { offsetMaxSeconds, type Zone } from './zone.ts'
 /** Budget units for checking one time against the exclusions. */
 const dayCost = 5
 
-/** Milliseconds everywhere: intervals and single times may lie between seconds. */
+/**
+ * The rules that take these options work in milliseconds, since their times may fall between
+ * seconds.
+ */
 interface RuleOptions {
   readonly zone: Zone
   readonly exclusions: Exclusions
@@ -27,9 +31,12 @@ export class IntervalRule {
   private readonly originMs: number
   private readonly zone: Zone
   private readonly exclusions: Exclusions
-  /** While no clock changes, wall times of this rule are the same modulo this many seconds. */
+  /** Between two DST changes, all wall times of this rule are equal modulo this many seconds. */
   private readonly stepSeconds: number
-  /** Those wall times less the exclusions, by remainder; few, as a zone has few offsets. */
+  /**
+   * For each remainder modulo `stepSeconds`, the wall times that are not excluded. There are few
+   * remainders, because a zone has few offsets.
+   */
   private readonly openTimes = new Map<number, WallTimes>()
   /** All wall times less the exclusions. */
   private readonly openAlways: WallTimes
@@ -61,7 +68,10 @@ export class IntervalRule {
     return undefined
   }
 
-  /** No second before this one is an allowed time of this rule; Infinity: none at all. */
+  /**
+   * Returns a lower bound for the rule's next second that is not excluded, or Infinity if there is
+   * none.
+   */
   private nextOpenSecond(second: number, budget: Budget, end: number): number {
     const { offset, until } = this.zone.at(second)
     const step = this.stepSeconds

@@ -1,5 +1,5 @@
-// Deterministic jitter, which only ever delays an occurrence. The hash is a format: it must be the
-// same on every node and in every version.
+// Computes deterministic jitter, which only ever delays an occurrence. Never change the hash,
+// because it must give the same result on every node and in every version.
 
 /** An offset in [0, maxMs) that is different for each occurrence of a schedule. */
 export function jitterMs(seed: string, nominalMs: number, maxMs: number): number {
@@ -15,8 +15,10 @@ function offsetOf(hash: number, maxMs: number): number {
   return maxMs <= 0 ? 0 : Math.floor((hash / 2 ** 32) * maxMs)
 }
 
-/** FNV-1a over code units, then the finalizer of MurmurHash3: ids that differ in one digit must not
- * land side by side. */
+/**
+ * Applies FNV-1a to the code units, and then the finalizer of MurmurHash3, so that ids which differ
+ * in one digit do not get similar offsets.
+ */
 function hashText(text: string): number {
   let hash = 0x811c9dc5
   for (let at = 0; at < text.length; at += 1) {

@@ -43,7 +43,7 @@ export function monthOf(index: number): number {
 
 /** The month that holds a day. Days outside of the table belong to its first or last month. */
 export function monthIndexOf(day: number): number {
-  // Months are 30.44 days in the mean and the error never adds up to one: at most one step.
+  // Estimate with the mean month of 30.44 days. The estimate is off by at most one month.
   const guess = Math.floor((day - firstDayOf(0)) / 30.436875)
   let index = Math.min(Math.max(guess, 0), monthCount - 1)
   if (day < firstDayOf(index) && index > 0) index -= 1

@@ -19,9 +19,12 @@ export interface ChangedTimes {
 
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
-/** So many upcoming times are examined for the shortest distance. */
+/** The number of upcoming times that are examined to find the shortest distance. */
 const sampleCount = 6
-/** Months differ in length, and a calendar may move a run by some days. */
+/**
+ * How far a distance may deviate from a calendar period, as a fraction. Months differ in length,
+ * and a calendar may move a run by some days.
+ */
 const tolerance = 0.3
 
 /** Numbers the period that contains a local time. */
@@ -61,7 +64,8 @@ export function comparePeriods(change: ChangedTimes): 'REPEATED' | 'DROPPED' | u
 function isRepeated(change: ChangedTimes, gapMs: number): boolean {
   const { before, after, last, plannedMs, nextMs } = change
   if (last.nominalMs === 0) return false
-  // A run on the 31st and one on the 1st are in different months, but hardly meant as two charges.
+  // Two runs less than half a period apart always count as a repeat. Runs on the 31st and the 1st
+  // are in different months, but are hardly meant as two monthly charges.
   if (nextMs - last.nominalMs < gapMs / 2) return true
   const period = findNumbering(gapMs)
   if (period === undefined) return false

@@ -40,7 +40,9 @@ export class RruleDays {
     return lag === 0 ? period : period + interval - lag
   }
 
-  /** Undefined: it lies after all times. */
+  /**
+   * Returns the period's first day, or undefined if that is beyond the supported range of years.
+   */
   firstDayOf(period: number): number | undefined {
     const { frequency, weekStart } = this.rule
     switch (frequency) {
@@ -57,7 +59,7 @@ export class RruleDays {
     }
   }
 
-  /** Ascending. */
+  /** Returns the period's matching days in ascending order. */
   daysOf(period: number): readonly number[] {
     if (this.latest?.period === period) return this.latest.days
     const days = this.findDays(period)
@@ -137,7 +139,8 @@ export class RruleDays {
   private daysOfYear(year: number): number[] {
     const { months, days, monthDays } = this.rule
     if (months.length === 0 && days.length > 0) {
-      // Without months a nth weekday counts in the year; BYMONTHDAY limits what that gives.
+      // Without BYMONTH, an nth weekday is counted within the year. BYMONTHDAY then filters the
+      // result.
       const first = firstDayOf(year * 12)
       const span = spanOf(first, firstDayOf(year * 12 + 12) - first)
       return nthDays(span, days).filter((day) => this.isMonthDay(day))
@@ -153,7 +156,7 @@ function spanOf(first: number, length: number): number[] {
   return Array.from({ length }, (_, at) => first + at)
 }
 
-/** The days of a month or year that are one of these weekdays, the nth where it says so. */
+/** Selects the days of a month or year that match BYDAY, including entries for an nth weekday. */
 function nthDays(span: readonly number[], days: Rrule['days']): number[] {
   const found = new Set<number>()
   for (const { weekday, nth } of days) {

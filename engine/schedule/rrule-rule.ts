@@ -17,12 +17,12 @@ interface RruleOptions extends ZonePolicies {
   readonly anchorMs: number
 }
 
-/** Works in seconds, like ZonedRule. */
+/** A recurrence rule in a time zone. Its methods take and return times in seconds. */
 export class RruleRule {
   private readonly options: RruleOptions
   private readonly anchor: number
   private readonly zoned: ZonedRule
-  /** The last second allowed by COUNT or UNTIL; undefined: not counted yet. */
+  /** The last second that COUNT or UNTIL allows, or undefined until COUNT has been evaluated. */
   private last: number | undefined
 
   constructor(options: RruleOptions) {
@@ -37,7 +37,10 @@ export class RruleRule {
     return this.zoned.next(Math.max(from, this.anchor), this.end(until), budget)
   }
 
-  /** Times in [from, until) at which a firing would be that the policy SKIP has dropped. */
+  /**
+   * Lists the firings in [from, until) that the policy SKIP drops in DST gaps, at their shifted
+   * times.
+   */
   skippedInGaps(from: number, until: number, budget: Budget): number[] {
     return this.zoned.skippedInGaps(Math.max(from, this.anchor), this.end(until), budget)
   }
@@ -66,10 +69,13 @@ export class RruleRule {
     return Math.floor(ms / 1000)
   }
 
-  /** Counts once, from the anchor. Excluded times count too. */
+  /**
+   * Finds the last time that COUNT allows by counting from the anchor. Excluded times count too.
+   */
   private countedLast(): number {
     const all = this.rule(new Exclusions([]))
-    // Each search ends with a time or with the last year: COUNT bounds them all.
+    // No budget is needed. Each search ends by the last supported year, and COUNT limits their
+    // number.
     const budget: Budget = { left: Infinity }
     let last = this.anchor - 1
     for (let left = this.options.rule.count; left > 0; left -= 1) {
@@ -124,7 +130,10 @@ class RruleWalls implements WallSource {
     return undefined
   }
 
-  /** BYSETPOS indexes into all times of the period, without ever listing them. */
+  /**
+   * Finds the period's first time from `from` on that BYSETPOS selects, without listing all its
+   * times.
+   */
   private chosenIn(period: number, from: number): number | undefined {
     const { seconds } = this
     const days = this.days.daysOf(period)

@@ -1,4 +1,4 @@
-// Recurrence rule (RRULE, RFC 5545) syntax: grammar, ranges and error messages.
+// Parses and validates recurrence rules (RRULE, RFC 5545), and produces their error messages.
 
 /** An invalid recurrence rule. The message names the part, the fault and the fix. */
 export class RruleError extends Error {
@@ -6,10 +6,10 @@ export class RruleError extends Error {
 }
 
 export const rruleTextMax = 512
-/** Instances that COUNT may ask for: they are counted from the beginning. */
+/** The largest COUNT. It is limited because the instances have to be counted from the beginning. */
 export const rruleCountMax = 10_000
 const intervalMax = 1_000
-/** Times of a day; more are for cron or an interval. */
+/** The number of times per day that a rule may have. Cron and intervals allow more. */
 export const rruleTimesMax = 1_440
 
 export type Frequency = 'DAILY' | 'WEEKLY' | 'MONTHLY' | 'YEARLY'
@@ -17,16 +17,18 @@ export type Frequency = 'DAILY' | 'WEEKLY' | 'MONTHLY' | 'YEARLY'
 export interface ByDay {
   /** 0 is Sunday. */
   readonly weekday: number
-  /** The nth of the month or year, from its end if negative; 0: all of them. */
+  /** Selects the nth such weekday of the month or year, from the end if negative. 0 selects all. */
   readonly nth: number
 }
 
 export interface Rrule {
   readonly frequency: Frequency
   readonly interval: number
-  /** 0: no bound. */
+  /** The value of COUNT, or 0 for no limit. */
   readonly count: number
-  /** Undefined: no end. A time in UTC, or a wall time where it ends without `Z`. */
+  /**
+   * The value of UNTIL, if there is one. It is in UTC if it ends in `Z`, and otherwise a wall time.
+   */
   readonly until: { readonly ms: number; readonly isUtc: boolean } | undefined
   readonly months: readonly number[]
   readonly monthDays: readonly number[]

@@ -9,7 +9,10 @@ interface SpecTexts {
   readonly rrules: readonly string[]
 }
 
-/** The spec must be valid. `anchor` as for `unnamedTimes`; `seed` determines the values of `H`. */
+/**
+ * Returns a warning for each expression of a valid spec that skips short months. `anchor` is the
+ * wall time from which rules count, encoded as UTC. `seed` determines the values of `H` in cron.
+ */
 export function shortMonthGaps(spec: SpecTexts, anchor: Date, seed: string): SpecViolation[] {
   const gap = (field: string, description: string | undefined): SpecViolation[] =>
     description === undefined ? [] : [{ field, description }]
@@ -47,7 +50,7 @@ function ofRule(text: string, anchor: Date): string | undefined {
 
 function leftOut(day: number, months: readonly number[]): string | undefined {
   const short = shortMonths.filter(({ month, length }) => months.includes(month) && length < day)
-  // Who names only the 29th of February means the leap day.
+  // A schedule for 29 February alone is meant for leap days, so it needs no warning.
   if (short.length === 0 || new Set(months).size === 1) return undefined
   const names = short.map(({ name }) => name).join(', ')
   const when = day === 29 ? `${names}, except in leap years` : names

@@ -1,4 +1,5 @@
-// Builds the rules of a spec behind one interface in milliseconds, for the evaluator to merge.
+// Turns a schedule's cron expressions, recurrence rules, intervals and single times into rules with
+// a common interface in milliseconds. The evaluator merges their times.
 
 import { IntervalRule, ListRule, wholeDays } from './interval-rule.ts'
 import { daySeconds } from './months.ts'
@@ -8,14 +9,20 @@ import { type Budget, createWallPattern, type Exclusions, WallTimes } from './wa
 import { ZonedRule } from './zoned-rule.ts'
 
 export interface Rule {
-  /** The first time in [fromMs, untilMs), or undefined. Meaningless once the budget is used up. */
+  /**
+   * Returns the first time in [fromMs, untilMs), if any. The result is invalid if the budget runs
+   * out.
+   */
   next(fromMs: number, untilMs: number, budget: Budget): number | undefined
 }
 
 /** A rule that DST changes affect. */
 export interface WallRule extends Rule {
   skippedInGaps(fromMs: number, untilMs: number, budget: Budget): number[]
-  /** It fires at this time only because a gap has moved a wall time there. */
+  /**
+   * Returns whether the rule fires at this time only because a DST gap has shifted a wall time
+   * there.
+   */
   isShifted(timeMs: number): boolean
 }
 
@@ -46,7 +53,8 @@ export function rulesOf(
     spec.localDays === true && everyMs % dayMs === 0 && zone.name !== 'UTC'
   const daily = intervals.filter(countsDays)
   const days = daily.map((interval) => {
-    // On the wall clock from its first time on, or a day would move by an hour with the clock.
+    // Follow the wall clock from the first time on. Otherwise DST would shift the local time of
+    // day.
     const { everyMs } = interval
     const originMs = originOf(interval, anchorMs)
     const firstMs = originMs + Math.ceil((anchorMs - originMs) / everyMs) * everyMs

@@ -10,7 +10,9 @@ import type { GapPolicy, OverlapPolicy } from './zoned-rule.ts'
 
 export interface PlainInterval {
   readonly everyMs: number
-  /** Counted from 1970-01-01T00:00:00Z, from `anchorMs`, or from the end of the run before. */
+  /**
+   * The interval counts from 1970-01-01T00:00:00Z, from `anchorMs`, or from the previous run's end.
+   */
   readonly anchor: 'EPOCH' | 'START' | 'COMPLETION'
   readonly phaseMs: number
 }
@@ -20,24 +22,27 @@ export interface PlainSpec {
   readonly cron: readonly string[]
   readonly intervals: readonly PlainInterval[]
   readonly times: readonly number[]
-  /** Patterns of wall times; policies for clock changes do not apply to them. */
+  /** Cron patterns of wall times to exclude. The policies for DST changes do not apply to them. */
   readonly excludeCron: readonly string[]
   readonly excludeTimes: readonly number[]
-  /** Undefined: 1970. */
+  /** The earliest time, which defaults to the start of 1970. */
   readonly startMs: number | undefined
-  /** Included. Undefined: no end. */
+  /** The latest time, inclusive, or undefined if there is no end. */
   readonly endMs: number | undefined
   readonly timeZone: string
   readonly gap: GapPolicy
   readonly overlap: OverlapPolicy
-  /** RFC 5545, counted from `anchorMs`. */
+  /** Recurrence rules as in RFC 5545, which count from `anchorMs`. */
   readonly rrules?: readonly string[]
   readonly calendars?: readonly CalendarUse[]
-  /** What START, COMPLETION and recurrence rules are counted from. Undefined: `startMs`. */
+  /** The time from which START, COMPLETION and recurrence rules count. It defaults to `startMs`. */
   readonly anchorMs?: number | undefined
-  /** Intervals of whole days follow the wall clock. Absent: a day is 24 hours. */
+  /** If true, intervals of whole days follow the wall clock. Otherwise a day is 24 hours. */
   readonly localDays?: boolean
-  /** In `cron` and `rrules`, a day that a month lacks means its last day. Absent: no run. */
+  /**
+   * If true, a day in `cron` or `rrules` that a month lacks means its last day. Otherwise that
+   * month has no run.
+   */
   readonly usesLastDay?: boolean
 }
 

@@ -1,9 +1,13 @@
-// Finds the recurrence rules that name an hour, and take its minute or second from their start.
+// Warns about recurrence rules that give a time of day but omit its minute or second. Such a rule
+// takes the missing parts from the schedule's start time.
 
 import { parseRrule } from './rrule-syntax.ts'
 import type { SpecViolation } from './spec.ts'
 
-/** The rules must be valid. `anchor`: the wall time that they count from, as if it were in UTC. */
+/**
+ * Checks rules that are known to be valid. `anchor` is the wall time from which they count, encoded
+ * as if it were UTC.
+ */
 export function unnamedTimes(rrules: readonly string[], anchor: Date): SpecViolation[] {
   const [minute, second] = [anchor.getUTCMinutes(), anchor.getUTCSeconds()]
   return rrules.flatMap((text, at) => {

@@ -1,5 +1,6 @@
 // Searches the wall times that match a rule and no exclusion, by month, day and second. A wall time
-// is only a number here; zoned-rule.ts decides whether it exists in a zone.
+// is a reading of the local clock, in seconds since 1970. Here it is only a number, and
+// zoned-rule.ts decides whether it exists in a zone.
 //   WALLTIME-1. An exclusion is a pattern of wall times, without policies for clock changes: "never
 //       between one and two" holds for both passes of that hour.
 //   WALLTIME-2. Work is bounded: exclusions are subtracted from a whole day at once, and a search
@@ -18,19 +19,21 @@ export interface Budget {
   left: number
 }
 
-/** Wall times in order. */
+/** A set of wall times that can be searched in order. */
 export interface WallSource {
-  /** The first one in [from, until) that no exclusion covers, or undefined. */
+  /** Returns the first wall time in [from, until) that no exclusion covers, or undefined. */
   next(from: number, until: number, budget: Budget): number | undefined
 }
 
 export const searchBudget = 200_000
-/** The cost of moving to a zone's next segment, which may have to be probed day by day. */
+/**
+ * The cost of moving to a zone's next span of constant UTC offset, which may be probed day by day.
+ */
 export const segmentCost = 500
 const dayCost = 1
-/** The cost of subtracting one exclusion from a day's times: 2,700 words. */
+/** The cost of subtracting one exclusion from a day's bit set, which has 2,700 words. */
 const setCost = 40
-/** Sets cached per rule: 11 kB each. */
+/** The number of bit sets that each rule caches. Each takes 11 kB. */
 const setsMax = 8
 const emptySetsMax = 4_096
 
@@ -42,7 +45,7 @@ export interface WallPattern {
 
 const created = new WeakMap<CronFields, WallPattern>()
 
-/** Patterns have no state, so the same fields give the same one. */
+/** Returns the pattern for these fields. Patterns are immutable, so they are cached and shared. */
 export function createWallPattern(fields: CronFields): WallPattern {
   const pattern = created.get(fields) ?? {
     days: createDayTable(fields),
@@ -52,7 +55,9 @@ export function createWallPattern(fields: CronFields): WallPattern {
   return pattern
 }
 
-/** All exclusions of a schedule; at most 31, for a mask of them. */
+/**
+ * All exclusions of a schedule. There may be at most 31, so that a bit mask can select among them.
+ */
 export class Exclusions {
   readonly count: number
   private readonly patterns: readonly WallPattern[]
@@ -63,7 +68,7 @@ export class Exclusions {
     this.count = patterns.length
   }
 
-  /** Bit i is set when exclusion i has times on that day. */
+  /** Returns a mask in which bit i is set if exclusion i applies on the given day. */
   on(monthIndex: number, dayBit: number): number {
     let active = 0
     for (let at = 0; at < this.patterns.length; at += 1) {
@@ -112,7 +117,7 @@ export class WallTimes implements WallSource {
     this.exclusions = exclusions
   }
 
-  /** The first one in [from, until), or undefined. */
+  /** Returns the first wall time in [from, until), or undefined. */
   next(from: number, until: number, budget: Budget): number | undefined {
     const { days } = this.pattern
     let monthIndex = monthIndexOf(Math.floor(from / daySeconds))

@@ -2,13 +2,16 @@
 //   ZONE-1. Results depend only on the zone and the time, never on earlier calls.
 //   ZONE-2. A segment knows the clock changes within two days of it. More distant ones have no
 //       effect: the largest known change was 24 hours (Samoa, 2011).
-//   ZONE-3. Clock changes of one zone are at least a day apart; within a day only one would be
-//       seen.
+//   ZONE-3. This code assumes that a zone's clock changes are at least a day apart. It probes once
+//       per day, and would not see two changes within one.
 
 import { defined } from '#base/assert'
 import { daySeconds } from './months.ts'
 
-/** A run of constant offset, or a part of one. Times and offsets in seconds; half-open, in UTC. */
+/**
+ * A run of time with a constant UTC offset, or a part of such a run. It covers [from, until) in
+ * UTC, and all values are in seconds.
+ */
 export interface Segment {
   readonly from: number
   readonly until: number
@@ -32,7 +35,9 @@ export class ZoneError extends Error {
   override readonly name = 'ZoneError'
 }
 
-/** No offset is larger than this: Kiribati has +14, the local mean times of 1970 none above 12. */
+/**
+ * A bound for all UTC offsets. Kiribati has +14 hours, and no local mean time of 1970 exceeds 12.
+ */
 export const offsetMaxSeconds: number = 16 * 3600
 
 /** The zone data of this process. Nodes may differ; the leader's result counts. */
@@ -40,10 +45,13 @@ export const tzdataVersion: string = process.versions['tz'] ?? 'unknown'
 
 const chunkSeconds = 48 * daySeconds
 const marginSeconds = 2 * daySeconds
-/** Per zone; about 17 years. */
+/** The number of chunks that each zone caches, which covers about 17 years. */
 const chunksMax = 128
 
-/** By the name given: Intl takes any case, so there may be more than the some 600 that exist. */
+/**
+ * A cache by the name as it was given. Intl ignores case, so there may be more names than the
+ * roughly 600 zones.
+ */
 const zonesByName = new Map<string, Zone>()
 const namesMax = 2_000
 const zones = new Map<string, Zone>()
@@ -69,7 +77,8 @@ export const utc: Zone = (() => {
 
 function formatOf(name: string): Intl.DateTimeFormat {
   const advice = 'write an IANA name such as "Europe/Berlin", or "UTC"'
-  // Intl takes "+05:30" too; it would be a zone without a name and without a history.
+  // Intl also accepts an offset such as "+05:30". Reject it, because it has no DST rules or
+  // history.
   if (!/^[A-Za-z]/.test(name)) throw new ZoneError(`${JSON.stringify(name)} is no zone; ${advice}`)
   try {
     return new Intl.DateTimeFormat('en-US', {
@@ -95,7 +104,7 @@ function createZone(name: string, format: Intl.DateTimeFormat): Zone {
   let latest: Segment | undefined
 
   function offsetAt(utcSeconds: number): number {
-    // "3/14/2027, 03:00:00", numbers in a fixed order.
+    // The text looks like "3/14/2027, 03:00:00", with the numbers always in this order.
     const parts = format.format(utcSeconds * 1000).split(/\D+/)
     const number = (at: number): number => Number(parts[at])
     const date = Date.UTC(number(2), number(0) - 1, number(1), number(3), number(4), number(5))

@@ -1,12 +1,14 @@
-// Daylight saving time (DST): maps a rule's wall times to instants across gaps and overlaps, for
-// cron, recurrence rules and whole-day intervals alike.
+// Handles daylight saving time (DST) for cron, recurrence rules and whole-day intervals. It maps a
+// rule's local wall times to instants across gaps (skipped times) and overlaps (repeated times). A
+// segment is a span in which the zone's UTC offset is constant.
 //   DST-1. Whether a second fires is a property of that second: of its segment, the clock changes
 //       at the segment's ends and the policies. So the next firing never depends on the firing
 //       before.
-//   DST-2. A wild hour (`*`, a step) fires at every real wall time that matches: both passes of an
-//       overlap, nothing for a gap.
-//   DST-3. Fixed hours: an overlap fires in its first pass, its last or both; a wall time inside a
-//       gap fires as much later as the gap is long, or not at all.
+//   DST-2. A rule whose hour is `*` or a step fires at every real wall time that matches: in both
+//       passes of an overlap, and not in a gap.
+//   DST-3. For a rule with fixed hours, the policies decide. A time in an overlap fires in the
+//       first pass, the last or both. A time in a gap is delayed by the length of the gap, or does
+//       not fire.
 
 import { type Budget, type Exclusions, segmentCost, type WallSource } from './wall-times.ts'
 import { offsetMaxSeconds, type Segment, type Zone } from './zone.ts'
@@ -36,7 +38,7 @@ export class ZonedRule {
   private readonly dropsFirst: boolean
   private readonly dropsLast: boolean
 
-  /** `isFixed`: the rule has fixed hours, so DST-3 applies instead of DST-2. */
+  /** `isFixed` says that the rule has fixed hours, so that DST-3 applies instead of DST-2. */
   constructor(options: ZonePolicies & { readonly walls: WallSource; readonly isFixed: boolean }) {
     const { isFixed } = options
     this.zone = options.zone
@@ -57,7 +59,8 @@ export class ZonedRule {
       if (found !== undefined) return found
       if (segment.until >= until || budget.left <= 0) return undefined
       budget.left -= segmentCost
-      // Whatever fires later has its wall time, real or in a gap, within the largest offset.
+      // Skip ahead to just before the next matching wall time. A firing is never further from its
+      // wall time than the largest UTC offset, so this misses none.
       const wall = this.walls.next(
         segment.until - offsetMaxSeconds,
         until + offsetMaxSeconds,
@@ -69,7 +72,9 @@ export class ZonedRule {
     return undefined
   }
 
-  /** Times in [from, until) at which a firing would be that the policy SKIP has dropped. */
+  /**
+   * Lists the firings in [from, until) that the policy SKIP drops in gaps, at their shifted times.
+   */
   skippedInGaps(from: number, until: number, budget: Budget): number[] {
     const skipped: number[] = []
     let time = from
@@ -88,7 +93,9 @@ export class ZonedRule {
     return skipped
   }
 
-  /** Whether it fires at this second only because a gap has moved a wall time there. */
+  /**
+   * Returns whether the rule fires at this second only because a gap has shifted a wall time there.
+   */
   isShifted(second: number): boolean {
     const { before, offset } = this.zone.at(second)
     if (!this.shiftsGaps || before >= offset) return false
@@ -115,7 +122,9 @@ export class ZonedRule {
     return this.nextShifted(segment, { from: span.from, until: regular ?? end }, budget) ?? regular
   }
 
-  /** The first second in the span that a gap at the segment's beginning has moved there. */
+  /**
+   * Finds the first firing in the span that a gap at the start of the segment has shifted there.
+   */
   private nextShifted(segment: Segment, span: Span, budget: Budget): number | undefined {
     const { before, offset } = segment
     const until = Math.min(span.until, segment.beganAt + offset - before)

@@ -1,12 +1,13 @@
 // A shard's replica: applies entries to the pure machine, flushes behind them (write-behind), keeps
 // the timing wheel filled, and cuts and installs snapshots. Leaders and followers run it alike;
 // everything that only a leader does is in engine/scheduler.
-//   STORAGE-3. A flush is one atomic, synced batch of records, due rows, applied index and digest:
-//       state and applied index can not disagree after a crash.
+//   STORAGE-3. A flush is one atomic, synced batch of records, timers, applied index and state
+//       hash, so the state and the applied index cannot disagree after a crash.
 //   FORMAT-1. A replica writes a newer state format only once no node can roll back to an older
 //       build, or after it has installed such a state, and never returns to an older format.
-//   LANES-1. Only a leader fills the ready lanes as it applies entries. A follower leaves its due
-//       timers in the wheel until its next flush, when most of their tasks have started.
+//   LANES-1. Only a leader moves due timers to the ready lanes (the queues of due tasks) as it
+//       applies entries. A follower leaves them in the wheel until its next flush, when most of
+//       their tasks have started.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
@@ -48,34 +49,37 @@ import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
 import { encodeChanges, recordReader } from './state-rows.ts'
 import type { TaskTracer } from './task-tracer.ts'
 
-/** Due timers moved from the wheel to the ready lanes per applied entry. */
+/** The number of due timers that a leader moves to the ready lanes after each applied entry. */
 const collectPerEntryMax = 500
-/** Due timers that a follower examines in one turn of the event loop. */
+/** The number of due timers that a follower examines in one turn of the event loop. */
 const collectPerTurnMax = 2_000
 
 export interface ReplicaOptions {
   readonly group: GroupId
   readonly store: StateStore
   readonly clock: Clock
-  /** The membership that the group was created with. */
+  /** The membership that the Raft group was created with. */
   readonly bootstrap: Membership
   readonly onFatal: (error: unknown) => void
-  /** The shards of a node share these two. By default the replica makes its own. */
+  /**
+   * The shards of a node share `background` and `flushScheduler`. By default a replica creates its
+   * own.
+   */
   readonly background?: BackgroundScheduler
   readonly flushScheduler?: FlushScheduler
   readonly tracer?: TaskTracer | undefined
-  /** The newest state format of a finalized upgrade. Absent: 1. */
+  /** Returns the newest state format that a finalized upgrade allows. The default is 1. */
   readonly stateFormat?: () => StateFormat
 }
 
 export interface ApplyListener {
-  /** Leases that were taken from their executors. */
+  /** Called with the leases that an entry has revoked. */
   revoked(leases: readonly RevokedLease[]): void
-  /** Watched tasks that changed. */
+  /** Called with the keys of watched tasks that have changed. */
   touched(keys: readonly string[]): void
-  /** Called after every entry, while its records are as it left them. */
+  /** Called after every entry, before the next entry can change any record. */
   applied(entry: Entry, summary: EntrySummary, events: readonly MachineEvent[]): void
-  /** The changes of a flush, in the turn in which it is written. */
+  /** Called with the changes of a flush as soon as they have been written. */
   flushed(changes: readonly RecordChange[]): void
 }
 
@@ -96,7 +100,9 @@ export class ShardReplica implements StateMachine {
   readonly flushPolicy: FlushPolicy
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
-  /** The last term that this process led: it alone traces the entries of that term. */
+  /**
+   * The last term in which this process was the leader. Only a term's leader traces its entries.
+   */
   ledTerm: Term | undefined
   private current!: Machine
   private window!: DueIndexLoader
@@ -111,12 +117,12 @@ export class ShardReplica implements StateMachine {
   private stopped = false
   private term = 0 as Term
   flushCount = 0
-  /** The digests after the latest entries, by which replicas are compared. */
+  /** The state hashes after the latest entries, by which replicas are compared. */
   readonly digests: DigestRing = new DigestRing()
-  /** How fast attempts of each queue start and fail; outlives a snapshot. */
+  /** The rates at which each queue's attempts start and fail. Installing a snapshot keeps them. */
   readonly rates: QueueRateTracker
   readonly endedRuns: EndedRuns = new EndedRuns()
-  /** Packed entries came with state format 3. */
+  /** The encoder of log entries. It may use the packed form from state format 3 on. */
   readonly entries: EntryCoder = new EntryCoder(() => this.stateFormat() >= 3)
 
   private constructor(options: ReplicaOptions) {
@@ -129,7 +135,8 @@ export class ShardReplica implements StateMachine {
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
     this.background = options.background ?? new BackgroundScheduler(this.clock, this.onFatal)
-    // The job that works off a follower's backlog flushes at its own pace.
+    // Flushes also wait while a follower has a backlog of unapplied entries, because the job that
+    // applies that backlog flushes at its own pace.
     const isPostponed = (): boolean => this.isPostponed || this.handle?.hasBacklog === true
     this.flushPolicy = new FlushPolicy(this.clock, this.flushScheduler, isPostponed)
   }
@@ -251,7 +258,7 @@ export class ShardReplica implements StateMachine {
     if (touched.length > 0) for (const listener of this.listeners) listener.touched?.(touched)
     this.onApplied()
     if (this.flushPolicy.isFull(this.current)) {
-      // In a turn of its own: the host has to note the applied index first.
+      // Flush in a later turn, because the Raft host has to record the applied index first.
       this.clock.soon(() => this.flushIfFull())
     }
     return taken
@@ -262,7 +269,10 @@ export class ShardReplica implements StateMachine {
     return this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
   }
 
-  /** Whether this replica's flushes, removals and, on a follower, entries should wait. */
+  /**
+   * Whether the node is postponing this shard's background work because many tasks are late. That
+   * covers flushes, removals and, on a follower, applying entries.
+   */
   get isPostponed(): boolean {
     return this.background.postpones(`shard ${this.group}`)
   }
@@ -292,7 +302,7 @@ export class ShardReplica implements StateMachine {
     await this.flushing
   }
 
-  /** Waits for a flush. Meanwhile the node's flushes take no rests. */
+  /** Waits for a flush. Meanwhile all of the node's flushes run without pausing between slices. */
   private async hurry(flushing: Promise<void>): Promise<void> {
     this.flushScheduler.urgentCount += 1
     try {
@@ -317,7 +327,7 @@ export class ShardReplica implements StateMachine {
     if (this.handle?.appliedMeta() !== undefined) act()
   }
 
-  /** Takes one step of the creation index's backfill. It excludes flushes as a flush does. */
+  /** Adds one batch of older tasks to the creation index. No flush can run at the same time. */
   async backfill(): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
     if (this.stopped || this.handle?.appliedMeta() === undefined) return
@@ -336,7 +346,10 @@ export class ShardReplica implements StateMachine {
     this.stored = stored
   }
 
-  /** Resolves when all earlier terms are on disk: their leaders may have served first pages. */
+  /**
+   * Resolves when the entries of all earlier terms are flushed. Their leaders may have served the
+   * first page of a query, and later pages must not see an older state.
+   */
   async writtenBefore(): Promise<void> {
     if (this.stored.shard.appliedTerm !== this.term) await this.written()
   }
@@ -364,7 +377,7 @@ export class ShardReplica implements StateMachine {
     onDurable()
   }
 
-  /** Undefined: nothing may be written now. */
+  /** Encodes the unflushed changes as a batch. Returns undefined if nothing may be written now. */
   private async encodeFlush(handle: GroupHandle): Promise<EncodedFlush | undefined> {
     const machine = this.current
     const applied = handle.appliedMeta()
@@ -405,7 +418,7 @@ export class ShardReplica implements StateMachine {
       }
       cut = snapshotOf({ store: this.store, group: this.group, meta })
     })
-    // Undefined: a snapshot of another leader is being swapped in here.
+    // `cut` is still undefined if a snapshot from another leader is being installed here.
     return cut
   }
 
@@ -421,7 +434,7 @@ export class ShardReplica implements StateMachine {
     this.window.close()
     while (this.flushing !== undefined) await this.hurry(this.flushing)
     await installStream(this.store, this.group, meta)
-    // The entries that the snapshot replaces were not counted here.
+    // The entries that the snapshot covers were never counted here, so the statistics start now.
     this.rates.activity.sinceMs = this.clock.wallMs()
     this.flushPolicy.reset()
     await this.restore(meta.membership)

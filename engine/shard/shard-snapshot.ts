@@ -14,7 +14,7 @@ import {
   type StateStore,
 } from '#storage'
 
-/** The current state, read through a view that stays open until the cut is closed. */
+/** Opens a snapshot of the stored state. Its read view stays open until the snapshot is closed. */
 export function snapshotOf(options: {
   readonly store: StateStore
   readonly group: GroupId
@@ -52,7 +52,8 @@ export async function installStream(
   meta: SnapshotMeta,
 ): Promise<void> {
   assert(isOf(meta, readStaged(store, group)), 'the staged snapshot is the announced one')
-  // Written first: after a crash during the install, the log may end before the state's index.
+  // Record the snapshot's index first. After a crash during the install, the Raft log may end
+  // before the state's index, and this record explains why.
   const batch = store.batch()
   batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(meta.index)))
   await store.write(batch)
@@ -65,7 +66,7 @@ function isOf(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolea
 
 export const installName = (group: GroupId): string => `installed/${group}`
 
-/** Index of the last snapshot that was installed, or 0. */
+/** Reads the index of the last snapshot that was installed, or 0 if there was none. */
 export function lastInstall(store: StateStore, group: GroupId): number {
   const bytes = store.get(keys.nodeMetadataKey(installName(group)))
   return bytes === undefined ? 0 : Number(Buffer.from(bytes).toString())

@@ -49,22 +49,30 @@ export function recordReader(store: StateStore, group: GroupId): RecordReader {
   }
 }
 
-/** Changes that are encoded in one turn of the event loop, if `flushTurnsMax` allows it. */
+/**
+ * The number of changes encoded per turn of the event loop, unless `flushTurnsMax` requires more.
+ */
 const changesPerTurn = 100
-/** The same for the blocks of an index. */
+/** The minimum number of index blocks that are written per turn of the event loop. */
 const blocksPerTurnMin = 250
-/** Event-loop turns that a part of a flush may take; changes made meanwhile go into the next. */
+/**
+ * The number of event-loop turns that each phase of a flush may take. Changes that are made
+ * meanwhile go into the next flush.
+ */
 const flushTurnsMax = 16
 
 interface FlushOptions {
   readonly group: GroupId
-  /** It holds every earlier flush of the shard. */
+  /** The store, which must already contain every earlier flush of the shard. */
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
   /** Resolves when the next slice may be encoded. */
   readonly nextSlice: () => Promise<void>
-  /** Changes that were postponed. They are no sign that flushes lag, so they get more turns. */
+  /**
+   * How many of the changes were postponed on purpose. They do not mean that flushes are falling
+   * behind, so the flush may take more turns for them.
+   */
   readonly deferredCount: number
 }
 

@@ -1,6 +1,6 @@
-// Names the host that a task calls. Circuit breakers, limits and statistics all go by this name.
-// A host's URL is decoded and parsed once. Later tasks are matched by the bytes of their origin,
-// and get the same string, which the maps that are keyed by it need not hash again.
+// Derives the name of the host that a task calls. Circuit breakers, limits and statistics are all
+// keyed by this name. Each host's URL is decoded and parsed once. Later tasks are matched by the
+// bytes of their origin and get the same string object, which maps do not have to hash again.
 
 import { siblingKey } from '#machine'
 import { locateAddress } from './codec/spec-parts.ts'
@@ -12,7 +12,7 @@ interface Addressed {
 }
 
 interface KnownHost {
-  /** `namespace/`. */
+  /** The namespace's key prefix, `namespace/`. */
   readonly prefix: string
   readonly isBroker: boolean
   readonly address: Uint8Array

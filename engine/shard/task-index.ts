@@ -1,4 +1,5 @@
-// Secondary index of tasks: one entry per task and term (index-terms.ts), maintained by each flush.
+// Maintains the secondary index of tasks during a flush. It has one entry for each task and term,
+// where a term is a searchable value such as a queue, state or label (index-terms.ts).
 //   INDEX-1. A task's index entries are a pure function of its stored record.
 //   INDEX-2. Entries and record are written in one batch: a crash leaves both or neither.
 

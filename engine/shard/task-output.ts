@@ -45,7 +45,7 @@ export function visibleState(task: TaskRecord, clockMs: number): VisibleTaskStat
 export interface TaskView {
   readonly shard: number
   readonly clockMs: number
-  /** BASIC leaves payload, headers and result out. */
+  /** True for the FULL view. The BASIC view leaves out the payload, headers and result. */
   readonly full: boolean
   /**
    * The reader is a worker or callback receiver, and must not see headers: they may hold tokens.
@@ -117,7 +117,9 @@ function endReasonToWire(reason: EndReason): Task['endReason'] {
   return `END_REASON_${reason === 'CANCELLED_BY_CLIENT' ? 'CANCELLED_BY_REQUEST' : reason}`
 }
 
-/** For a task that ended in a wait list, the error names what it waited for. */
+/**
+ * Builds the task's last error. If the task ended while waiting, the error says what it waited for.
+ */
 function lastErrorOf(task: TaskRecord): Output<'AttemptError'> | null {
   const { attempts, extra, state, endedAtMs } = task
   const last = attempts.at(-1)
@@ -145,7 +147,10 @@ function targetToWire(target: Task['target'], showsHeaders: boolean): Task['targ
   return queue ? { ...target, queue: { ...queue, headers: {} } } : target
 }
 
-/** The payload to deliver. A callback has its event and a digest its events, unless replaced. */
+/**
+ * Returns the payload to deliver. Unless the task has a payload of its own, a callback delivers its
+ * event, and a digest delivers the JSON array of its collected events.
+ */
 export function payloadOf(task: TaskRecord, payload: Uint8Array, shard: number): Uint8Array {
   if (task.extra === undefined || payload.length > 0) return payload
   const { cause, collected } = task.extra
@@ -153,7 +158,7 @@ export function payloadOf(task: TaskRecord, payload: Uint8Array, shard: number):
   return cause === undefined ? payload : eventPayload(task, cause, shard)
 }
 
-/** The items are not parsed, so numbers keep all their digits. */
+/** Joins JSON texts into an array without parsing them, so that numbers keep all their digits. */
 function jsonArrayOf(items: readonly Uint8Array[]): Uint8Array {
   const parts = items.flatMap((item, at) => [Buffer.from(at === 0 ? '[' : ','), item])
   return Buffer.concat([...parts, Buffer.from(']')])
@@ -161,7 +166,7 @@ function jsonArrayOf(items: readonly Uint8Array[]): Uint8Array {
 
 export const etagOf = (version: number): string => `v${version}`
 
-/** The version that an etag names; undefined: it is not one of ours. */
+/** Parses the version from an etag, or returns undefined if the etag is malformed. */
 export function versionOfEtag(etag: string): number | undefined {
   const match = /^v(\d{1,15})$/.exec(etag)
   return match === null ? undefined : Number(match[1])
@@ -184,7 +189,9 @@ function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): Task['retry
   }
 }
 
-/** Also that of a cancelled task, until its worker has stopped (LEASE-7). */
+/**
+ * Converts the attempt in flight. A cancelled task still has one until its worker stops (LEASE-7).
+ */
 export function inFlightToWire({ lease, state }: TaskRecord): InFlightAttempt | null {
   return lease ? { ...leaseToWire(lease), cancelRequested: state === 'CANCELLED' } : null
 }
@@ -289,7 +296,9 @@ export function executorName(nodeId: number, worker?: string): string {
 
 // -------------------------------------------------------------------------------------- callbacks
 
-/** The JSON of an Event: the same bytes on every node and for every attempt. */
+/**
+ * Builds a callback's Event as JSON. The bytes are the same on every node and for every attempt.
+ */
 function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number): Uint8Array {
   const { task, includesPayload, atMs } = cause
   const { namespace, id } = splitKey(task.key)
@@ -306,7 +315,8 @@ function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number):
     queueId: task.definition.queue,
     shard,
     taskState: `TASK_STATE_${task.state}`,
-    // A callback's payload is the same in every attempt, also across an upgrade.
+    // Omit `lastStartTime`, which older versions did not send. A callback's payload must be the
+    // same in every attempt, even across an upgrade.
     task: { ...taskToWire(task, view), lastStartTime: null },
     attempt: last === undefined ? null : attemptToWire(task, last, includesPayload),
     message: eventMessage(cause),
@@ -335,7 +345,7 @@ function eventMessage({ event, task }: CallbackCause): string {
   }
 }
 
-/** The stored key begins with the queue, which the API omits. */
+/** Converts the dedupe settings. The stored key begins with the queue, which the API omits. */
 function dedupeToWire({ extra }: TaskRecord): Task['dedupe'] {
   if (extra?.reservation === undefined) return null
   const { key, windowMs, onConflict, maxWaitMs = 0 } = extra.reservation

@@ -1,4 +1,5 @@
-// The tracing port. engine/node/tracing implements it; a node without a collector has no tracer.
+// The interface through which shards trace tasks. engine/node/tracing implements it. A node without
+// a trace collector has no tracer.
 
 import type { TaskRecord, TaskTransition } from '#machine'
 
@@ -8,12 +9,18 @@ export interface TraceHeaders {
   readonly tracestate: string
 }
 
-/** No method waits. */
+/** All methods return at once, without waiting for the collector. */
 export interface TaskTracer {
   /** Records the spans that the transitions of a committed entry have ended. Never throws. */
   record(transitions: readonly TaskTransition[], nowMs: number): void
-  /** What the receiver of the task's current attempt gets; undefined: the task's own context. */
+  /**
+   * Returns the headers to send with the task's current attempt, or undefined to send the task's
+   * own trace context.
+   */
   headersOf(task: TaskRecord): TraceHeaders | undefined
-  /** A caller's headers as a task's trace context; undefined if they are not valid. */
+  /**
+   * Converts a caller's headers to a task's trace context, or returns undefined if they are
+   * invalid.
+   */
   adopt(headers: TraceHeaders): TraceHeaders | undefined
 }

@@ -1,4 +1,4 @@
-// Task view: values that users see but that a task's record does not store.
+// Derives the values that users see of a task but that its record does not store.
 
 import {
   type AttemptRecord,
@@ -9,7 +9,7 @@ import {
   type TaskRecord,
 } from '#machine'
 
-/** The task with the expiry of its lease, which depends on the session. */
+/** Reads a task and adds its lease's expiry, which depends on the session of the lease's holder. */
 export function taskView(machine: Machine, key: string): TaskRecord | undefined {
   const task = readTaskOrBufferedRun(machine, key)
   const lease = task?.lease
@@ -31,7 +31,9 @@ export function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord |
   return last?.outcome === 'SUCCEEDED' ? undefined : last
 }
 
-/** How the last attempt failed, as recorded or else inferred; undefined: it did not fail. */
+/**
+ * Returns how the last attempt failed, as recorded or inferred, or undefined if it did not fail.
+ */
 export function lastFailureKind(
   task: Pick<TaskRecord, 'attempts'>,
 ): Exclude<FailureKind, 'NONE'> | undefined {
@@ -45,7 +47,7 @@ export function lastFailureKind(
   return status > 0 ? 'HTTP_STATUS' : 'CONNECT'
 }
 
-/** The tasks with these keys, and then those that hold the dedupe keys. */
+/** Reads the tasks with these keys, followed by the tasks that hold the dedupe keys. */
 export function taskViews(
   machine: Machine,
   keys: readonly string[],

@@ -1,11 +1,12 @@
-// Long polls on a task's state, woken by the entry that changes the task.
+// Implements long polls on a task's state. A waiting caller is woken by the log entry that changes
+// the task.
 //   WAIT-1. A waiter is answered once: by the awaited change, its timeout, or shutdown.
 
 import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
 import { type Machine, readTaskOrBufferedRun, type TaskRecord } from '#machine'
 
-/** Callers that wait on one shard at the same time. */
+/** The number of callers that may wait on one shard at the same time. */
 export const waitersMax = 10_000
 /** The polling interval for READY, which a task reaches without a change of its record. */
 const readyPollMs = 100
@@ -20,7 +21,7 @@ export interface TaskWait {
 export class TaskWaits {
   private readonly machineOf: () => Machine
   private readonly clock: Clock
-  /** By task key: a check for each waiter, which wakes it if its wait is over. */
+  /** The waiters of each task key. Each is a function that wakes its caller if the wait is over. */
   private readonly byKey = new Map<string, Set<() => void>>()
   private count = 0
 
@@ -43,7 +44,9 @@ export class TaskWaits {
     }
   }
 
-  /** Called in the turn in which an entry was applied. */
+  /**
+   * Rechecks the waiters of changed tasks. It is called in the turn in which an entry was applied.
+   */
   touched(keys: readonly string[]): void {
     for (const key of keys) for (const check of this.byKey.get(key) ?? []) check()
   }

@@ -1,7 +1,6 @@
-// One random schedule held against the naive model: every time of a window, from any start, and
-// what is left out in gaps. For tests and the fuzzer.
-// Owns: the comparison, the places at which clocks change, and the share of each.
-// Does not: know what is right (oracle.ts), draw schedules (random-spec.ts).
+// Compares the schedule evaluator with the brute-force model in oracle.ts, for tests and the
+// fuzzer. For random schedules it checks every time in a window, searches from random starting
+// points, and the times that are skipped in DST gaps.
 
 import assert from 'node:assert/strict'
 import type { Prng } from '#base/prng'
@@ -15,7 +14,10 @@ const dayMs = 86_400_000
 export const from2026: number = Date.UTC(2026, 0, 1)
 export const until2031: number = Date.UTC(2031, 0, 1)
 
-/** Part-hour changes, two-hour changes, changes at midnight, by religion, twice a spring. */
+/**
+ * Zones with unusual clock changes: by part of an hour, by two hours, at midnight, following a
+ * religious calendar, or twice in one spring.
+ */
 export const strangeZones = [
   'Australia/Lord_Howe',
   'Pacific/Chatham',
@@ -33,7 +35,9 @@ export const strangeZones = [
   'Pacific/Easter',
 ] as const
 
-/** A time in a zone, at which its clock changes, or not. */
+/**
+ * A zone and a time to test around. `changes` says whether the zone's clock changes at that time.
+ */
 export interface Place {
   readonly zone: string
   readonly atMs: number
@@ -58,12 +62,15 @@ export interface OracleTally {
 
 export const newTally = (): OracleTally => ({ cases: 0, times: 0, starts: 0, inGaps: 0 })
 
-/** Five days around it, of which the middle three are compared. */
+/** Scans the five days around a time. Only the middle three are compared. */
 export function windowAt({ zone, atMs }: Pick<Place, 'zone' | 'atMs'>): Window {
   return scanWindow(zone, atMs - 2.5 * dayMs, atMs + 2.5 * dayMs)
 }
 
-/** Throws what differs; `name` says how to see it again. */
+/**
+ * Checks random schedules in the window, and throws on a difference. `name` goes into the error,
+ * and should say how to reproduce the case.
+ */
 export function checkWindow(
   window: Window,
   prng: Prng,

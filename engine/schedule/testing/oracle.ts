@@ -1,13 +1,14 @@
-// The naive model of the evaluator: it asks Intl what the wall clock shows in every single minute
-// of a window, and tries every pattern on each of them. For tests; it shares no code with the
-// evaluator.
-// Owns: windows, patterns as predicates, the meaning of the policies once more, from the other
-// side: by listing which wall times occur never, once or twice.
+// A brute-force model of the schedule evaluator, for tests. It asks Intl what the wall clock shows
+// in every minute of a window, and tries every pattern on each minute. It shares no code with the
+// evaluator, and implements the DST policies independently, by listing which wall times occur
+// never, once or twice.
 
 const minuteMs = 60_000
 const dayMs = 86_400_000
 
-/** A wall time: its numbers, and all of them as if they were UTC. */
+/**
+ * A wall-clock time, both as separate fields and as `fakeMs`, which encodes it as if it were UTC.
+ */
 export interface Wall {
   readonly fakeMs: number
   readonly year: number
@@ -45,17 +46,20 @@ interface Minute {
   readonly wall: Wall
 }
 
-/** Every minute of a zone from one time to another. Answers hold a day away from its ends. */
+/**
+ * Every minute of a time range in one zone. Results are valid from `fromMs` to `untilMs`, which lie
+ * one day inside the scanned range.
+ */
 export interface Window {
   readonly zone: string
   readonly fromMs: number
   readonly untilMs: number
   readonly minutes: readonly Minute[]
-  /** The same by what the clock shows: hour × 60 + minute. */
+  /** The minutes grouped by their local time of day, as hour × 60 + minute. */
   readonly byClock: ReadonlyMap<number, readonly Minute[]>
-  /** Wall times that occur, with the times at which they do. */
+  /** Maps each wall time that occurs to the instants at which it does. */
   readonly occurrences: ReadonlyMap<number, readonly number[]>
-  /** Wall times that do not, at the times to which they are shifted. */
+  /** The wall times that fall into a DST gap, with the instants to which they are shifted. */
   readonly missing: readonly Minute[]
 }
 
@@ -90,7 +94,7 @@ export function scanWindow(zone: string, fromMs: number, untilMs: number): Windo
 }
 
 function readWall(format: Intl.DateTimeFormat, utcMs: number): number {
-  // "14/03/2027, 03:00:00"
+  // The text looks like "14/03/2027, 03:00:00".
   const text = format.format(utcMs)
   const at = (from: number, until: number): number => Number(text.slice(from, until))
   if (text.length !== 20 || at(18, 20) !== 0) throw new Error(`not a whole minute: ${text}`)
@@ -110,7 +114,7 @@ function wallOf(fakeMs: number): Wall {
   }
 }
 
-/** Every so many days at what the clock shows at `firstMs`. */
+/** Builds a pattern that matches every `days` days at the local time of day of `firstMs`. */
 export function everyDays(zone: string, firstMs: number, days: number): OraclePattern {
   const format = new Intl.DateTimeFormat('en-GB', {
     timeZone: zone,
@@ -152,7 +156,10 @@ export function listTimes(window: Window, spec: OracleSpec): number[] {
     .filter((ms) => ms >= window.fromMs && ms < window.untilMs)
 }
 
-/** Times that the gap policy SKIP drops, where they would have been; it keeps `listed`. */
+/**
+ * Lists the times that the gap policy SKIP drops, at their shifted instants. `listed` holds the
+ * times that it keeps.
+ */
 export function listSkipped(window: Window, spec: OracleSpec, listed: readonly number[]): number[] {
   const shifted = new Set(listTimes(window, { ...spec, gap: 'SHIFT_FORWARD' }))
   const kept = new Set(listed)
@@ -187,7 +194,7 @@ function addPattern(
   }
 }
 
-/** Every minute at which the clock shows one of its hours and minutes. */
+/** Yields every minute whose local hour and minute match the pattern. */
 function* shownBy(window: Window, { hours, minutes }: OraclePattern): Generator<Minute> {
   for (const hour of hours) {
     for (const minute of minutes) yield* window.byClock.get(hour * 60 + minute) ?? []

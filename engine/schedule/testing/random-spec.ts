@@ -1,6 +1,6 @@
-// Random schedules, each with its text for the evaluator and its meaning for the oracle. For tests.
-// Owns: the grammar that is drawn from. The values of a field are known by construction, not
-// parsed.
+// Generates random schedules for tests, each both as text for the evaluator and as predicates for
+// the brute-force model in oracle.ts. The values of a field are known by construction, so the model
+// does not depend on the parser.
 
 import type { Prng } from '#base/prng'
 import type { PlainSpec } from '../spec.ts'
@@ -25,7 +25,7 @@ interface Span {
 
 const dayMs = 86_400_000
 
-/** Hours near which clocks change, so that most patterns have something to say about it. */
+/** The hours near which clocks change. Favouring them makes most patterns meet a DST change. */
 const changeHours = [0, 1, 2, 3, 4, 23]
 
 export function randomSpec(prng: Prng, zone: string, span: Span): RandomSpec {
@@ -85,7 +85,7 @@ function manyOf<T>(prng: Prng, counts: readonly number[], make: () => T): T[] {
 }
 
 function randomTime(prng: Prng, span: Span): number {
-  // Mostly whole quarters, so that single times meet patterns.
+  // Prefer whole quarter hours, so that single times often coincide with patterns.
   const stepMs = prng.pick([900_000, 900_000, 60_000, 1_000])
   return Math.floor(prng.range(span.fromMs, span.untilMs) / stepMs) * stepMs
 }
@@ -123,7 +123,10 @@ function randomPattern(prng: Prng, purpose: 'rule' | 'exclusion'): OraclePattern
   }
 }
 
-/** As fixed hours of cron; what else a recurrence rule may say is compared by others. */
+/**
+ * Generates a recurrence rule that behaves like cron with fixed hours. Other tests cover the rest
+ * of the syntax.
+ */
 function randomRule(prng: Prng): OraclePattern {
   const hours = list(prng, changeHours)
   const minutes = list(prng, [0, 15, 30, 45])
@@ -230,7 +233,8 @@ function randomDayOfMonth(prng: Prng): DayTest {
   switch (prng.range(0, 6)) {
     case 0: {
       const field = randomField(prng, { min: 1, max: 28, favourites: [1, 7, 8, 14, 25, 28] })
-      // A star would reach the 31st here, and 28 to the evaluator's own grammar is not all days.
+      // The field's values end at 28, but to the evaluator a star extends to the 31st. So use
+      // `anyDay`.
       if (field.isStar) return anyDay
       return { ...field, matches: (wall) => field.values.includes(wall.day) }
     }

@@ -1,4 +1,5 @@
-// The values behind the golden bytes of groups and digests.
+// Sample records and commands for task groups and digests. golden.test.ts checks that their encoded
+// bytes never change.
 
 import type {
   AddChildren,
@@ -38,7 +39,7 @@ export const groupParts = {
   collected: { events: [Buffer.from('1'), Buffer.from('{}')], countMax: 10 },
 } satisfies Partial<TaskExtra>
 
-/** A member with the fields of feature level 11. */
+/** A child task's record with the fields that feature level 11 added. */
 export const rankedParts: Partial<TaskExtra> = {
   family: {
     ...groupParts.family,

@@ -1,4 +1,5 @@
-// What a shard keeps beside its records, as each version first wrote it, for golden.test.ts.
+// Sample meta rows of a shard, as successive versions wrote them. golden.test.ts checks that their
+// encoded bytes never change.
 
 import type { StoredMeta } from '../codec/record-codec.ts'
 

@@ -1,5 +1,5 @@
-// What golden.test.ts writes of schedules: commands and records in every form they have.
-// Owns: the samples.  Does not: compare.
+// Sample schedule commands and records in all their variants. golden.test.ts checks that their
+// encoded bytes never change.
 
 import type {
   Command,
@@ -172,7 +172,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
   }
 }
 
-/** A schedule with all that can be said of its life. */
+/** Adds a fully populated run-time state to a schedule. */
 export function livedSchedule(plain: ScheduleRecord): ScheduleRecord {
   const { template } = plain
   const run = { nominalMs: at, fireAtMs: at + 1, source: 'MANUAL', missedCount: 2 } as const
@@ -255,7 +255,7 @@ const scheduleWords: object = {
   jitter: { max: { seconds: '0', nanos: 250_000_000 }, mode: 'JITTER_MODE_STABLE' },
 }
 const scheduleCodec = apiCodec('Schedule')
-/** What a record says beside the machine's fields, in both formats. */
+/** A sample of a schedule's decoded `spec`, which both stored formats must yield. */
 export const scheduleSpec: StoredSchedule = {
   message: scheduleCodec.decode(scheduleCodec.encode(scheduleWords)),
   anchorMs: 1_700_000_000_000,

@@ -1,5 +1,5 @@
-// What workers and fairness brought to the formats, as values for the golden lines.
-// Owns: the values.  Does not: compare (golden.test.ts).
+// Sample records and commands with the fields for workers, fairness and ordering. golden.test.ts
+// checks that their encoded bytes never change.
 
 import {
   type AttemptRecord,
@@ -15,7 +15,7 @@ import {
 
 const workerSession = 2 ** 52 + 9
 
-/** Tasks that workers pull, and those that share their queue. */
+/** Builds commands that create tasks with a worker's handler, a fairness key or an ordering key. */
 export function pulledTasks(
   definition: TaskDefinition,
 ): Extract<Command, { type: 'CreateTask' }>[] {
@@ -36,7 +36,7 @@ export function pulledTasks(
   }))
 }
 
-/** The row of a task that shares its queue. */
+/** The timer of a task with a fairness key. */
 const sharedDue: DueRow = {
   dueMs: 1,
   number: 2,
@@ -46,7 +46,7 @@ const sharedDue: DueRow = {
   extra: { queue: 'mail', fairnessKey: 'tenant 7', weight: 5 },
 }
 
-/** The row of a task that holds up others of its ordering key. */
+/** The timer of a retrying task that blocks others with its ordering key. */
 const orderedDue: DueRow = {
   dueMs: 9,
   number: 2,
@@ -90,13 +90,13 @@ export function workerLeases(lease: Lease | undefined): Lease[] {
   return [
     held,
     { ...held, startedAtMs: 1_800_000_000_360, progress: 'half' },
-    // In answers between nodes.
+    // `expiresAtMs` occurs only in responses between nodes.
     { ...held, expiresAtMs },
     { ...held, overrun: 'BEGUN' },
   ]
 }
 
-/** What workers had, and put off or gave back. */
+/** Builds records of tasks that a worker has released, snoozed or completed late. */
 export function workedTasks(task: TaskRecord): TaskRecord[] {
   const [attempt] = task.attempts as [AttemptRecord]
   const attempts = [{ ...attempt, worker: 'w-1' }]
@@ -111,7 +111,7 @@ export function workedTasks(task: TaskRecord): TaskRecord[] {
   ]
 }
 
-/** Of a receiver that will tell, and of a worker that puts a task off. */
+/** Builds the results of a receiver that will report later, of snoozes, and of a late success. */
 export function laterResults(
   result: Omit<AttemptResult, 'outcome'>,
 ): Extract<Command, { type: 'CompleteAttempts' }>[] {

@@ -1,4 +1,5 @@
-// The parts of groups as fast-check draws them, for random-records.ts.
+// fast-check arbitraries for the parts of records and commands that describe task groups.
+// random-records.ts uses them.
 
 import fc from 'fast-check'
 import {

@@ -1,5 +1,5 @@
-// Commands and records as fast-check draws them, whole types at a time: what a type
-// gains, the compiler asks for here.
+// fast-check arbitraries for commands and stored records, for tests of the codecs. Each covers its
+// whole type, so a new field does not compile until it is added here.
 
 import fc from 'fast-check'
 import {
@@ -69,7 +69,7 @@ const definitionFields = {
   retentionMs: natural,
   spec: bytes,
 }
-/** Where a definition or a task lies within another, the nesting ends. */
+/** A definition without `extra`. It is used inside other definitions, so that the nesting ends. */
 const plainDefinition: fc.Arbitrary<TaskDefinition> =
   complete<Omit<TaskDefinition, 'extra'>>(definitionFields)
 

@@ -1,5 +1,5 @@
-// Schedules and what is said about them as fast-check draws them, whole types at a time.
-// Owns: the arbitraries.  Does not: judge (the tests do).
+// fast-check arbitraries for schedule records and commands, for tests of the codecs. Each covers
+// all fields of its type.
 
 import fc from 'fast-check'
 import {

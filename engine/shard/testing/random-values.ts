@@ -1,9 +1,9 @@
-// Plain values as fast-check draws them, for the types of the codecs.
-// Owns: the arbitraries.  Does not: know a record or a command (random-records.ts).
+// fast-check arbitraries for basic values, from which random-records.ts builds records and
+// commands.
 
 import fc from 'fast-check'
 
-/** Any count, time or hash: exact up to 2^53, small ones often. */
+/** Generates any count, time or hash below 2^53, with a bias towards small and boundary values. */
 export const natural: fc.Arbitrary<number> = fc.oneof(
   fc.nat(200),
   fc.nat(),
@@ -11,7 +11,7 @@ export const natural: fc.Arbitrary<number> = fc.oneof(
   fc.maxSafeNat(),
 )
 
-/** A plain object, as the codecs make them. */
+/** Generates an object with the normal prototype, like those that the codecs decode. */
 export function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record<T>(fields, { noNullPrototype: true })
 }
@@ -41,7 +41,9 @@ export function complete<T>(fields: NoInfer<Arbitraries<T>>): fc.Arbitrary<T> {
 export const orUndefined = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
   fc.option(of, { nil: undefined })
 
-/** For optional fields that store their absence as 0, '' or false. */
+/**
+ * The next three arbitraries avoid 0, '' and false, which some optional fields store for "absent".
+ */
 export const positive: fc.Arbitrary<number> = natural.filter((drawn) => drawn > 0)
 export const someText: fc.Arbitrary<string> = fc.string({ minLength: 1, maxLength: 9 })
 export const yes: fc.Arbitrary<true> = fc.constant(true)

@@ -1,4 +1,5 @@
-// Measurements of a task in the queue `shop/mail`, for tests of what counts them.
+// Builds sample measurements of a task in the queue `shop/mail`, for tests of metrics and
+// statistics.
 
 import type { AttemptOutcome, Measurement } from '#machine'
 import { encodeSpec } from '../codec/task-spec.ts'
