@@ -20,31 +20,36 @@ import type { PeerNetwork } from './transport/peer-transport.ts'
 /** The property names of requests and answers are a wire format. */
 export interface NodeCallTable {
   status: Call<object, NodeReport>
-  /** To a group's leader: transfer leadership to the node `target`. Returns the leader after it. */
+  /**
+   * Asks a Raft group's leader to transfer leadership to `target`. Returns the resulting leader.
+   */
   transfer: Call<{ group: number; target: number }, { leader: number }>
-  /** The digests that the replica still has, from an index on. */
+  /** Returns the state hashes that the replica still has, from the log index `from` on. */
   digests: Call<{ group: number; from: number }, DigestAnswer>
-  /** The summed activity counts of these shards (shard/activity.ts), from a time step on. */
+  /** Returns these shards' summed activity counts (shard/activity.ts), from a time bucket on. */
   activity: Call<{ groups: readonly number[]; from: number }, ActivityAnswer>
-  /** The same for one namespace. It is a call of its own, so that an older node refuses it. */
+  /**
+   * Returns one namespace's counts. It is a separate call, so that an older node refuses it
+   * instead of ignoring the namespace.
+   */
   namespaceActivity: Call<
     { groups: readonly number[]; from: number; namespace: string },
     ActivityAnswer
   >
-  /** The shards of which the node has a history, and what that lacks. */
+  /** Returns the shards of which the node has an activity history, and the gaps in each. */
   historyCoverage: Call<{ tier: number }, { shards: readonly ShardCoverage[] }>
   history: Call<{ query: HistoryQuery; shards: readonly ShardSteps[] }, HistoryPart>
-  /** Starts writing a backup part from the node's replica, or polls its progress. */
+  /** Starts writing one replica's snapshot into a backup, or polls its progress. */
   backup: Call<{ order: PartOrder }, PartState>
-  /** Whether the node sees the backup's probe, and can write beside it (BACKUP-19). */
+  /** Checks that the node can see the backup's folder and write to it (BACKUP-19). */
   probeBackup: Call<{ location: string; backupId: string }, { problem?: string | undefined }>
-  /** Tells how far the archive reaches, and returns what the node knows of it. */
+  /** Sends the caller's progress of continuous backup, and returns the node's own. */
   archived: Call<ArchiveReach, ArchiveReach>
-  /** What the node was restored from; '': nothing (BACKUP-18). */
+  /** Returns the backup and time that the node was restored from, or '' (BACKUP-18). */
   restoredPoint: Call<object, { point: string }>
   /** Starts verifying all of the node's files, or polls the result. */
   scrub: Call<{ job: string }, ScrubState>
-  /** Cuts a snapshot and releases the log up to the returned index. */
+  /** Takes a snapshot and releases the log up to the returned index. */
   compact: Call<{ group: number }, { index: number }>
   workers: Call<object, { workers: readonly object[] }>
   /** Durably stores a forced recovery for the next start; without `order`, cancels it. */
@@ -52,18 +57,21 @@ export interface NodeCallTable {
   restart: Call<object, void>
   /** Returns once the node obeys the committed cluster pause and starts no more attempts. */
   pauseBarrier: Call<{ timeoutMs: number }, void>
-  /** For an executor with no replica of the shard. If lost, the attempts only run on in vain. */
+  /**
+   * Asks a node without a replica of the shard to abort attempts that have lost their leases. If
+   * the call is lost, the attempts merely run to their end.
+   */
   revoke: Call<{ group: GroupId; leases: readonly RevokedLease[] }, void>
 }
 
 export interface DigestAnswer {
   readonly applied: number
-  /** Ascending. */
+  /** The state hashes, in ascending order of log index. */
   readonly digests: readonly IndexedDigest[]
 }
 
 export interface ActivityAnswer {
-  /** Unordered. */
+  /** The counts of each time bucket, in no particular order. */
   readonly steps: readonly (readonly [step: number, counts: readonly number[]])[]
 }
 
@@ -82,7 +90,7 @@ const longTimeoutsMs: Partial<Record<Name, number>> = {
   transfer: transferTimeoutMs + nodeCallTimeoutMs,
   recover: 5_000,
   history: 5_000,
-  // Pending state is flushed first.
+  // A compaction takes longer, because it first flushes the pending state.
   compact: 8_000,
 }
 
@@ -97,9 +105,9 @@ export class NodeCalls {
   private readonly self: NodeId
   private readonly transport: PeerNetwork
   private readonly handlers: NodeCallHandlers
-  /** The workers connected to this node; set by the API server. */
+  /** Returns the workers connected to this node. The API server sets it. */
   workersHere: () => readonly object[] = () => []
-  /** Set by the API server; '' if authentication is off. */
+  /** Identifies the root key, or is '' if authentication is off. The API server sets it. */
   rootKeyId: string | undefined
 
   constructor(self: NodeId, transport: PeerNetwork, handlers: NodeCallHandlers) {
@@ -108,7 +116,7 @@ export class NodeCalls {
     this.handlers = handlers
   }
 
-  /** Rejects with a SchedulerError. */
+  /** Calls a node, which may be this one. It rejects with a SchedulerError. */
   async call<N extends Name>(
     to: number,
     name: N,
@@ -121,7 +129,7 @@ export class NodeCalls {
     return unpack(await callPeer(this.transport, call)) as Answer<N>
   }
 
-  /** Undefined if the node refuses or does not answer. */
+  /** Calls a node, and resolves to undefined if it refuses or does not answer. */
   tryCall<N extends Name>(
     to: number,
     name: N,

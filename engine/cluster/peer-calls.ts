@@ -1,4 +1,5 @@
-// Dispatch of incoming peer calls, and the wire encoding of shard calls (`ShardCalls`).
+// Dispatches the calls that arrive from other nodes, and encodes calls to a remote shard
+// (`ShardCalls`) and their responses.
 
 import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
@@ -50,7 +51,10 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
 }
 const namesByWire = new Map(Object.entries(wireNames).map(([name, wire]) => [wire, name]))
 
-/** Records travel in their stored encoding (0: absent). Both lists are always sent. */
+/**
+ * A response on the wire. Records are in their stored encoding, with 0 for a missing one. Both
+ * lists are always sent.
+ */
 interface WireAnswer {
   readonly tasks: (Uint8Array | 0)[]
   readonly schedules: (Uint8Array | 0)[]
@@ -62,7 +66,7 @@ interface Records {
   readonly schedules?: readonly (ScheduleRecord | undefined)[]
 }
 
-/** A stopping node offers only `node`. */
+/** The handlers of incoming calls. A node that is stopping offers only `node`. */
 interface Services {
   readonly node: NodeCalls
   readonly shards?: ReadonlyMap<GroupId, LocalShard>
@@ -109,7 +113,10 @@ function isOfOneRecord({ returnTasks, returnSchedules }: WriteRequest): boolean 
   return returnTasks.length + returnSchedules.length <= 1
 }
 
-/** 0.1.0 has no answer to a call that it does not know, and fails when it encodes that. */
+/**
+ * Recognises how a 0.1.0 node fails on a call that it does not know: it tries to encode an
+ * undefined response, and returns the resulting TypeError.
+ */
 function isUnknownToFirstRelease(error: unknown): boolean {
   if (!(error instanceof SchedulerError) || error.code !== 'INTERNAL') return false
   return error.message.startsWith("Cannot destructure property 'tasks' of 'answer'")

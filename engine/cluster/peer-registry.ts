@@ -1,4 +1,5 @@
-// The last ping answer of each peer: liveness, process and version.
+// Remembers each peer's last ping response or failure, which shows whether the peer is alive,
+// whether it has restarted, and which version it runs.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -12,9 +13,9 @@ export interface PeerState {
   readonly lastSeenMs: number
   readonly sessionId: number
   readonly version: string
-  /** It gives its leaderships away. */
+  /** True if the peer is giving up its leaderships. */
   readonly isDraining: boolean
-  /** Its feature level. */
+  /** The highest feature level that the peer supports. */
   readonly commandLevel: number
 }
 
@@ -46,23 +47,26 @@ export class PeerRegistry {
     return before === undefined ? 'first' : 'restarted'
   }
 
-  /** A peer that is too old may crash at once. Its version explains more than its closed port. */
+  /**
+   * Records why a ping failed. A failure because of an old version is not overwritten by other
+   * failures: such a peer may crash at once, and its version explains more than its closed port.
+   */
   failed(peer: NodeId, failure: PeerFailure): void {
     const isExplained = this.failures.get(peer)?.version !== undefined
     if (!isExplained || failure.version !== undefined) this.failures.set(peer, failure)
   }
 
-  /** Undefined if it has answered since. */
+  /** Returns the peer's last failure, or undefined if it has answered since. */
   failureOf(peer: NodeId): PeerFailure | undefined {
     return this.failures.get(peer)
   }
 
-  /** Of all failures, by node. */
+  /** Returns the reason of each peer's current failure, keyed by node. */
   reasons(): Readonly<Record<number, string>> {
     return Object.fromEntries([...this.failures].map(([peer, { reason }]) => [peer, reason]))
   }
 
-  /** When each last answered, by the wall clock of now. */
+  /** Returns when each peer last answered, converted to this node's current wall clock. */
   lastHeard(): (readonly [node: NodeId, atMs: number])[] {
     const beganMs = this.clock.wallMs() - this.clock.monotonicMs()
     const states = [...this.states]
@@ -75,7 +79,10 @@ export class PeerRegistry {
     return peer !== undefined && this.clock.monotonicMs() - peer.lastSeenMs < peerAliveMs
   }
 
-  /** The node's executor session. An old answer suffices: session ids are never reused. */
+  /**
+   * Returns the executor session of the node's process. An old ping response is good enough,
+   * because session ids are never reused.
+   */
   sessionOf(node: NodeId): number | undefined {
     return node === this.self ? this.sessionId : this.states.get(node)?.sessionId
   }

@@ -17,10 +17,10 @@ import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
 
-/** Wait between two tries while a shard has no leader; grows to the second value. */
+/** The wait between two tries while a shard has no leader. It doubles up to `retryDelayMaxMs`. */
 const retryDelayMinMs = 10
 const retryDelayMaxMs = 200
-/** Leader hints followed without a wait; bounds the loop when nodes point at each other. */
+/** How many redirects are followed without a wait. It prevents a busy loop between two nodes. */
 const hopsAtOnceMax = 3
 /** One call to another node waits this long at most before it is tried elsewhere. */
 const callTimeoutMaxMs = 3_000
@@ -42,10 +42,10 @@ export interface RouterOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly shards: ReadonlyMap<GroupId, LocalShard>
-  /** Nodes that hold a replica of the shard. */
+  /** Returns the nodes that hold a replica of the shard. */
   readonly replicasOf: (group: GroupId) => readonly NodeId[]
   readonly remote: RemoteCall
-  /** The cluster's feature level. Default: this build's. */
+  /** Returns the cluster's feature level. The default is this build's level. */
   readonly level?: () => number
 }
 
@@ -53,16 +53,16 @@ export class Router {
   private readonly options: RouterOptions
   private readonly hints = new Map<GroupId, NodeId>()
   private stopped = false
-  /** Lease requests in flight: their attempts start when the answer arrives. */
+  /** The lease requests in flight. Each may still start attempts when its response arrives. */
   readonly orders = new Set<object>()
-  /** Writes of clients that this node has taken since the start. */
+  /** The number of client writes that this node has routed since it started. */
   callCount = 0
 
   constructor(options: RouterOptions) {
     this.options = options
   }
 
-  /** Whether commands may use the feature: every node understands it (TOPOLOGY-17). */
+  /** Returns whether commands may use the feature, because every node supports it (TOPOLOGY-17). */
   allows(feature: ShardFeature): boolean {
     return allowsAt(this.level, feature)
   }
@@ -82,7 +82,8 @@ export class Router {
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
     if (name !== 'write') return this.callWithRetries(group, { name, request }, deadlineMs)
-    // A leader of an older build would log fields that it does not understand.
+    // Downgrade the commands here, since an older leader would log fields that it does not
+    // understand.
     const write = request as WriteRequest
     const commands = downgrade(write.commands, this.level)
     if (commands instanceof SchedulerError) return Promise.reject(commands)
@@ -100,7 +101,7 @@ export class Router {
     let delayMs = retryDelayMinMs
     let attempt = 0
     let hops = 0
-    // An unanswered attempt may still commit, whatever later attempts return.
+    // An unanswered try may still commit, whatever later tries return, so its error is kept.
     let maybeDone: SchedulerError | undefined
     for (;;) {
       const leftMs = deadlineMs - this.options.clock.monotonicMs()
@@ -129,7 +130,10 @@ export class Router {
     }
   }
 
-  /** Tracks `act` as one lease request: its first grants start only with its last. */
+  /**
+   * Counts `act` as one lease request in flight until it ends. A caller that collects several
+   * grants before it starts any of them wraps them all in one call.
+   */
   async order<T>(act: () => Promise<T>): Promise<T> {
     const order = {}
     this.orders.add(order)
@@ -161,7 +165,7 @@ export class Router {
   ): NodeId | undefined {
     if (local?.handle.isLeader === true) return this.options.self
     const replicas = this.options.replicasOf(group)
-    // A replica that is being removed no longer hears from its group.
+    // A replica that is being removed gets no more Raft messages, so its leader may be out of date.
     const isMember = local !== undefined && replicas.includes(this.options.self)
     const known = isMember ? nodeOf(local.handle.leader) : 0
     if (known !== 0) return known
@@ -170,7 +174,7 @@ export class Router {
     return isMember ? undefined : replicas[attempt % replicas.length]
   }
 
-  /** Takes the leader hint from a refusal. True if it names a new node to try at once. */
+  /** Stores the leader hint from an error. Returns true if it names a new node to try at once. */
   private learn(group: GroupId, error: SchedulerError): boolean {
     const leader = Number(error.metadata['leader'] ?? 0) as NodeId
     const before = this.hints.get(group)
@@ -189,8 +193,8 @@ function tooLate(group: GroupId): SchedulerError {
 }
 
 /**
- * Dispatches a call to the local replica. A disk failure stops only this node and another will
- * lead, so the caller must not take it for the call's result.
+ * Dispatches a call to the local replica. A disk failure is turned into a retriable error, because
+ * it stops only this node and another one will take over.
  */
 export async function answerLocally<N extends ShardCallName>(
   shard: ShardHandlers,

@@ -1,20 +1,21 @@
-// On-demand scrubs of this node's files (storage/disk-check.ts), one at a time, and their results.
+// Runs requested scrubs one at a time, and keeps their results for polling. A scrub checks all of
+// this node's files for corruption (storage/disk-check.ts).
 
 import type { DiskDamage } from '#storage'
 
-/** Scrub results that are retained. */
+/** The number of scrub results that are retained. */
 const rememberedMax = 16
 
 export interface ScrubState {
   readonly isDone: boolean
   readonly damage: readonly DiskDamage[]
-  /** The files could not be read; ask again. */
+  /** The error, if the files could not be read. The next request starts the scrub again. */
   readonly problem?: string
 }
 
 export class ScrubJobs {
   private readonly read: () => Promise<readonly DiskDamage[]>
-  /** Called when damage to live data has been reported. */
+  /** Called when a returned result shows damage to data that is in use. */
   private readonly onServedDamage: () => void
   private readonly jobs = new Map<string, ScrubState>()
   private last: Promise<unknown> = Promise.resolve()

@@ -1,6 +1,8 @@
-// Restores a replica at a start by checking its log and its state against each other.
-//   NODE-1. A replica whose log or state lost acknowledged data does not start: it could vote twice
-//       or forget a promise. It is rebuilt from its peers as a new member.
+// Prepares a Raft replica when its node starts. It checks the replica's log and its stored state
+// against each other, to detect that either has lost data.
+//   NODE-1. A replica whose log or state lost acknowledged data does not start, because it could
+//       vote twice or forget entries that it has acknowledged. It is rebuilt from its peers as a
+//       new member.
 
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import { lastInstall } from '#engine/shard/shard-snapshot'
@@ -9,11 +11,11 @@ import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 import { noMembership } from './member-record.ts'
 
-/** The data directory, or a group in it, can not be used as it is. */
+/** The data directory, or one replica in it, cannot be used as it is. */
 export class DataLossError extends Error {
   override readonly name = 'DataLossError'
   readonly code = 'DATA_LOST'
-  /** No later start can do better with these files. */
+  /** True if restarting with the same files cannot help. */
   readonly isFinal: boolean
 
   constructor(message: string, { isFinal = false }: { readonly isFinal?: boolean } = {}) {
@@ -27,16 +29,19 @@ const remedy =
   'node its files back as they were when it stopped (docs/operate/recovery.md, ' +
   '"A node with damaged data")'
 
-/** The error for damaged replicas that no peer can rebuild (NODE-1). */
+/** Creates the error for damaged replicas that no peer can rebuild (NODE-1). */
 export function unrebuildable(losses: readonly DamagedGroup[]): DataLossError {
   const reasons = losses.map(({ group, reason }) => `group ${group}: ${reason}`)
   return new DataLossError(`${reasons.join('; ')}. ${remedy}`, { isFinal: true })
 }
 
-/** Writes to the log, in turn with the rounds of the host. */
+/** Writes to the write-ahead log, serialized with the Raft host's own writes. */
 export type WriteLog = (writes: readonly GroupWrite[]) => Promise<void>
 
-/** Starts a member with an empty log and state. Safe to repeat after a crash at any point. */
+/**
+ * Initializes a member with an empty log and state. With `afresh`, it first erases old data. It is
+ * safe to repeat after a crash at any point.
+ */
 export async function beginGroup(options: {
   readonly group: GroupId
   readonly afresh: boolean
@@ -57,14 +62,17 @@ export async function beginGroup(options: {
 export interface RestoreOptions {
   readonly group: GroupId
   readonly recovered: RecoveredGroup | undefined
-  /** The state's applied index, its term and the membership there. */
+  /** The stored state's applied index, with the term and the membership at that index. */
   readonly durable: SnapshotMeta
   readonly bootstrap: Membership
   readonly write: WriteLog
   readonly store: StateStore
 }
 
-/** Throws {@link DataLossError} if log or state lacks data that the other proves (NODE-1). */
+/**
+ * Returns the state from which Raft resumes. Throws {@link DataLossError} if the log and the stored
+ * state do not fit together, which means that one of them has lost data (NODE-1).
+ */
 export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options
   if (recovered === undefined) {

@@ -1,5 +1,6 @@
-// The peers that joined after a node's configuration was written. They are in the topology, but a
-// node that has lost its replica of the metadata group must still know whom to ask for a new one.
+// Stores the addresses of peers that joined after this node's configuration was written. The
+// metadata group has them too, but a node that has lost its replica of that group must still know
+// whom to ask for a new one.
 
 import type { StateStore } from '#storage'
 import type { PeerAddress } from '../transport/peer-transport.ts'

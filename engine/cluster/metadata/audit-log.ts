@@ -1,4 +1,6 @@
-// The audit log: rows in the metadata group's state, on every node, never loaded as a whole.
+// Stores and lists the audit log. Its rows are part of the metadata group's state, so every node
+// has them. They are keyed by Raft log index and position within the entry (`place`), and are never
+// loaded as a whole.
 //   AUDIT-1. A row is written in the same batch as the applied index: a crash loses none, and a
 //       lagging replica gets them from the log or a snapshot.
 //   AUDIT-2. No row holds a credential's value; rows written by older versions are redacted.
@@ -8,19 +10,19 @@ import type { GroupId } from '#base/brand'
 import { keys, type StateBatch, type StateStore } from '#storage'
 
 export const auditLimits = {
-  /** Rows retained at most; the oldest are removed. */
+  /** The maximum number of rows. Beyond it, the oldest are removed. */
   keptMax: 1_000_000,
-  /** Bytes retained at most. */
+  /** The maximum total size of the rows. */
   keptBytesMax: 1 << 30,
-  /** Old rows that one flush removes. */
+  /** The maximum number of old rows that one flush removes. */
   removedPerFlushMax: 1_000,
-  /** Rows that one flush scans for credential values. */
+  /** The maximum number of rows that one flush scans for credential values to redact. */
   scannedPerFlushMax: 2_000,
-  /** Rows that one page of a list scans, matching or not. */
+  /** The maximum number of rows, matching or not, that are scanned for one page of a list. */
   rowsPerPageMax: 10_000,
 } as const
 
-/** The property names are a stored format. */
+/** One audited call. The property names are a stored format. */
 export interface AuditRecord {
   readonly id: string
   readonly atMs: number
@@ -32,11 +34,11 @@ export interface AuditRecord {
   readonly status: number
   readonly requestId: string
   readonly change: string
-  /** What an update changed. Absent before feature level 9. */
+  /** The fields that an update changed. It is absent before feature level 9. */
   readonly fields?: readonly AuditedField[]
 }
 
-/** The values are JSON, or empty for an unset field. */
+/** A changed field. Its values are JSON, or empty if the field is unset. */
 export type AuditedField = readonly [path: string, before: string, after: string]
 
 export interface AuditPosition {
@@ -54,7 +56,7 @@ export interface AuditTotals {
 /** Redacted replacements of stored rows. */
 export interface RedactedRows {
   readonly rows: readonly (readonly [key: Uint8Array, value: Uint8Array])[]
-  /** Undefined: there are no more. */
+  /** The log index up to which the scan has got, or undefined if it has reached the end. */
   readonly to: number | undefined
 }
 
@@ -69,10 +71,10 @@ export class AuditLog {
   private readonly group: GroupId
   private readonly keptMs: number
   private totals: AuditTotals
-  /** Not on disk yet, ascending. */
+  /** The rows that are not on disk yet, oldest first. */
   private recent: Row[] = []
   private flushing: Row[] = []
-  /** All rows present at the start are redacted (AUDIT-2). */
+  /** True once all rows that existed at startup have been redacted (AUDIT-2). */
   isRedacted = false
 
   constructor(options: {
@@ -93,7 +95,7 @@ export class AuditLog {
     }
   }
 
-  /** The keys of rows beyond the retention limits. Call it before a flush. */
+  /** Returns the keys of rows beyond the retention limits. Call it before a flush. */
   async outdated(nowMs: number): Promise<readonly Uint8Array[]> {
     const { keptMax, keptBytesMax, removedPerFlushMax: limitRows } = auditLimits
     const found: Uint8Array[] = []
@@ -136,7 +138,10 @@ export class AuditLog {
     return { rows, to: looked < limitRows ? undefined : last - 1 }
   }
 
-  /** Returns the totals including this batch (AUDIT-1). */
+  /**
+   * Adds the new, redacted and deleted rows to the state machine's batch (AUDIT-1), and returns the
+   * new totals.
+   */
   flushInto(
     batch: StateBatch,
     {
@@ -169,12 +174,12 @@ export class AuditLog {
     return this.totals
   }
 
-  /** The flush is on disk. */
+  /** Called when the batch is on disk, so that its rows can be dropped from memory. */
   flushed(): void {
     this.flushing = []
   }
 
-  /** The newest first, before a position. */
+  /** Lists the matching records before a position, newest first. */
   async list(query: {
     readonly before: AuditPosition | undefined
     readonly matches: (record: AuditRecord) => boolean
@@ -190,7 +195,7 @@ export class AuditLog {
     return { records, next: undefined }
   }
 
-  /** Descending; yields undefined when the page's scan limit is reached. */
+  /** Yields rows newest first. It ends with undefined if the page's scan limit was reached. */
   private async *rowsBefore(
     before: AuditPosition | undefined,
   ): AsyncGenerator<Row | undefined, void> {
@@ -217,10 +222,13 @@ export class AuditLog {
   }
 }
 
-/** Replaces a value that any reader of the log may have seen. */
+/** The text that replaces a leaked credential, which any reader of the audit log may have seen. */
 export const removedValue = '(removed: it could be read here; rotate this credential)'
 
-/** Older versions logged the values of `header` credentials. Returns `record` itself if clean. */
+/**
+ * Redacts the value of a `header` credential, which older versions logged. Returns `record` itself
+ * if there is nothing to redact.
+ */
 function withoutHeaderValue(record: AuditRecord): AuditRecord {
   if (!record.method.endsWith('Credential') || !record.change.includes('"header"')) return record
   const change = JSON.parse(record.change) as { credential?: { header?: { value?: string } } }

@@ -1,6 +1,7 @@
-// Failure detector: the metadata leader records which nodes are down or have skewed clocks, and
-// each node's feature level for the times when it is unreachable.
-//   LIVENESS-1. A status change and its event are one entry, so the next leader repeats neither.
+// Runs on the metadata group's leader, and records which nodes are down or have skewed clocks. It
+// also records each node's feature level, so that the level is known while the node is unreachable.
+//   LIVENESS-1. A status change and its event are committed in one entry, so the next leader
+//       repeats neither.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '#base/clock'
@@ -9,12 +10,12 @@ import type { LoggedEvent } from '#engine/shard/event-log'
 import { metadataEvent, type NodeHealth, type NodeLevel } from './journal.ts'
 import type { MetadataClient } from './metadata-client.ts'
 
-/** A new leader needs this long to hear from every node. */
+/** A new leader waits this long before it judges nodes, so that all can answer a ping first. */
 const settleMs = 5_000
 const intervalMs = 1_000
 const timeoutMs = 5_000
 
-/** A clock is skewed above this offset, until it is back below `clockWellMs`. */
+/** A clock counts as skewed above this offset, until the offset is back below `clockWellMs`. */
 export const clockOffMs = 200
 const clockWellMs = 100
 
@@ -25,15 +26,17 @@ export interface FailureDetectorOptions {
   readonly health: () => NodeHealth
   readonly nodes: () => readonly number[]
   readonly isAlive: (node: number) => boolean
-  /** The node's feature level (TOPOLOGY-13); undefined if it has not answered. */
+  /** Returns the node's feature level (TOPOLOGY-13), or undefined if it has not answered a ping. */
   readonly levelOf: (node: number) => number | undefined
-  /** The node's clock minus ours, if known. */
+  /** Returns the node's clock minus this node's, if that is known. */
   readonly offsetMs: (node: number) => number | undefined
 }
 
 export class FailureDetector {
   private readonly options: FailureDetectorOptions
-  /** Infinity: this node does not lead. */
+  /**
+   * The monotonic time from which this leader judges nodes, or Infinity if it is not the leader.
+   */
   private settledMs = Number.POSITIVE_INFINITY
 
   constructor(options: FailureDetectorOptions) {
@@ -62,7 +65,8 @@ export class FailureDetector {
   private async record(): Promise<void> {
     const { clock, client } = this.options
     const nowMs = clock.monotonicMs()
-    // Levels do not wait: a node that dies without a recorded one holds back all newer features.
+    // Feature levels are recorded without that wait: a node that died before its level was recorded
+    // would block all newer features.
     const { events, health } =
       nowMs < this.settledMs
         ? { events: [], health: { ...this.options.health(), levels: this.levels() } }

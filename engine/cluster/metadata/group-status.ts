@@ -1,11 +1,11 @@
-// Leader-reported group status: the authoritative view of each group, for decisions that depend on
-// it.
+// Collects the status of each Raft group from its leader, and answers questions about it. Decisions
+// such as moving a replica use the leader's report, because a follower's may be out of date.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import type { GroupReport, NodeReport } from './node-status.ts'
 import { type Topology, wantedIn } from './topology.ts'
 
-/** By group; absent if no leader answered. */
+/** The leaders' reports, keyed by Raft group. A group is missing if no leader answered. */
 export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
 
 export async function reportedGroupStatus(
@@ -24,7 +24,7 @@ export async function reportedGroupStatus(
   return status
 }
 
-/** Exactly the wanted members vote. */
+/** Returns whether the Raft group's voters are exactly those that the topology assigns to it. */
 export function isAsWanted(state: Topology, group: number, status: ReportedGroupStatus): boolean {
   const report = status.get(group)
   if (report === undefined || report.isChanging) return false
@@ -34,7 +34,7 @@ export function isAsWanted(state: Topology, group: number, status: ReportedGroup
   return members.length === voters.length && voters.every((voter) => members.includes(voter))
 }
 
-/** A majority of its voters answers the leader. */
+/** Returns whether a majority of voters responds to the leader, not counting node `without`. */
 export function hasMajority({ members }: GroupReport, without: number = 0): boolean {
   const voting = members.filter(({ votes }) => votes)
   const living = voting.filter(({ heard, node }) => heard && node !== without)
@@ -42,8 +42,9 @@ export function hasMajority({ members }: GroupReport, without: number = 0): bool
 }
 
 /**
- * A voter that has not seen a joint change end still needs the former members to elect a leader, so
- * a failover could stall. `best` is the authoritative one of the nodes' `reports`.
+ * Returns whether any voter still sees a joint membership change in progress. Such a voter needs
+ * the former members to elect a leader, so a failover could stall. `best` is the authoritative one
+ * of the nodes' `reports`.
  */
 export function isStillChanging(
   best: GroupReport | undefined,

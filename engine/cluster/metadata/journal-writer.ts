@@ -1,6 +1,7 @@
-// Batches cluster events and audit records and proposes them in the background.
-//   JOURNAL-1. Records are written in order, unless the queue overflows or the node dies first.
-// A batch whose answer was lost is retried, so a record may appear twice under the same id.
+// Batches this node's cluster events and audit records (together, the "journal"), and proposes them
+// to the metadata group in the background.
+//   JOURNAL-1. Records are written in order, unless the queue overflows or the node dies first. A
+//       batch whose response was lost is retried, so a record may appear twice under the same id.
 
 import { type Clock, nextTurn, pause, type Timer } from '#base/clock'
 import type { LoggedEvent } from '#engine/shard/event-log'
@@ -8,16 +9,16 @@ import type { AuditRecord } from './audit-log.ts'
 import type { MetadataClient } from './metadata-client.ts'
 
 export const journalLimits = {
-  /** Journal records queued on a node; further ones are dropped with a warning. */
+  /** The maximum number of queued records. Further ones are dropped with a warning. */
   waitingMax: 5_000,
-  /** Journal records in one entry. */
+  /** The maximum number of records in one log entry. */
   perEntryMax: 200,
   /** An entry with this many records shows that they are arriving in bulk. */
   bulkCountMin: 8,
   /** While records arrive in bulk, an entry that is not full waits this long for more. */
   lingerMs: 100,
   timeoutMs: 5_000,
-  /** Between two tries while the metadata group has no leader. */
+  /** The delay before a failed proposal is retried, for example while there is no leader. */
   retryMs: 500,
   /** A stopping node keeps writing for this long. */
   closeGraceMs: 1_000,
@@ -39,7 +40,7 @@ export class JournalWriter {
   private timer: Timer | undefined
   private stopped = false
   private isFailing = false
-  /** On the monotonic clock. */
+  /** The monotonic time until which the next entry waits for more records. */
   private lingerUntilMs = 0
 
   constructor(options: JournalWriterOptions) {
@@ -55,8 +56,9 @@ export class JournalWriter {
   }
 
   /**
-   * What a caller with many records has to wait for, and then ask again. Undefined: half of the
-   * queue is free, or waiting would not help.
+   * Provides backpressure to a caller with many records, which should await the result and call
+   * again. Returns undefined if half of the queue is free, or if writes are failing and waiting
+   * would not help.
    */
   backlog(): Promise<void> | undefined {
     const isCrowded = this.waiting.length > journalLimits.waitingMax / 2
@@ -85,8 +87,9 @@ export class JournalWriter {
   }
 
   /**
-   * Waits for records that can share the next entry. Those of the same turn always do. In an import
-   * of schedules, each call would otherwise cost a round of consensus for its audit records too.
+   * Waits for more records to share the next entry: one turn of the event loop, or longer if they
+   * arrive in bulk. In an import of schedules, each call would otherwise cost an extra round of
+   * consensus for its audit records.
    */
   private gather(): Promise<void> {
     const { clock } = this.options

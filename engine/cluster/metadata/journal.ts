@@ -1,5 +1,5 @@
-// The journal command (cluster events, audit records, node health), and the events that follow from
-// pausing or resuming a queue or the cluster.
+// Defines `Note`, the metadata group's command that records cluster events, audit records and node
+// health. Also derives the events for pausing or resuming a queue or the cluster.
 
 import { decodeClusterPause } from '#engine/catalog/cluster-pause'
 import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
@@ -13,7 +13,7 @@ export interface NodeLevel {
   readonly level: number
 }
 
-/** Node health as last recorded; the lists are ascending. */
+/** The last recorded health of the nodes. The lists are sorted by node id. */
 export interface NodeHealth {
   readonly down: readonly number[]
   readonly skewed: readonly number[]
@@ -27,7 +27,7 @@ export interface Note {
   readonly type: 'Note'
   readonly events: readonly LoggedEvent[]
   readonly audits: readonly AuditRecord[]
-  /** Node health after these events, stored under this name. Absent: unchanged. */
+  /** The node health after these events, or absent if unchanged. The name is a stored format. */
   readonly signs?: NodeHealth
 }
 
@@ -41,7 +41,7 @@ export function metadataEvent(
   return { type, atMs, key, queue: idOf(key), state: undefined, attempt: 0, message, ...about }
 }
 
-/** `before`: the queues that the set changes, as they were. */
+/** Returns the pause and resume events of a change. `before` has its queues' previous records. */
 export function resourceEvents(
   { changes, atMs }: ChangeResources,
   before: ReadonlyMap<string, ResourceRecord | undefined>,

@@ -1,6 +1,6 @@
-// Client of the metadata group: proposes from any node, retrying at the leader until the deadline.
-// After OUTCOME_UNKNOWN a command may have been applied; commands are conditional, so the caller
-// can check and retry.
+// Proposes commands to the metadata group from any node. It forwards them to the leader, and
+// retries until the deadline. After OUTCOME_UNKNOWN a command may have been applied; commands are
+// conditional, so the caller can check and retry.
 
 import { pack, unpack } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
@@ -22,14 +22,14 @@ import {
 } from './metadata-machine.ts'
 import type { Topology } from './topology.ts'
 
-/** Between two tries while the metadata group has no leader. */
+/** The delay between two tries while the metadata group has no leader. */
 const retryDelayMs = 50
 
 export interface MetadataClientOptions {
   readonly machine: MetadataMachine
   readonly handle: GroupHandle
   readonly clock: Clock
-  /** Throws if a node does not know such a command (TOPOLOGY-13). */
+  /** Throws if some node may not support the command or feature yet (TOPOLOGY-13). */
   readonly assertKnown: (type: Known) => void
   /** Calls the metadata leader; rejects with a SchedulerError. */
   readonly askLeader: (leader: NodeId, body: Uint8Array, timeoutMs: number) => Promise<Uint8Array>
@@ -50,7 +50,7 @@ export class MetadataClient implements ResourceStore {
     return this.options.machine.state
   }
 
-  /** The time against which invitations expire. */
+  /** Returns the current time, against which the expiry of join tokens is checked. */
   wallMs(): number {
     return this.options.clock.wallMs()
   }
@@ -75,12 +75,13 @@ export class MetadataClient implements ResourceStore {
     if (typeof outcome === 'string' || 'admission' in outcome) {
       throw new SchedulerError('INTERNAL', `answered ${JSON.stringify(outcome)}`)
     }
-    // The answer may have come from the leader before the entry was applied here.
+    // The leader may respond before this node has applied the entry. Catch up, so that the caller
+    // can read its own write.
     await afterWrite(this.refresh(timeoutMs))
     return outcome
   }
 
-  /** Committed, and applied at the leader, when it resolves. */
+  /** Proposes a command, and resolves when it is committed and the leader has applied it. */
   async propose(command: MetadataCommand, timeoutMs: number): Promise<MetadataOutcome> {
     const { clock, handle, askLeader } = this.options
     this.options.assertKnown(command.type)

@@ -1,4 +1,6 @@
-// A node's replica of the metadata group: start, bootstrap, catch-up and the leader's jobs.
+// Runs this node's replica of the metadata group, the Raft group that holds the cluster's topology
+// and resources. It starts the replica, bootstraps a new cluster, catches up after a start, and
+// creates the jobs that only the group's leader runs.
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -40,7 +42,7 @@ export interface MetadataGroupOptions {
   readonly clock: Clock
   readonly host: Host
   readonly raftConfig: RaftConfig
-  /** The group's initial members. */
+  /** The metadata group's initial members. */
   readonly bootstrap: Membership
   readonly restore: (durable: SnapshotMeta) => Promise<RestoredState>
   readonly askLeader: MetadataClientOptions['askLeader']
@@ -48,7 +50,7 @@ export interface MetadataGroupOptions {
   readonly isAlive: (node: number) => boolean
   readonly clockOffsetMs: (node: number) => number | undefined
   readonly reportedGroupStatus: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
-  /** The node's feature level; undefined if it has not answered. */
+  /** Returns the node's feature level, or undefined if it has not answered a ping. */
   readonly levelOf: (node: number) => number | undefined
   readonly onChange: (state: Topology) => void
   readonly onResources: () => void
@@ -64,14 +66,20 @@ export class MetadataGroup {
   private readonly options: MetadataGroupOptions
   readonly failureDetector: FailureDetector
   readonly replacer: Replacer
-  /** Every shard entry needs it, so it is kept until the next metadata entry or background tick. */
+  /**
+   * Caches the cluster's feature level, which every shard proposal needs, until the next metadata
+   * entry or background tick.
+   */
   private allowed: { readonly atIndex: number; readonly level: number } | undefined
-  /** The replica has everything acknowledged before this process started, or gave up waiting. */
+  /** True once the replica has every write from before this process started, or gave up waiting. */
   isCurrent = false
-  /** Counted from the first try: until then the node may have opened its shards for seconds. */
+  /**
+   * The deadline for catching up. It counts from the first try, because the node may spend seconds
+   * opening its shards before that.
+   */
   private catchUpUntilMs: number | undefined
 
-  /** Throws DataLossError if the replica has lost data. */
+  /** Opens and starts the replica. Throws DataLossError if it has lost data. */
   static async start(options: MetadataGroupOptions): Promise<MetadataGroup> {
     const machine = await MetadataMachine.open({
       ...options,
@@ -134,7 +142,7 @@ export class MetadataGroup {
     return this.machine.state
   }
 
-  /** Nodes that may receive an entry proposed now. */
+  /** The nodes that may receive an entry that is proposed now. */
   get members(): readonly number[] {
     return receivingNodes({ state: this.state, isAlive: this.options.isAlive })
   }
@@ -187,7 +195,7 @@ export class MetadataGroup {
     onResources()
   }
 
-  /** The first leader's configuration becomes the topology. */
+  /** Proposes the initial topology, which is taken from the first leader's configuration. */
   private proposeBootstrap(): void {
     const { cluster, clock } = this.options
     const nowMs = clock.monotonicMs()

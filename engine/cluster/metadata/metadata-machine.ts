@@ -1,5 +1,6 @@
-// The state machine of the metadata group (group 0): topology, resources and journal.
-// It is small and rarely written, so its state is stored as one value.
+// The state machine of the metadata group (Raft group 0). It holds the cluster's topology,
+// resources such as queues, node health, cluster events and the audit log. Events and audit records
+// have their own rows. The rest is small and rarely written, so it is stored as one value.
 
 import { pack, unpack } from 'msgpackr'
 import type { LogIndex, Term } from '#base/brand'
@@ -34,12 +35,12 @@ export type Propose = (command: MetadataCommand, timeoutMs: number) => Promise<M
 interface Stored extends SnapshotMeta {
   readonly state: Topology
   readonly resources?: StoredResources
-  /** Stored under this name. */
+  /** The health of the nodes. The property name is a stored format. */
   readonly signs?: NodeHealth
   readonly audits?: AuditTotals
 }
 
-/** The stored state for a restored cluster: only the resources and the audit log survive. */
+/** Builds the stored state of a restored cluster. Only resources and the audit log are kept. */
 export function restoredMetadata(
   bytes: Uint8Array,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
@@ -50,12 +51,12 @@ export function restoredMetadata(
   return pack({ ...meta, state, ...kept } satisfies Stored)
 }
 
-/** The stored state at another log position. */
+/** Returns the stored state with its log position and membership replaced by `meta`. */
 export function movedMetadata(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
   return pack({ ...(unpack(bytes) as Stored), ...meta } satisfies Stored)
 }
 
-/** Undefined if the metadata group has never flushed to this disk. */
+/** Reads the topology from disk. Returns undefined if the metadata group has never flushed. */
 export function storedTopology(store: Pick<StateStore, 'get'>): Topology | undefined {
   return load(store)?.state
 }
@@ -79,7 +80,7 @@ export interface MetadataMachineOptions {
   readonly auditKeptDays: number
   readonly wallMs: () => number
   readonly onChange: (state: Topology) => void
-  /** A resource has changed. */
+  /** Called after a resource has changed. */
   readonly onResources: () => void
   readonly onFatal: (error: unknown) => void
 }
@@ -91,7 +92,7 @@ export class MetadataMachine implements StateMachine {
   private current: Stored
   private durableIndex = 0
   private flushing: Promise<void> | undefined
-  // Set by `reload`; a snapshot replaces them.
+  // `reload` sets these three fields, at startup and after a snapshot is installed.
   resources!: ResourceTable
   events!: EventLog
   audits!: AuditLog
@@ -141,7 +142,7 @@ export class MetadataMachine implements StateMachine {
   }
 
   attach(_resume: () => void): void {
-    // It never stops to load: its whole state is in memory.
+    // `apply` never pauses to load data, so there is nothing to resume.
   }
 
   apply(entries: readonly Entry[], results: unknown[]): number {
@@ -186,7 +187,7 @@ export class MetadataMachine implements StateMachine {
 
   get wantsFlush(): boolean {
     const { index } = this.current
-    // Nothing is written before the first entry: an empty disk is how a new node is recognised.
+    // Do not flush before the first entry, because a new node is recognised by its empty disk.
     const isRedacted = index === 0 || this.audits.isRedacted
     return (index !== this.durableIndex || !isRedacted) && this.flushing === undefined
   }
@@ -204,7 +205,7 @@ export class MetadataMachine implements StateMachine {
     const outdated = await this.audits.outdated(this.options.wallMs())
     const hidden = await this.audits.hidden()
     const meta = handle.appliedMeta()
-    // A snapshot is being swapped in, and must not be written over.
+    // There is no position while a snapshot is being installed, and a flush must not overwrite it.
     if (meta === undefined) return
     const batch = this.store.batch()
     const { membership } = meta

@@ -15,7 +15,10 @@ export class MetadataReader {
     this.clock = clock
   }
 
-  /** Every node has a replica, so a stream continues locally whichever node leads. */
+  /**
+   * Reads cluster events. A list or a new stream first catches up with the leader. A running stream
+   * continues from the local replica, whichever node leads.
+   */
   async events(request: EventsRequest, timeoutMs: number): Promise<EventsAnswer> {
     const { machine, client } = this.metadata()
     if (request.backwards || request.after === undefined) await client.refresh(timeoutMs)
@@ -24,7 +27,9 @@ export class MetadataReader {
     return { ...found, tasks, clockMs: this.clock.wallMs() }
   }
 
-  /** Without `timeoutMs`, a stale read. */
+  /**
+   * Lists audit records. With `timeoutMs` the read is linearizable, and without it may be stale.
+   */
   async audits(
     query: Parameters<AuditLog['list']>[0],
     timeoutMs: number | undefined,

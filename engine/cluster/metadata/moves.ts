@@ -1,8 +1,10 @@
-// Topology commands that add and remove nodes and move replicas. rebalance.ts chooses the moves;
-// the groups' leaders carry them out (membership/membership-driver.ts).
-//   TOPOLOGY-9. A node retains an unwanted replica until the group's leader reports that the wanted
-//       membership is committed: until then it may be needed for a majority.
-//   TOPOLOGY-10. A node joins an existing group under a number that it never had there
+// Applies the metadata commands that add and remove nodes and move replicas. They change only the
+// desired placement: rebalance.ts chooses the moves, and each Raft group's leader carries them out
+// (membership/membership-driver.ts). A replica's Raft member id is its node's id plus a member
+// number. The "founders" of a Raft group are its initial members.
+//   TOPOLOGY-9. A node keeps a replica that is being removed until the Raft group's leader reports
+//       that the new membership is committed. Until then it may be needed for a majority.
+//   TOPOLOGY-10. A node joins an existing Raft group under a member number that it never had there
 //       (TOPOLOGY-3), and never under 0, which marks the founders.
 //   TOPOLOGY-11. The id of a removed node is never reused.
 //   TOPOLOGY-14. A founder that starts late bootstraps with the original members, whatever has
@@ -30,31 +32,35 @@ import {
 export { isLeaving }
 
 export type MoveCommand =
-  /** If repeated before the node joins, the newer invitation wins. */
+  /**
+   * Adds a node with an invitation. If it is repeated before the node joins, the newer one wins.
+   */
   | {
       readonly type: 'AddNode'
       readonly node: ClusterNode
       readonly invitation: Invitation
-      /** The proposer chose the id as a free one, so it replaces no invitation. */
+      /**
+       * True if the proposer picked an unused id, so the command must not replace an invitation.
+       */
       readonly isNewId?: true
     }
-  /** The node holds no more shards and leaves the metadata group too. */
+  /** Starts removing a node that holds no more shards from the metadata group. */
   | { readonly type: 'DismissNode'; readonly node: number }
-  /** The node has left every group and is forgotten. */
+  /** Deletes a node that has left every Raft group from the topology. */
   | { readonly type: 'RemoveNode'; readonly node: number }
   | {
       readonly type: 'PlaceShard'
       readonly group: number
-      /** Compare-and-set: the placement that the proposer saw. */
+      /** The placement that the proposer saw. The command is refused if it has changed since. */
       readonly before: readonly number[]
-      /** The first is the preferred leader. */
+      /** The shard's new nodes. The first is the preferred leader. */
       readonly nodes: readonly number[]
     }
-  /** Reported by the group's leader (TOPOLOGY-9). */
+  /** The Raft group's leader reports that the replica is no longer a member (TOPOLOGY-9). */
   | { readonly type: 'ReplicaLeft'; readonly group: number; readonly node: number }
-  /** Reported by the node once the replica is discarded; it may then get a new one. */
+  /** The node reports that it has discarded the replica. It may then get a new one. */
   | { readonly type: 'ReplicaGone'; readonly group: number; readonly node: number }
-  /** Sets the target; a rebalance adds or removes the replicas. */
+  /** Sets the desired number of replicas. A later rebalance adds or removes them. */
   | { readonly type: 'SetReplicationFactor'; readonly factor: number }
 
 export function replicaGone(state: Topology, replica: ReplicaId): TopologyChange {
@@ -63,7 +69,7 @@ export function replicaGone(state: Topology, replica: ReplicaId): TopologyChange
 }
 
 export function replicaLeft(state: Topology, replica: ReplicaId): TopologyChange {
-  // A duplicate, or from a leader with a stale topology.
+  // Ignore a duplicate report, or one from a leader with a stale topology.
   if (!isLeaving(state, replica)) return done(state)
   const others = (state.leaving ?? []).filter((each) => !isSame(each, replica))
   const { group, node } = replica
@@ -160,7 +166,7 @@ export function placeShard(
   return done({ ...state, placement, leaving, members, founders })
 }
 
-/** A group's first placement change records its founders (TOPOLOGY-14). */
+/** Records a Raft group's founders at its first placement change (TOPOLOGY-14). */
 function withFounders(known: readonly Founders[], first: Founders): readonly Founders[] {
   if (known.some(({ group }) => group === first.group)) return known
   return [...known, first].sort((a, b) => a.group - b.group)

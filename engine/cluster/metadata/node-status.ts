@@ -1,4 +1,5 @@
-// A node's status report on itself and its replicas. The property names are a wire format.
+// Builds the status report that a node gives about itself and its replicas. The property names are
+// a wire format.
 
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,10 +12,10 @@ import type { GroupHandle } from '#raft/host'
 import { isQuarantined } from '#storage'
 
 export interface DiskReport {
-  /** Of the file system that holds the data. */
+  /** The free space of the file system that holds the data directory. */
   readonly diskFreeBytes: number
   readonly diskUsedBytes: number
-  /** Log files and states that were set aside as damaged. Older builds omit it. */
+  /** The number of log files and state stores set aside as damaged. Older builds omit it. */
   readonly quarantinedCount?: number
 }
 
@@ -23,24 +24,27 @@ export interface NodeReport extends DiskReport {
   readonly memoryBytes: number
   readonly tzdataVersion: string
   readonly attempts?: ExecutorReport
-  /** '' if authentication is off. Older builds omit it. */
+  /** Identifies the node's root key, or is '' if authentication is off. Older builds omit it. */
   readonly rootKeyId?: string | undefined
-  /** Older builds omit it. */
+  /** The insecure settings in the node's configuration. Older builds omit it. */
   readonly exposures?: readonly Exposure[]
-  /** Older builds omit it. `archivedMs`, with continuous backup: the archive has all before it. */
+  /**
+   * Whether backups are scheduled. With continuous backup, every write before `archivedMs` is
+   * archived. Older builds omit it.
+   */
   readonly backup?: { readonly isScheduled: boolean; readonly archivedMs?: number } | undefined
-  /** Of recent synced log writes; absent if there were none. */
+  /** The 99th percentile latency of recent synced log writes. It is absent if there were none. */
   readonly writeP99Ms?: number | undefined
-  /** When the node last heard from each peer, by its own clock. */
+  /** When each peer last answered the node's ping, by the node's own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
   readonly warnings: readonly string[]
-  /** Of every group with a replica there. */
+  /** One report for each Raft group of which the node has a replica. */
   readonly groups: readonly GroupReport[]
 }
 
 export interface ExecutorReport {
   readonly running: number
-  /** Of shards that other nodes lead. */
+  /** How many of the running attempts belong to shards that other nodes lead. */
   readonly forOthers: number
   readonly slots: number
 }
@@ -48,19 +52,19 @@ export interface ExecutorReport {
 export interface GroupReport {
   readonly group: number
   readonly leads: boolean
-  /** 0: unknown. */
+  /** The leader's node id, or 0 if it is unknown. */
   readonly leader: number
   readonly term: number
   readonly last: number
   readonly lastTerm?: number
   readonly commit: number
   readonly applied: number
-  /** Approximate. Older builds omit it. */
+  /** The approximate size of the replica's stored state. Older builds omit it. */
   readonly stateBytes?: number
-  /** Its membership is being changed. */
+  /** True while a joint membership change is in progress. */
   readonly isChanging: boolean
   readonly members: readonly MemberReport[]
-  /** Of a shard. */
+  /** The task statistics of a shard. The metadata group has none. */
   readonly tasks?: ShardReport
 }
 
@@ -68,7 +72,9 @@ export interface MemberReport {
   readonly node: number
   readonly number: number
   readonly votes: boolean
-  /** As far as the leader knows; 0 elsewhere. */
+  /**
+   * The member's last replicated log index. A follower knows only its own, and reports others as 0.
+   */
   readonly match: number
   readonly heard: boolean
   readonly takesSnapshot: boolean
@@ -76,15 +82,15 @@ export interface MemberReport {
 
 export interface ShardReport {
   readonly clockMs: number
-  /** The next time that the shard's clock must reach; absent while it rests. */
+  /** The next time that the shard's clock must reach. It is absent if no timer is pending. */
   readonly dueMs?: number | undefined
   readonly live: number
   readonly ready: number
   readonly leases: number
   readonly digest?: IndexedDigest | undefined
-  /** The start of its activity counts. */
+  /** When the replica began to count its activity. */
   readonly countsSinceMs?: number
-  /** The start of those by namespace; absent on an older node, which has none. */
+  /** When it began to count activity by namespace. Older nodes have no such counts and omit it. */
   readonly namespaceCountsSinceMs?: number
 }
 
@@ -128,7 +134,8 @@ function shardReport({ replica }: LocalShard): ShardReport {
   }
   return {
     clockMs: machine.clockMs,
-    // A clock does not lag by removals, which may wait (PEAK-3).
+    // Leave out the deletion of finished tasks. It may be postponed (PEAK-3), which is not clock
+    // lag.
     dueMs: machine.nextDueMs(false),
     live,
     ready: machine.readyCount,
@@ -139,17 +146,17 @@ function shardReport({ replica }: LocalShard): ShardReport {
   }
 }
 
-/** How long something has been due that the clock has not reached. */
+/** Returns how long the shard's clock has been overdue to advance, or 0 if nothing is due. */
 export function clockLagMs({ clockMs, dueMs }: ShardReport, wallMs: number): number {
   return dueMs === undefined ? 0 : Math.max(0, wallMs - Math.max(clockMs, dueMs))
 }
 
-/** Of the file system, and of all files below `path`. */
+/** Measures the file system's free space, and the size of all files below `path`. */
 export async function diskReport(path: string): Promise<DiskReport> {
   const { bsize, bavail } = await statfs(path)
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
-  // Compactions and reclaimed segments may remove a file meanwhile.
+  // A compaction or the reclaiming of a log segment may delete a file meanwhile.
   const stats = files.map((file) =>
     stat(join(file.parentPath, file.name)).catch(() => ({ size: 0 })),
   )

@@ -1,7 +1,8 @@
-// The initial placement of replicas, and the ranking of candidate nodes. Deterministic.
+// Computes the initial placement of shard replicas on nodes, and ranks the candidates for a new
+// replica. Several nodes may run on one machine (`host`). All functions are deterministic.
 //   TOPOLOGY-1. A shard's replicas are on different nodes, and in different zones if possible.
 //   TOPOLOGY-2. Replicas and preferred leaders are spread evenly.
-//   TOPOLOGY-19. No placement gives a machine a second replica of a shard: the shard rather has
+//   TOPOLOGY-19. No placement gives a machine a second replica of a shard. Instead the shard has
 //       fewer replicas, or waits for a machine that is down.
 
 import { assert } from '#base/assert'
@@ -17,7 +18,7 @@ export function initialTopology(cluster: NodeConfig['cluster'], createdMs: numbe
   return { clusterName, shards, replicationFactor, nodes, placement, createdMs, foundedBy }
 }
 
-/** For each shard (index 0 is shard 1) the ids of its nodes; the first is the preferred leader. */
+/** Returns the node ids of each shard, with the preferred leader first. Index 0 is shard 1. */
 export function placeShards(
   nodes: readonly PlacedNode[],
   shards: number,
@@ -44,9 +45,9 @@ export function placeShards(
 }
 
 /**
- * Whether a node may get a replica of the shard that `placed` hold, in place of that of node `from`
- * (TOPOLOGY-19). A move within a machine is always allowed, so that a cluster whose machines hold
- * several replicas can still replace its nodes.
+ * Returns whether `node` may get a replica of a shard that is on the nodes `placed`, in place of
+ * the replica on node `from` (TOPOLOGY-19). A move within a machine is always allowed, so that a
+ * cluster whose machines hold several replicas can still replace its nodes.
  */
 export function mayHold(node: PlacedNode, placed: readonly PlacedNode[], from = 0): boolean {
   const neighbours = placed.filter((other) => hostOf(other) === hostOf(node))
@@ -54,8 +55,9 @@ export function mayHold(node: PlacedNode, placed: readonly PlacedNode[], from = 
 }
 
 /**
- * The best node for a replica besides those on `taken`: the machine, then the zone, with the fewest
- * of them, then the least loaded node.
+ * Chooses the node for another replica of a shard that is on the nodes `taken`. It prefers the
+ * machine, and then the zone, with the fewest of the shard's replicas, and then the node with the
+ * fewest replicas overall (`held`).
  */
 export function bestNode<Node extends PlacedNode>(
   candidates: readonly Node[],

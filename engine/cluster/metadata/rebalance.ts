@@ -1,7 +1,10 @@
-// Rebalancing: chooses the next replica move (api/cluster/move-steps.ts makes it). Deterministic.
-//   TOPOLOGY-12. Rebalancing terminates: each move corrects a shard's replica count, spreads it
-//       over more machines, or as many and more zones, or, without reducing its spread, goes to a
-//       node that holds at least two replicas fewer.
+// Chooses the next replica move of a rebalance; api/cluster/move-steps.ts carries it out. A shard's
+// "spread" is the number of machines and zones that its replicas are in. All functions are
+// deterministic.
+//   TOPOLOGY-12. Rebalancing terminates, because every move is an improvement. It corrects a
+//       shard's replica count, or spreads the shard over more machines, or over more zones on as
+//       many machines. Otherwise it keeps the spread, and goes to a node with at least two fewer
+//       replicas.
 
 import { bestNode, mayHold } from './placement.ts'
 import {
@@ -14,22 +17,25 @@ import {
 
 export interface ReplicaMove {
   readonly group: number
-  /** 0: a replica is only added. */
+  /** The node that loses the replica, or 0 if a replica is only added. */
   readonly from: number
-  /** 0: a replica is only removed. */
+  /** The node that gets the replica, or 0 if a replica is only removed. */
   readonly to: number
   readonly reason: string
 }
 
-/** Nodes that may get replicas. */
+/** Returns whether a node may get replicas. */
 export type IsFit = (node: number) => boolean
 
-/** Shards that are not to be touched now. */
+/** Returns whether a shard must be left alone for now. */
 export type IsBusy = (group: number) => boolean
 
 const nothingIsBusy: IsBusy = () => false
 
-/** The best node for the replica on `from` (0: for an extra one); undefined if none is fit. */
+/**
+ * Chooses the node that should take over the replica on `from`, or hold an additional one if `from`
+ * is 0. Returns undefined if no node is eligible.
+ */
 export function replacementFor(
   state: Topology,
   { group, from }: { readonly group: number; readonly from: number },
@@ -39,7 +45,7 @@ export function replacementFor(
   return bestNode(others, staying, heldCounts(state))?.id
 }
 
-/** Undefined: nothing would be better. */
+/** Returns the next move, or undefined if no move would improve the placement. */
 export function nextMove(
   state: Topology,
   isFit: IsFit,
@@ -57,7 +63,7 @@ export function nextMove(
   return levelling(state, groups, isFit)
 }
 
-/** Adds or removes one replica of a shard that is off the replication factor, if possible. */
+/** Finds a move that brings a shard's replica count closer to the replication factor. */
 export function nextCorrection(
   state: Topology,
   isFit: IsFit,
@@ -77,7 +83,11 @@ export function nextCorrection(
   return undefined
 }
 
-/** Prefers an unfit node, then the best remaining spread, a non-leader, the fullest node. */
+/**
+ * Chooses the node that loses a surplus replica. In order, it prefers a node that may not hold
+ * replicas, the best remaining spread, a node that is not the preferred leader, and the fullest
+ * node.
+ */
 function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
   const placed = nodesOfShard(state, group)
   const held = heldCounts(state)
@@ -94,7 +104,7 @@ function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
   return ranked[0]?.id ?? 0
 }
 
-/** The placement after a move; the new node takes the old one's position. */
+/** Returns the shard's nodes after a move. The new node takes the old one's position. */
 export function moved(state: Topology, { group, from, to }: ReplicaMove): readonly number[] {
   const before = state.placement[group - 1] ?? []
   if (from === 0) return [...before, to]
@@ -102,7 +112,9 @@ export function moved(state: Topology, { group, from, to }: ReplicaMove): readon
   return before.map((node) => (node === from ? to : node))
 }
 
-/** The shard's placement with another preferred leader, if leaders are spread better by it. */
+/**
+ * Finds a shard whose preferred leader should change, to even out leaders or leave an unfit node.
+ */
 export function nextPreference(
   state: Topology,
   isFit: IsFit,
@@ -167,7 +179,7 @@ function levelling(
   return undefined
 }
 
-/** The shard's nodes without `from`, and those that could take its place. */
+/** Returns the shard's nodes except `from`, and the nodes that could take its place. */
 function choiceFor(
   state: Topology,
   { group, from }: { readonly group: number; readonly from: number },

@@ -1,6 +1,9 @@
-// The topology command that records a forced recovery (cluster/recovery/).
-//   TOPOLOGY-16. The survivor and every abandoned node get new member numbers, and the abandoned
-//       nodes need new disks: the old majority's messages and data belong to former members.
+// Applies the metadata command that records a forced recovery, in which a Raft group that has lost
+// its majority continues from one surviving replica (cluster/recovery/). The lost nodes are
+// abandoned.
+//   TOPOLOGY-16. The survivor and every abandoned node get new Raft member numbers, and an
+//       abandoned node can return only with an empty disk. So the old majority's messages and data
+//       belong to members that no longer exist.
 
 import {
   admissionOf,
@@ -13,13 +16,13 @@ import {
   withNumber,
 } from './topology.ts'
 
-/** An abandoned node and its incarnation (0: unknown). */
+/** An abandoned node and the id of its data directory, which is 0 if unknown. */
 export interface GivenUp {
   readonly node: number
   readonly incarnation: number
 }
 
-/** Proposed by the survivor until it is committed. */
+/** Records the recovery of one Raft group. The survivor proposes it until it is committed. */
 export interface RecoverGroup {
   readonly type: 'RecoverGroup'
   readonly group: number
@@ -49,7 +52,9 @@ export function recoverGroup(state: Topology, command: RecoverGroup): TopologyCh
   return done({ ...state, members, placement, leaving, admissions })
 }
 
-/** The node first; if it had no replica, it takes the place of one that was given up. */
+/**
+ * Puts `node` first, as the preferred leader. If it had no replica, it replaces an abandoned node.
+ */
 function withFirst(
   nodes: readonly number[],
   node: number,
@@ -60,7 +65,7 @@ function withFirst(
   return [node, ...nodes.filter((_, position) => position !== replaced)]
 }
 
-/** The node has no incarnation until it returns with an empty disk (TOPOLOGY-4). */
+/** Retires an abandoned node's data directory, so that it is never admitted again (TOPOLOGY-4). */
 function withoutData(known: readonly NodeAdmission[], { node, incarnation }: GivenUp) {
   const before = known.find((each) => each.node === node)
   if (before?.incarnation === 0) return known

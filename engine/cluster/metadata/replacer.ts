@@ -1,4 +1,5 @@
-// Automatic re-replication: the metadata leader reassigns the replicas of a node that stays down.
+// Runs on the metadata group's leader, and reassigns the replicas of a node that stays down to
+// other nodes.
 //   TOPOLOGY-15. A replica is reassigned only while a majority of all nodes is alive, the shard's
 //       leader reaches a majority but not that replica, and all other wanted members vote. So a
 //       partitioned node reassigns nothing, and a shard changes one replica at a time.
@@ -12,15 +13,17 @@ import { type IsFit, moved, replacementFor } from './rebalance.ts'
 import { drainOf, invitationOf, isInMetadataGroup, numberIn, type Topology } from './topology.ts'
 
 const checkEveryMs = 1_000
-/** After a longer gap between checks this node was stalled, and its observations are void. */
+/**
+ * A longer gap between two checks means that this node stalled, so it restarts its measurements.
+ */
 const lapseMsMax = 5_000
 const proposeTimeoutMs = 5_000
-/** Replacement replicas that may be catching up at once. */
+/** The maximum number of replacement replicas that catch up at the same time. */
 export const replacementsMax = 4
 
 export interface ReplacerOptions {
   readonly clock: Clock
-  /** Downtime after which a node is replaced; 0: never. */
+  /** The downtime after which a node is replaced, or 0 for never. */
   readonly afterMs: number
   readonly leads: () => boolean
   readonly state: () => Topology
@@ -28,7 +31,7 @@ export interface ReplacerOptions {
   readonly isFit: IsFit
   readonly status: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
   readonly propose: Propose
-  /** A replica was given to another node. */
+  /** Called after a replica was reassigned to another node. */
   readonly onReplaced: (move: Replacement) => void
 }
 
@@ -40,7 +43,7 @@ export interface Replacement {
 
 export class Replacer {
   private readonly options: ReplacerOptions
-  /** Since when this node has continuously seen each node down. */
+  /** For each node that is down, since when this leader has continuously seen it down. */
   private readonly awaySince = new Map<number, number>()
   private lookedMs = Number.NEGATIVE_INFINITY
 
@@ -48,7 +51,9 @@ export class Replacer {
     this.options = options
   }
 
-  /** The jobs are separate, because a slow replacement must not look like a stall of this node. */
+  /**
+   * Measuring has its own job, so that a slow replacement does not look like a stall of this node.
+   */
   backgroundJobs(): BackgroundJob[] {
     const { afterMs, leads } = this.options
     if (afterMs === 0) return []
@@ -78,7 +83,7 @@ export class Replacer {
     }
   }
 
-  /** Nodes that have been down long enough and are neither invited nor drained. */
+  /** Returns the nodes that have been down long enough, except drained and not yet joined ones. */
   private gone(): readonly number[] {
     const { state, afterMs } = this.options
     const nodes = state().nodes.map(({ id }) => id)
@@ -98,7 +103,7 @@ export class Replacer {
     let room = replacementsMax - this.filling(status)
     for (let group = 1; group <= state().shards; group += 1) {
       if (room <= 0 || !this.options.leads()) return
-      // Each move sees the previous one; otherwise all would pick the same node.
+      // Read the topology again for each move. Otherwise all moves would pick the same node.
       const move = replacementIn(state(), group, { gone, status, isFit })
       if (move === undefined) continue
       const before = state().placement[group - 1] ?? []
@@ -110,7 +115,7 @@ export class Replacer {
     }
   }
 
-  /** Counts the shards in which a live wanted member does not vote yet. */
+  /** Counts the shards in which a replica on a live node is still catching up and does not vote. */
   private filling(status: ReportedGroupStatus): number {
     const { state, isAlive } = this.options
     const groups = state().placement.map((_, position) => position + 1)
@@ -118,7 +123,7 @@ export class Replacer {
   }
 }
 
-/** Whether any replica could move at all; if not, no status calls are needed. */
+/** Returns whether any replica has a node to move to. If not, no status calls are needed. */
 function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boolean {
   return state.placement.some((nodes, position) => {
     const from = nodes.find((node) => gone.includes(node))
@@ -127,7 +132,10 @@ function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boo
   })
 }
 
-/** TOPOLOGY-15. Undefined: none of the shard's nodes is gone, or nothing can be done now. */
+/**
+ * Plans the replacement of a shard's replica on one of the `gone` nodes. Returns undefined if it
+ * has none, if no node is eligible, or if a change is not safe now (TOPOLOGY-15).
+ */
 export function replacementIn(
   state: Topology,
   group: number,
@@ -148,7 +156,7 @@ export function replacementIn(
   return to === undefined ? undefined : { group, from, to }
 }
 
-/** Whether all wanted members that pass `isMeant` vote in the group. */
+/** Returns whether all of the shard's assigned nodes that pass `isMeant` are voters. */
 function areVoting(
   state: Topology,
   group: number,
@@ -162,7 +170,9 @@ function areVoting(
   })
 }
 
-/** Whether a node may get replicas. */
+/**
+ * Returns a check for whether a node may get replicas: it is alive, has joined and is not drained.
+ */
 export function isFitIn(state: Topology, isAlive: (node: NodeId) => boolean): IsFit {
   return (node) =>
     isAlive(node as NodeId) && drainOf(state, node) === undefined && isInMetadataGroup(state, node)

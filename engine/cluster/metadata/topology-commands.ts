@@ -1,6 +1,9 @@
-// Applies the commands that change the topology; holds the rules of admission and drains.
-//   TOPOLOGY-3. A member number only grows, once per loss however often the loss is reported: the
-//       command names the lost number.
+// Applies the metadata group's commands that change the cluster's topology, and holds the rules for
+// admitting and draining nodes. An "incarnation" is the random id of a node's data directory. A
+// replica that loses its data rejoins its Raft group as a new member, under a higher "member
+// number".
+//   TOPOLOGY-3. A member number only increases, and only once per loss, however often the loss is
+//       reported. To ensure that, the command names the number that was lost.
 //   TOPOLOGY-4. A node has one incarnation at a time. A replaced one is never readmitted.
 //   TOPOLOGY-8. An empty disk replaces only the incarnation that it names: a delayed request from a
 //       disk that was wiped again must not retire its successor.
@@ -23,15 +26,15 @@ import {
   withNumber,
 } from './topology.ts'
 
-/** Retired incarnations remembered per node, so that none returns (TOPOLOGY-4). */
+/** The number of replaced incarnations remembered per node, so that none returns (TOPOLOGY-4). */
 const retiredMax = 16
 
 export type TopologyCommand =
-  /** The first leader of group 0 proposes it; any later one is refused. */
+  /** Sets the initial topology. The first leader proposes it, and any later one is refused. */
   | { readonly type: 'Bootstrap'; readonly state: Topology }
-  /** A node's addresses changed. */
+  /** Updates a node's addresses. */
   | { readonly type: 'PutNode'; readonly node: ClusterNode }
-  /** A node gives its leaderships away and takes none; undefined: it may lead again. */
+  /** Drains a node, so that it gives up its leaderships. An undefined `drain` ends the drain. */
   | { readonly type: 'SetDrain'; readonly node: number; readonly drain: NodeDrain | undefined }
   /** Sets the node that leads a shard whenever it is healthy. */
   | { readonly type: 'PreferLeader'; readonly group: number; readonly node: number }
@@ -39,21 +42,21 @@ export type TopologyCommand =
   | moves.MoveCommand
   | RecoverGroup
 
-/** All are idempotent. */
+/** The commands by which a node asks to take part. All are idempotent. */
 export type AdmissionCommand =
   /** A node with intact data reports its incarnation. */
   | { readonly type: 'RecordNode'; readonly node: number; readonly incarnation: number }
-  /** A node with an empty disk gets new member numbers in all its groups. */
+  /** A node with an empty disk gets new member numbers in all its Raft groups. */
   | {
       readonly type: 'ReadmitNode'
       readonly node: number
       readonly incarnation: number
-      /** The node's current incarnation; 0: none. */
+      /** The incarnation that is being replaced, or 0 if the node has none. */
       readonly replaces?: number
       /** The hash of the join token, and the time against which its expiry is checked. */
       readonly invited?: { readonly secretHash: string; readonly atMs: number }
     }
-  /** A node lost its replica of one group. */
+  /** A node that lost its replica of one Raft group gets a new member number there. */
   | {
       readonly type: 'RenewMember'
       readonly node: number
@@ -104,7 +107,7 @@ export function applyTopology(
   }
 }
 
-/** A replica that skipped the entry would diverge from the others. */
+/** Creates the fatal error for an unknown command. Skipping it would make this replica diverge. */
 function unknownCommand(command: never, index: number): Error {
   const { type } = command as { readonly type: string }
   return new Error(
@@ -165,7 +168,10 @@ function admit(state: Topology, command: AdmissionCommand, index: number): Topol
   return welcome(isNew ? raised(sure, group, node) : sure, node, index)
 }
 
-/** A joining node gets numbers above 0, since it is not a founder (TOPOLOGY-10). */
+/**
+ * Admits an invited node. It gets member numbers above 0, since 0 is for initial members
+ * (TOPOLOGY-10).
+ */
 function joined(state: Topology, node: number, incarnation: number): Topology {
   const invitations = (state.invitations ?? []).filter((each) => each.node !== node)
   return raiseAll(recorded({ ...state, invitations }, node, incarnation), node)
@@ -196,7 +202,7 @@ function raised(state: Topology, group: number, node: number): Topology {
   return { ...state, members: withNumber(state.members, { group, node, number }) }
 }
 
-/** The metadata group and the shards placed on the node, ascending. */
+/** Returns the ids of the metadata group and of the shards placed on the node, ascending. */
 function groupsOf(state: Topology, node: number): number[] {
   const groups: number[] = [metadataGroupId]
   for (const [position, nodes] of state.placement.entries()) {

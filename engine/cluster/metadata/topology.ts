@@ -1,5 +1,9 @@
-// The cluster topology as a value: nodes, incarnations, replica placement and member numbers.
-// The property names are a stored format. topology-commands.ts changes it.
+// The cluster's topology as an immutable value, with queries on it. It is replicated by the
+// metadata group and changed by topology-commands.ts. The property names are a stored format.
+//
+// An "incarnation" is the random id of a node's data directory. A replica's Raft member id is its
+// node's id plus a "member number", which increases whenever the replica is rebuilt. In this file,
+// `group` is the id of a Raft group: 0 for the metadata group, and from 1 for shards.
 //   TOPOLOGY-20. With three machines or more, each has at most one voter of the metadata group.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
@@ -7,15 +11,15 @@ import type { ClusterVersion } from '#engine/catalog/cluster-version'
 
 export const metadataGroupId = 0 as GroupId
 
-/** Voters of the metadata group; further nodes are learners. */
+/** The maximum number of voters in the metadata group. Further nodes are learners. */
 const metadataVotersMax = 5
-/** With fewer machines, no choice of voters outlives the loss of each. */
+/** The fewest machines with which a Raft group can survive the loss of any one of them. */
 export const safeMachinesMin = 3
 
 export interface PlacedNode {
   readonly id: number
   readonly zone: string
-  /** The machine it is on; absent: one of its own. */
+  /** The machine that the node runs on. If it is absent, the node has a machine of its own. */
   readonly host?: string | undefined
 }
 
@@ -35,12 +39,12 @@ export interface NodeAdmission {
   readonly retired: readonly number[]
 }
 
-/** A node that leads nothing until an operator lets it. */
+/** Marks a node that must not lead any Raft group until an operator ends the drain. */
 export interface NodeDrain {
   readonly node: number
   readonly reason: string
   readonly sinceMs: number
-  /** It is to leave the cluster: its replicas go as well. */
+  /** True if the node is leaving the cluster, so its replicas are moved away as well. */
   readonly leaves?: true
 }
 
@@ -58,33 +62,36 @@ export interface ReplicaId {
 }
 
 export interface LeavingReplica extends ReplicaId {
-  /** It is no longer a member, but its node has not discarded it yet. */
+  /** True if the replica is no longer a member, but its node has not discarded it yet. */
   readonly hasLeft?: true
 }
 
-/** A node's member number in a group; 0 without an entry. */
+/** A node's member number in a Raft group. Without such an entry the number is 0. */
 export interface MemberNumber extends ReplicaId {
   readonly number: number
 }
 
-/** The first members of a group: all of them under number 0. */
+/** The initial members of a Raft group, which all have the member number 0. */
 export interface Founders {
   readonly group: number
   readonly nodes: readonly number[]
 }
 
 export interface Topology {
-  /** '' until the cluster is bootstrapped. */
+  /** The cluster's name, or '' until the cluster is bootstrapped. */
   readonly clusterName: string
   readonly shards: number
   readonly replicationFactor: number
   readonly nodes: readonly ClusterNode[]
-  /** Shard 1 is at 0; the first node of each is its preferred leader. */
+  /** The nodes of each shard, with its preferred leader first. Shard 1 is at index 0. */
   readonly placement: readonly (readonly number[])[]
   readonly createdMs: number
   /** The build that created or restored the cluster; absent if that was 0.1.0. */
   readonly foundedBy?: ClusterVersion
-  /** Names what the cluster was restored from; equal on all its nodes (BACKUP-18). */
+  /**
+   * Identifies the backup and time that the cluster was restored from. It must be the same on all
+   * nodes (BACKUP-18).
+   */
   readonly restoredPoint?: string
   // The lists below are absent until first used. All but `leaving` and `dismissed` are sorted.
   readonly admissions?: readonly NodeAdmission[]
@@ -93,11 +100,11 @@ export interface Topology {
   /** Replicas being removed (TOPOLOGY-9). */
   readonly leaving?: readonly LeavingReplica[]
   readonly invitations?: readonly Invitation[]
-  /** Nodes that are in no group any more. */
+  /** Nodes that have left all Raft groups and can be removed. */
   readonly dismissed?: readonly number[]
   /** Removed ids, which are never reused (TOPOLOGY-11). */
   readonly formerNodes?: readonly number[]
-  /** Recorded for groups whose placement has changed (TOPOLOGY-14). */
+  /** The initial members of the shards whose placement has since changed (TOPOLOGY-14). */
   readonly founders?: readonly Founders[]
 }
 
@@ -112,9 +119,12 @@ export const emptyTopology: Topology = {
 
 export interface AdmissionOutcome {
   /**
-   * `replaced`: another incarnation has superseded this one for good. `unknown`: no such node, or
-   * no cluster yet. `succeeds`: `replaces` was wrong; retry with `current`. `uninvited`: the join
-   * token is wrong or expired. `irreplaceable`: no other node has this node's data.
+   * The result. Everything except `welcome` is a refusal:
+   * - `replaced`: another incarnation has permanently replaced this one.
+   * - `unknown`: there is no such node, or no cluster yet.
+   * - `succeeds`: the request named the wrong predecessor, and should be retried with `current`.
+   * - `uninvited`: the join token is wrong or has expired.
+   * - `irreplaceable`: no other node has this node's data.
    */
   readonly admission:
     | 'welcome'
@@ -126,14 +136,14 @@ export interface AdmissionOutcome {
   readonly current?: number
   /** The command's index in the metadata log. */
   readonly index: number
-  /** The node's member number in each group that it has a replica of. */
+  /** The node's member number in each Raft group that it has a replica of. */
   readonly numbers: readonly { readonly group: number; readonly number: number }[]
   /** All peer addresses: a joining node knows only some, perhaps not the leader's. */
   readonly nodes?: readonly { readonly node: number; readonly address: string }[]
 }
 
 export interface TopologyChange {
-  /** The same object when nothing changed. */
+  /** The new topology. It is the same object if nothing changed. */
   readonly state: Topology
   readonly outcome: 'done' | 'refused' | AdmissionOutcome
 }
@@ -181,12 +191,12 @@ export function invitationOf(state: Topology, node: number): Invitation | undefi
   return state.invitations?.find((each) => each.node === node)
 }
 
-/** The replica is being removed but may still be needed for a majority (TOPOLOGY-9). */
+/** Returns whether the replica is being removed, but may be needed for a majority (TOPOLOGY-9). */
 export function isLeaving(state: Topology, replica: ReplicaId): boolean {
   return state.leaving?.some((each) => each.hasLeft !== true && isSame(each, replica)) === true
 }
 
-/** The removed replica may still be running, or on its node's disk. */
+/** Returns whether a removed replica may still be running, or still be on its node's disk. */
 export function hasTraceOf(state: Topology, replica: ReplicaId): boolean {
   return state.leaving?.some((each) => isSame(each, replica)) === true
 }
@@ -194,7 +204,10 @@ export function hasTraceOf(state: Topology, replica: ReplicaId): boolean {
 export const isSame = (a: ReplicaId, b: ReplicaId): boolean =>
   a.group === b.group && a.node === b.node
 
-/** The initial members, which a founder that starts late must also use (TOPOLOGY-14). */
+/**
+ * Returns a shard's initial members. One of them that starts late must bootstrap with this list,
+ * even if replicas have moved since (TOPOLOGY-14).
+ */
 export function foundersOf(state: Topology, group: number): readonly number[] {
   const found = state.founders?.find((each) => each.group === group)
   return found?.nodes ?? state.placement[group - 1] ?? []
@@ -210,7 +223,7 @@ export interface WantedMembers {
   readonly learners: readonly NodeId[]
 }
 
-/** The members that a group should have, ascending by node. */
+/** Returns the members that a Raft group should have, sorted by node. */
 export function wantedIn(state: Topology, group: GroupId): WantedMembers {
   const { voters, learners } =
     group === metadataGroupId
@@ -220,17 +233,18 @@ export function wantedIn(state: Topology, group: GroupId): WantedMembers {
   return { voters: ascending(voters).map(asMember), learners: ascending(learners).map(asMember) }
 }
 
-/** The node has joined the metadata group and is not leaving it. */
+/** Returns whether the node has joined the metadata group and is not leaving it. */
 export function isInMetadataGroup(state: Topology, node: number): boolean {
   const hasLeft = isLeaving(state, { group: 0, node }) || state.dismissed?.includes(node) === true
   return invitationOf(state, node) === undefined && !hasLeft
 }
 
-/** Every node replicates the metadata; an odd number of them, spread over zones, vote. */
+/** Chooses an odd number of metadata voters, spread over zones. All other nodes are learners. */
 export function metadataMembers(nodes: readonly PlacedNode[]): WantedMembers {
   const all = nodes.toSorted((a, b) => a.id - b.id)
   const firsts = all.filter((node) => node === all.find((each) => hostOf(each) === hostOf(node)))
-  // TOPOLOGY-20. On fewer machines, several voters at least outlive the restart of a process.
+  // Allow one voter per machine (TOPOLOGY-20). With too few machines, allow several, so that the
+  // metadata group at least survives the restart of a process.
   const candidates = firsts.length >= safeMachinesMin ? firsts : all
   const inZone = new Map<string, number>()
   const ranked = candidates.map(({ id, zone }) => {

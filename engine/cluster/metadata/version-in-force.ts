@@ -1,5 +1,6 @@
-// The version whose features a cluster may use (TOPOLOGY-18). It is the finalized one, or the one
-// that founded the cluster, so a rollback needs no preparation.
+// Determines the version whose features a cluster may use (TOPOLOGY-18). It is the version of the
+// last finalized upgrade, or else the one that created the cluster. Merely running a newer version
+// changes nothing, so a rollback needs no preparation.
 
 import { type ClusterVersion, clusterVersionOf } from '#engine/catalog/cluster-version'
 import type { ResourceReader } from '#engine/catalog/resource-store'
@@ -9,7 +10,9 @@ import type { Topology } from './topology.ts'
 
 export const ownVersion: ClusterVersion = { version, level: commandLevel }
 
-/** The only release that did not record itself as the founder. */
+/**
+ * The default, because 0.1.0 is the only release that did not record its version in the topology.
+ */
 const firstRelease: ClusterVersion = { version: '0.1.0', level: oldestLevel }
 
 export function versionInForce(
@@ -19,7 +22,10 @@ export function versionInForce(
   return clusterVersionOf(resources) ?? foundedBy ?? firstRelease
 }
 
-/** Why a node may not take part: it would stop at new entries, or apply them otherwise. */
+/**
+ * Returns a refusal message if the node is older than the version in force. Such a node would stop
+ * at new log entries, or apply them differently.
+ */
 export function versionRefusal(
   { topology, table }: { readonly topology: Topology; readonly table: ResourceReader },
   node: number,

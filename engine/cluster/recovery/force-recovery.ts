@@ -1,9 +1,12 @@
-// Forced recovery after a lost majority, performed offline: the replica's whole log counts as
-// committed, and it becomes the only member, under a new number.
-//   RECOVERY-3. Indexes and terms jump by 2^32: the lost majority may have issued fencing tokens
-//       that no survivor knows. None is issued twice, and results under them are refused.
-//   RECOVERY-4. Every step can be repeated after a crash; the order stays on disk, and no replica
-//       starts, until all are done.
+// Performs a forced recovery of Raft groups that have lost their majority. It runs at startup,
+// before any replica, and follows the instructions that were stored earlier (`RecoveryOrder`). The
+// surviving replica's whole log counts as committed, and it becomes the only member, under a new
+// member number.
+//   RECOVERY-3. Log indexes and terms jump by 2^32. Fencing tokens are log indexes, and the lost
+//       majority may have issued some that no survivor knows. After the jump no token is issued
+//       twice, and results under those tokens are refused.
+//   RECOVERY-4. Every step can be repeated after a crash. The instructions stay on disk, and no
+//       replica starts, until all steps are done.
 
 import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -22,7 +25,7 @@ import type { GivenUp } from '../metadata/recovery.ts'
 import { metadataGroupId } from '../metadata/topology.ts'
 import { type RecoveryOrder, storeReports } from './recovery-order.ts'
 
-/** RECOVERY-3. */
+/** How far log indexes and terms jump (RECOVERY-3). */
 export const recoveryRaise: number = 2 ** 32
 
 export interface RecoveryFiles {
@@ -32,7 +35,7 @@ export interface RecoveryFiles {
   readonly log: LogStore
 }
 
-/** The caller must reopen the log afterwards. */
+/** Carries out the recovery on this node's files. The caller must reopen the log afterwards. */
 export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder): Promise<void> {
   const { self, store, log } = files
   const records = new MemberRecords(store)
@@ -58,8 +61,9 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
 }
 
 /**
- * The topology lacks the incarnation of a node that was lost before its first check-in. Without one
- * there would be no tombstone, and the old majority could return as a second cluster (NODE-5).
+ * Fills in a lost node's incarnation (the id of its data directory) from this node's own records.
+ * The topology lacks it if the node was lost before it first reported it. Its old directory could
+ * then not be refused, and the old majority could return as a second cluster (NODE-5).
  */
 function withIncarnation(store: StateStore, { node, incarnation }: GivenUp): GivenUp {
   return { node, incarnation: incarnation || (readNumber(store, `peer/${node}`) ?? 0) }
@@ -83,7 +87,7 @@ async function goOn(
   }
   const { machine, close } = await openMachine(files, { group, membership })
   const last = recovered.snapshot.index + recovered.entries.length
-  // A crash may have come between raising the state and raising the log (RECOVERY-4).
+  // After a crash, the state's index may already have jumped while the log's has not (RECOVERY-4).
   const isRaised = machine.appliedIndex >= last + recoveryRaise
   if (!isRaised) await applyAll(machine, recovered, membership)
   const raise = isRaised ? 0 : recoveryRaise
@@ -153,7 +157,7 @@ async function openMachine(
       bootstrap: membership,
       onFatal,
       wallMs: () => clock.wallMs(),
-      // Old audit rows are removed later, by the running node.
+      // Keep the audit rows for now. The running node applies the configured retention later.
       auditKeptDays: 3_660,
       onChange: () => {},
       onResources: () => {},

@@ -1,5 +1,6 @@
-// The durable progress of a forced recovery: the order for the next start (force-recovery.ts), then
-// the recovered groups, which are reported to the metadata group until it has committed them.
+// Stores the progress of a forced recovery from a lost majority. First a node stores its "order":
+// the instructions that force-recovery.ts carries out at the next start. Afterwards it stores a
+// report for each recovered Raft group, until the metadata group has committed it.
 
 import type { GroupId } from '#base/brand'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
@@ -9,14 +10,14 @@ import type { Propose } from '../metadata/metadata-machine.ts'
 import type { GivenUp, RecoverGroup } from '../metadata/recovery.ts'
 
 export interface RecoveryOrder {
-  /** Groups that continue from this node, each under a new member number. */
+  /** The Raft groups that continue from this node's replica, each under a new member number. */
   readonly keep: readonly {
     readonly group: GroupId
     readonly number: number
-    /** Set if no replica survived: the group starts empty, above this index. */
+    /** It is set if no replica survived. The Raft group then starts empty, above this index. */
     readonly emptyAfter?: number
   }[]
-  /** Groups that continue elsewhere; the local replicas are rebuilt. */
+  /** The Raft groups that continue from another node. Their local replicas are rebuilt. */
   readonly leave: readonly GroupId[]
   readonly lost: readonly GivenUp[]
 }
@@ -29,7 +30,7 @@ export function storedOrder(store: StateStore): RecoveryOrder | undefined {
   return text === undefined ? undefined : JSON.parse(text)
 }
 
-/** Undefined cancels the stored order. */
+/** Stores the order for the next start. Passing undefined cancels a stored one. */
 export function storeOrder(store: StateStore, order: RecoveryOrder | undefined): Promise<void> {
   return writeValues(store, { recovery: order && JSON.stringify(order) })
 }
@@ -38,13 +39,13 @@ export function pendingReports(store: StateStore): readonly RecoverGroup[] {
   return JSON.parse(readValue(store, 'recovered') ?? '[]')
 }
 
-/** Also deletes the order, which is complete by then. */
+/** Stores the pending reports, and deletes the order, which has been carried out by then. */
 export function storeReports(store: StateStore, reports: readonly RecoverGroup[]): Promise<void> {
   const recovered = reports.length === 0 ? undefined : JSON.stringify(reports)
   return writeValues(store, { recovery: undefined, recovered })
 }
 
-/** The job sends the pending reports in order. */
+/** Creates the job that proposes the pending reports to the metadata group, one after the other. */
 export function createRecoveryReportJob(node: {
   readonly store: StateStore
   readonly propose: Propose

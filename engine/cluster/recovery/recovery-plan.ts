@@ -1,5 +1,7 @@
-// Plans a forced recovery: which replica continues each group that has lost its majority.
-//   RECOVERY-1. A group that has a majority without the lost nodes is left alone and loses nothing.
+// Plans a forced recovery: for each Raft group that has lost its majority, it chooses the surviving
+// replica from which the group continues.
+//   RECOVERY-1. A Raft group that has a majority without the lost nodes is left alone and loses
+//       nothing.
 //   RECOVERY-2. The survivor that would win an election continues: highest last term, then longest
 //       log. No other survivor has more acknowledged entries.
 
@@ -9,15 +11,15 @@ import { metadataGroupId, numberIn, type Topology } from '../metadata/topology.t
 
 export interface PlannedRecovery {
   readonly group: number
-  /** Continues as the only member. */
+  /** The node whose replica continues as the only member. */
   readonly node: number
-  /** Its new member number. */
+  /** The new Raft member number of that replica. */
   readonly number: number
-  /** No replica survived: the group starts empty. */
+  /** True if no replica survived, so the Raft group starts empty. */
   readonly isEmpty: boolean
-  /** The last entry that is left. */
+  /** The index of the last surviving log entry. */
   readonly last: number
-  /** The shard's clock there; 0: not known. */
+  /** The shard's clock on the surviving replica, or 0 if it is not known. */
   readonly clockMs: number
   /** Nodes whose replicas are rebuilt from `node`. */
   readonly others: readonly number[]
@@ -27,7 +29,7 @@ interface Survivor extends GroupReport {
   readonly node: number
 }
 
-/** Needs the status report of every surviving node. */
+/** Plans the recovery. `reports` must have the status report of every surviving node. */
 export function planRecovery(known: {
   readonly state: Topology
   readonly lost: readonly number[]
@@ -48,12 +50,15 @@ export function planRecovery(known: {
   return planned
 }
 
-/** RECOVERY-2: the best first. */
+/** Sorts the survivor with the most up-to-date log first (RECOVERY-2). */
 function byLog(a: Survivor, b: Survivor): number {
   return (b.lastTerm ?? 0) - (a.lastTerm ?? 0) || b.last - a.last || a.node - b.node
 }
 
-/** The first survivor has the newest known membership (RECOVERY-1). */
+/**
+ * Returns whether a Raft group needs recovery (RECOVERY-1). `survivors` must be sorted, so that the
+ * first has the newest known membership.
+ */
 function hasLostMajority(survivors: readonly Survivor[], lost: readonly number[]): boolean {
   if (survivors.some((each) => each.leads && hasMajority(each))) return false
   const voting = survivors[0]?.members.filter(({ votes }) => votes) ?? []
@@ -63,14 +68,14 @@ function hasLostMajority(survivors: readonly Survivor[], lost: readonly number[]
 
 function continuing(state: Topology, best: Survivor, others: readonly Survivor[]): PlannedRecovery {
   const { group, node, last, members, tasks } = best
-  // Above every number that the node can have used in the group.
+  // The new number must be above every number that the node can have used in this Raft group.
   const used = members.filter((each) => each.node === node).map(({ number }) => number)
   const number = Math.max(numberIn(state, group, node), ...used) + 1
   const clockMs = tasks?.clockMs ?? 0
   return { group, node, number, isEmpty: false, last, clockMs, others: others.map((o) => o.node) }
 }
 
-/** Picks the node with the fewest replicas, counting planned ones. */
+/** Plans an empty restart on the node with the fewest replicas, counting planned ones. */
 function emptyAt(
   state: Topology,
   nodes: readonly number[],

@@ -1,5 +1,5 @@
-// What golden.test.ts writes of the directory: commands in every form they have, by name.
-// Owns: the samples.  Does not: compare.
+// Named samples of the metadata group's commands in their different forms. golden.test.ts compares
+// their encoding with stored bytes, to detect changes to the format.
 
 import { encodeMetadataCommand, type MetadataCommand } from '../metadata/metadata-machine.ts'
 

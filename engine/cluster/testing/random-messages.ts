@@ -1,15 +1,14 @@
-// Raft messages as fast-check draws them, whole types at a time: what a type gains, the compiler
-// asks for here.
-// Owns: the arbitraries.  Does not: judge (the tests do).
+// fast-check arbitraries for Raft messages. They are checked against the message types, so a new
+// message or field does not compile until it is added here.
 
 import fc from 'fast-check'
 import { memberId, memberNumberMax, type NodeId } from '#base/brand'
 import { bytes, list, natural, record, typed } from '#engine/shard/testing/random-values'
 import type { Entry, Membership, PeerMessage } from '#raft/core'
 
-/** A branded number is a number with a name: the name is put on here. */
+/** Generates natural numbers, cast to a branded type such as a term or a log index. */
 const branded = <T extends number>(): fc.Arbitrary<T> => natural as fc.Arbitrary<T>
-/** A member: any node, as any of its replicas. */
+/** Generates Raft member ids, which combine a node id with a member number. */
 const node = <T extends number>(): fc.Arbitrary<T> =>
   fc
     .tuple(fc.nat(8_191), fc.oneof(fc.constant(0), fc.nat(memberNumberMax)))

@@ -1,5 +1,6 @@
-// The token of `schedd join`: where to ask, which CA to expect there, and until when. It is signed
-// with the root key, so making one needs no running node and changing that key voids them all.
+// Encodes and verifies the token that `schedd join` takes. It has the address of a node to contact,
+// the fingerprint of the CA to expect there, and an expiry. It is signed with the root key, so
+// creating one needs no running node, and changing that key invalidates all tokens.
 
 import { createHash, createHmac, timingSafeEqual, type X509Certificate } from 'node:crypto'
 import { crc32 } from 'node:zlib'
@@ -9,12 +10,14 @@ export interface JoinToken {
   readonly address: string
   /** SHA-256 of the CA's certificate, hexadecimal. */
   readonly pin: string
-  /** 8 random bytes, hexadecimal. The use of a token is recorded under it. */
+  /**
+   * Eight random bytes in hexadecimal. The cluster records under this id that the token was used.
+   */
   readonly id: string
   readonly untilMs: number
 }
 
-// prefix, base64url(pin, id, untilMs, address, signature, CRC)
+// A token is the prefix followed by base64url(pin, id, untilMs, address, signature, CRC).
 const prefix = 'schedd-join-'
 const at = { id: 32, until: 40, address: 46 } as const
 const signatureBytes = 16
@@ -35,7 +38,7 @@ export function encodeJoinToken({ address, pin, id, untilMs }: JoinToken, rootKe
   return prefix + Buffer.concat([signed, crc]).toString('base64url')
 }
 
-/** Does not check the signature. Undefined: it is no token, or was not copied whole. */
+/** Decodes a token without checking its signature. Returns undefined if it is malformed. */
 export function decodeJoinToken(text: string): JoinToken | undefined {
   const bytes = Buffer.from(text.slice(prefix.length), 'base64url')
   const end = bytes.length - signatureBytes - crcBytes
@@ -51,7 +54,7 @@ export function decodeJoinToken(text: string): JoinToken | undefined {
   }
 }
 
-/** Undefined unless it was signed with this root key. */
+/** Decodes a token. Returns undefined unless it was signed with this root key. */
 export function verifyJoinToken(text: string, rootKey: string): JoinToken | undefined {
   const token = decodeJoinToken(text)
   if (token === undefined) return undefined

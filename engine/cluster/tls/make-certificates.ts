@@ -18,15 +18,15 @@ interface Leaf {
 
 const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 const digest = '-sha256'
-/** Length of a common name (X.520). Those of CAs and nodes are only for people. */
+/** X.520's limit for a common name. Those of CAs and nodes are only labels, so they can be cut. */
 const subjectCharsMax = 64
 
-/** The CA's certificate and key. */
+/** Returns the paths of the CA's certificate and key. */
 export function caFiles(directory: string): CertificateFiles {
   return filesOf(directory, 'authority')
 }
 
-/** Throws an Error with a remedy if the CA exists already or OpenSSL is missing. */
+/** Creates the CA's certificate and key. Throws if they already exist or OpenSSL is missing. */
 export function makeCa(
   directory: string,
   { cluster, days }: { readonly cluster: string; readonly days: number },
@@ -44,7 +44,7 @@ export function makeCa(
   })
 }
 
-/** For one node: it names the node, and the hosts by which clients reach it. */
+/** Creates a certificate that names a node and the hosts by which clients reach it. */
 export function makeNodeCertificate(
   directory: string,
   of: {
@@ -67,7 +67,7 @@ export function makeNodeCertificate(
   return makeLeaf(directory, leaf, days)
 }
 
-/** The common name identifies the client. */
+/** Creates a client certificate, whose common name identifies the client. */
 export function makeClientCertificate(
   directory: string,
   { name, days }: { readonly name: string; readonly days: number },
@@ -109,7 +109,7 @@ function make(
     chmodSync(files.keyFile, 0o600)
     return files
   } catch (error) {
-    // A key without its certificate would be in the way of the next try.
+    // Remove partial output, because an existing key file would make the next try fail.
     for (const file of Object.values(files) as string[]) rmSync(file, { force: true })
     throw error
   } finally {
@@ -124,7 +124,9 @@ function filesOf(directory: string, name: string): CertificateFiles {
   }
 }
 
-/** Values are not escaped: the caller has validated the names. */
+/**
+ * Builds an OpenSSL configuration. Values are not escaped, so the caller must validate the names.
+ */
 function configOf(subject: string, extensions: readonly string[]): string {
   return [
     '[req]',

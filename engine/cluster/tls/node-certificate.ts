@@ -1,8 +1,9 @@
-// A node's TLS certificate and trusted CA, reloaded when their files change or renewed by
-// own-issuer.ts.
+// Holds a node's TLS certificate and trusted CA. It reloads them when their files change, or has
+// own-issuer.ts renew the certificate if the node issues its own.
 //   TLS-1. Between nodes a certificate is valid only for the node it names,
 //       `spiffe://CLUSTER/node/ID`: a stolen or faulty one compromises at most that node.
-//   TLS-2. Unusable files change nothing: the node keeps its current certificate and warns.
+//   TLS-2. If reloaded files are unusable, the node keeps its current certificate and logs a
+//       warning.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -17,12 +18,12 @@ const dayMs = 86_400_000
 
 export type TlsConfig = NonNullable<NodeConfig['tls']>
 
-/** All of it PEM. */
+/** A certificate, its private key and the trusted CAs, all in PEM format. */
 export interface Material {
   readonly certificate: Buffer
   readonly privateKey: Buffer
   readonly authority: Buffer
-  /** Expiry of the certificate. */
+  /** When the certificate expires. */
   readonly endsMs: number
 }
 
@@ -31,10 +32,10 @@ export interface CertificateOwner {
   readonly node: number
 }
 
-/** Takes the place of the files of certificate and key. */
+/** Issues the node's certificate and key, as an alternative to reading them from files. */
 export interface Issuer {
   readonly first: Material
-  /** `current` itself, with the trusted CAs of now, unless it is time for another. */
+  /** Returns a new certificate if one is due, and otherwise `current` with the CAs reloaded. */
   renewed(current: Material): Promise<Material>
 }
 
@@ -52,7 +53,7 @@ export class NodeCertificate {
   #refused = ''
   #warnedMs = Number.NEGATIVE_INFINITY
 
-  /** Throws a ConfigError for files that can not be used. */
+  /** Throws a ConfigError if the files cannot be used. */
   constructor(
     files: TlsConfig,
     owner: CertificateOwner,
@@ -72,7 +73,9 @@ export class NodeCertificate {
     return this.#material
   }
 
-  /** Calls back on every reload; returns the function that unsubscribes. */
+  /**
+   * Calls `changed` whenever the certificate or CA changes. Returns a function that unsubscribes.
+   */
   watch(changed: (material: Material) => void): () => void {
     this.#watchers.add(changed)
     return () => void this.#watchers.delete(changed)
@@ -91,7 +94,10 @@ export class NodeCertificate {
     })
   }
 
-  /** Files being rewritten may not match each other; the next reload succeeds (TLS-2). */
+  /**
+   * Reloads the certificate, and keeps the current one on failure (TLS-2). Files that are being
+   * replaced may briefly not match each other, and the next reload then succeeds.
+   */
   async #reread(): Promise<void> {
     try {
       const next = this.#issuer
@@ -152,7 +158,7 @@ function readPem(files: TlsConfig, field: FileField): Buffer {
   return parsed(field, files, () => readFileSync(files[field] ?? ''))
 }
 
-/** Turns what `read` throws into a ConfigError that names setting and file. */
+/** Runs `read`, and turns any error into a ConfigError that names the setting and the file. */
 export function parsed<T>(field: FileField, files: Pick<TlsConfig, FileField>, read: () => T): T {
   try {
     return read()
@@ -166,7 +172,10 @@ function refusal(field: FileField, message: string): ConfigError {
   return new ConfigError(`tls.${field}`, [message])
 }
 
-/** The node of this cluster that a certificate names; undefined: none, or more than one. */
+/**
+ * Returns the node of this cluster that a certificate's alternative names identify, or undefined
+ * unless there is exactly one.
+ */
 export function nodeNamedBy(names: string | undefined, cluster: string): number | undefined {
   const head = `URI:spiffe://${cluster}/node/`
   const ids = namesIn(names)

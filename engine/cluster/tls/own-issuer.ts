@@ -1,6 +1,6 @@
 // A node that has the CA's key issues its own certificate, and holds it only in memory.
-//   TLS-3. Renewal needs no other node and writes no file: a certificate is issued at every start,
-//       and again while two thirds of its life are left.
+//   TLS-3. Renewal needs no other node and writes no file. A certificate is issued at every start,
+//       and again after a third of its lifetime.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ export const renewAfterMs: number = lifeMs / 3
 
 type AuthorityFiles = Pick<TlsConfig, 'authorityFile' | 'authorityKeyFile'>
 
-/** Throws a ConfigError for files that can not be used. */
+/** Creates the issuer and its first certificate. Throws a ConfigError if the CA is unusable. */
 export async function openIssuer(
   config: NodeConfig,
   tls: TlsConfig,
@@ -53,7 +53,10 @@ async function issue(
   return { certificate: Buffer.from(certificate), privateKey: Buffer.from(pemOf(key)), endsMs }
 }
 
-/** While the CA changes, its file holds two certificates: the key says which one signs. */
+/**
+ * Reads the CA. During a CA rotation the file holds two certificates: both are trusted, and the one
+ * that matches the key signs.
+ */
 export function readAuthority(files: AuthorityFiles): Authority & { readonly trusted: Buffer } {
   const { authorityFile, authorityKeyFile = '' } = files
   const trusted = parsed('authorityFile', files, () => readFileSync(authorityFile))

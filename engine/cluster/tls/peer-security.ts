@@ -1,6 +1,6 @@
-// Mutual TLS between nodes, for both ends of a connection.
-// A cluster enables it without downtime in three rolling restarts: `accepted`, `preferred`,
-// `required`.
+// Implements mutual TLS between nodes, for both ends of a connection. A cluster can enable it
+// without downtime in three rolling restarts. In the mode `accepted` nodes accept TLS but connect
+// without it, in `preferred` they connect with it, and in `required` they refuse plain connections.
 
 import { createConnection, type Server, type Socket } from 'node:net'
 import { connect, type PeerCertificate, TLSSocket } from 'node:tls'
@@ -15,22 +15,24 @@ import {
 import { contextOf, createPort } from './secure-port.ts'
 
 export interface PeerSecurity {
-  /** For gRPC to a peer. */
+  /** Returns the credentials for a gRPC channel to a peer. */
   credentialsOf(peer: NodeId): ChannelCredentials
-  /** For a frame stream. */
+  /** Opens the connection that carries Raft messages to a peer. */
   connect(to: { readonly host: string; readonly port: number; readonly node: NodeId }): Socket
-  /** `named`: the node in the peer's certificate; undefined without TLS. */
+  /**
+   * Creates the listener. `named` is the node in the peer's certificate, or undefined without TLS.
+   */
   createPort(take: (socket: Socket, named: NodeId | undefined) => void): Server
 }
 
-/** No authentication: for isolated networks. */
+/** Plain connections without authentication, for isolated networks. */
 export const openPeers: PeerSecurity = {
   credentialsOf: () => credentials.createInsecure(),
   connect: ({ host, port }) => createConnection({ host, port, noDelay: true }),
   createPort: (take) => createPort(undefined, (socket) => take(socket, undefined)),
 }
 
-/** `refused` is called for a certificate of the CA that names no node. */
+/** Sets up mutual TLS. `refused` is called when a certificate is valid but names no node. */
 export function mutualTlsPeers(
   certificate: NodeCertificate,
   {
@@ -70,7 +72,7 @@ export function mutualTlsPeers(
   }
 }
 
-/** Gives gRPC the current certificate for each new connection. */
+/** Creates a provider that gives gRPC the current certificate for each new connection. */
 function providerOf(certificate: NodeCertificate): experimental.CertificateProvider {
   const watched = new Map<unknown, () => void>()
   const add = <U>(listener: (update: U) => void, updateOf: (material: Material) => U): void => {

@@ -6,19 +6,22 @@ import type { Material, NodeCertificate } from './node-certificate.ts'
 
 /** A connection that is silent or still in its handshake after this time is closed. */
 const handshakeMsMax = 5_000
-/** The first byte of TLS, and of neither HTTP nor frame streams. */
+/** The first byte of a TLS handshake. Neither HTTP nor the Raft stream protocol starts with it. */
 const tlsRecord = 0x16
 
 export interface PortSecurity {
   readonly certificate: NodeCertificate
-  /** Connections without TLS are taken as well. */
+  /** If true, connections without TLS are accepted as well. */
   readonly takesPlain: boolean
-  /** A client certificate signed by the CA is required; otherwise it is optional. */
+  /** If true, the client must present a certificate signed by the CA. Otherwise it is optional. */
   readonly requiresCertificate: boolean
   readonly protocols: readonly string[]
 }
 
-/** Plain TCP without `security`. `take` receives each connection after its handshake. */
+/**
+ * Creates a listener, which is plain TCP if `security` is undefined. `take` receives each
+ * connection after its handshake.
+ */
 export function createPort(
   security: PortSecurity | undefined,
   take: (socket: Socket | TLSSocket) => void,
@@ -50,7 +53,7 @@ export function createPort(
   return listener.on('close', forget)
 }
 
-/** The common name of a client certificate signed by the CA, if any. */
+/** Returns the common name of the client's certificate, if it has one that the CA signed. */
 export function clientCertificateName(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
   const name: unknown = socket.getPeerCertificate().subject?.CN
@@ -72,7 +75,8 @@ function byFirstByte(
     if (first === null) return
     socket.off('readable', look).off('timeout', drop).setTimeout(0)
     socket.unshift(first)
-    // The next listener gets these bytes only after the stream has noticed that this one is gone.
+    // Hand the socket over in a microtask. The stream must first notice that the `readable`
+    // listener is gone, or the next listener would not get these bytes.
     queueMicrotask(() => (first[0] === tlsRecord ? begin(socket) : take(socket)))
   }
   socket.on('readable', look)

@@ -1,11 +1,11 @@
 // Signs X.509 certificates: that of a cluster's CA, and those that its nodes issue to themselves.
-// Does not: touch files or read the clock.
+// It neither accesses files nor reads the clock.
 
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 
 export const dayMs = 86_400_000
-/** Length of a common name (X.520). Those of CAs and nodes are only for people. */
+/** X.520's limit for a common name. Those of CAs and nodes are only labels, so they can be cut. */
 const subjectCharsMax = 64
 const curveNames: Readonly<Record<string, string>> = {
   prime256v1: 'P-256',
@@ -14,7 +14,7 @@ const curveNames: Readonly<Record<string, string>> = {
 }
 
 export interface Authority {
-  /** PEM. */
+  /** The CA's certificate in PEM format. */
   readonly certificate: string
   readonly key: KeyObject
 }
@@ -22,7 +22,7 @@ export interface Authority {
 export interface NodeSubject {
   readonly cluster: string
   readonly node: number
-  /** By which clients reach it. */
+  /** The host names and IP addresses by which clients reach the node. */
   readonly hosts: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export function newKey(): KeyObject {
 export const pemOf = (key: KeyObject): string =>
   key.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-/** It is valid from a day ago, for machines whose clocks are behind. */
+/** Creates a self-signed CA certificate. It is backdated by a day, for clocks that are behind. */
 export async function signAuthority(
   key: KeyObject,
   { cluster, nowMs, days }: Readonly<{ cluster: string; nowMs: number; days: number }>,
@@ -57,7 +57,10 @@ export async function signAuthority(
   return `${certificate.toString('pem')}\n`
 }
 
-/** It is valid from the CA's own start on, so a signer's clock that is ahead does no harm. */
+/**
+ * Signs a node's certificate. It is valid from the same time as the CA, so other nodes accept it
+ * even if the signer's clock is ahead.
+ */
 export async function signNode(
   authority: Authority,
   { cluster, node, hosts }: NodeSubject,
@@ -90,7 +93,7 @@ export async function signNode(
   return `${certificate.toString('pem')}\n`
 }
 
-/** Loaded on first use: a node with certificate files never needs it. */
+/** Loads the X.509 library on first use, since a node with certificate files never needs it. */
 async function library() {
   // The library requires this polyfill to be loaded before it.
   await import('reflect-metadata')

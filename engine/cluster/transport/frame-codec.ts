@@ -1,7 +1,8 @@
-// Encodes a frame of Raft messages, copying large payloads only once.
-// The compiled codec writes into a growing buffer and moves each nested message once its length is
-// known: about six copies of a payload per peer, a third of a leader's CPU at 512 KiB an entry.
-// Large frames are therefore assembled directly; only the field order may differ.
+// Encodes a frame (a batch of Raft messages for one peer) as protobuf, copying large payloads only
+// once. The general codec writes into a growing buffer and moves each nested message once its
+// length is known. That makes about six copies of a payload per peer, which takes a third of a
+// leader's CPU with entries of 512 KiB. Large frames are therefore assembled by hand; only the
+// field order may differ.
 
 import { internalCodec } from '#proto'
 import type { WireBeat } from './heartbeat-codec.ts'
@@ -16,9 +17,9 @@ export interface WireFrame {
   call?: Buffer
 }
 
-/** Up to this many payload bytes per frame, the compiled codec is just as fast. */
+/** Below this many payload bytes per frame, the general codec is just as fast. */
 const directBytesMin: number = 32 << 10
-/** Below this mean payload size, pieces cost more than copies. */
+/** Below this mean payload size, handling separate buffers costs more than copying them. */
 const meanBytesMin: number = 2 << 10
 
 // Tags of length-delimited fields, (number << 3) | 2.
@@ -73,7 +74,7 @@ class Pieces {
     this.bytes += piece.length
   }
 
-  /** A nested message: its tag, its length, itself. */
+  /** Appends a nested message, preceded by its tag and length. */
   nest(tag: number, inner: Pieces): void {
     this.add(delimiter(tag, inner.bytes))
     for (const piece of inner.list) this.list.push(piece)
@@ -83,7 +84,7 @@ class Pieces {
 
 const noBytes = new Uint8Array(0)
 
-/** A tag below 128 and a length as varint. */
+/** Encodes a field's tag, which must be below 128, followed by its length as a varint. */
 function delimiter(tag: number, length: number): Uint8Array {
   const bytes = [tag]
   let rest = length

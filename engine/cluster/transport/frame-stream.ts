@@ -1,9 +1,15 @@
-// A stream of Raft frames on a dedicated connection; peer-link.ts reopens a lost one.
-//   A stream begins with `preamble` and a hello; each piece after that, the hello too, is
-//     length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
-//   The receiver answers the hello with one byte, `welcome`, or closes the connection. After that
-//   it sends an empty piece if it takes calls (stream-calls.ts), and then their answers. Releases
-//   up to 0.5.0 take none, and ignore all but the first byte.
+// The protocol that carries frames (batches of Raft messages) over a dedicated TCP connection.
+// peer-link.ts reopens a lost one.
+//
+// The sender writes `preamble`, a hello, and then the frames. The hello and each frame are one
+// "piece":
+//
+//   length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
+//
+// The receiver answers the hello with one byte, `welcome`, or closes the connection. If it also
+// accepts calls on this connection (stream-calls.ts), it then sends an empty piece, and later their
+// responses. Releases up to 0.5.0 accept no calls, and ignore all but the first byte.
+//
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
 // instead of one (docs/internals/decisions/0024-raft-frames-have-connections.md).
 
@@ -14,11 +20,11 @@ import { crc32 } from 'node:zlib'
 export const preamble: Buffer = Buffer.from('sched frames 1\r\n')
 const welcome = 1
 const headBytes = 8
-/** A longer piece is invalid: frames are cut at 8 MiB, or hold a single entry. */
+/** The maximum size of a piece. Senders split frames at 8 MiB, unless one entry is larger. */
 export const pieceBytesMax: number = 64 << 20
-/** Up to here a copy costs less than gathering two writes into one. */
+/** Up to this size, copying a piece behind its header costs less than a vectored write. */
 const copiedBytesMax = 16 << 10
-/** Time to establish a connection. */
+/** The time allowed to establish a connection. */
 const connectTimeoutMs = 2_000
 
 /** Identifies the sender. */
@@ -29,16 +35,16 @@ export interface Hello {
 }
 
 export interface FrameWriter {
-  /** The receiver has said so. */
+  /** True once the receiver has announced that it accepts calls on this connection. */
   readonly takesCalls: boolean
-  /** `taken` is called when the frame has been handed to the network. */
+  /** Sends a frame, and calls `taken` when it has been handed to the network. */
   write(frame: Buffer, taken: () => void): void
   close(): void
 }
 
 /**
- * `socket` may still be connecting; writes are buffered until then. `onEnd` is called once;
- * `isRefused` means that nothing listens at the address.
+ * Starts the sending side of a stream. `socket` may still be connecting; writes are buffered until
+ * then. `onEnd` is called once, with `isRefused` set if nothing listens at the address.
  */
 export function openFrames(
   socket: Socket,
@@ -105,7 +111,7 @@ export function acceptByKind(
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
   const look = (): void => {
     const bytes = socket.read(preamble.length) as Buffer | null
-    // Too few bytes so far. If no more come, the socket closes.
+    // Too few bytes have arrived so far. If no more come, the timeout closes the socket.
     if (bytes === null) return
     socket.off('readable', look)
     socket.setTimeout(0)
@@ -122,7 +128,7 @@ export function acceptByKind(
 export function readFrames(
   socket: Socket,
   on: {
-    /** Returns undefined to refuse the sender. */
+    /** Returns the handler for the sender's frames, or undefined to refuse the sender. */
     readonly hello: (hello: Hello) => ((frame: Buffer) => void) | undefined
     readonly broken: (error: unknown) => void
   },
@@ -159,7 +165,7 @@ export class PieceReader {
     this.#take = take
   }
 
-  /** Throws on a damaged piece: nothing after it can be trusted. */
+  /** Adds received bytes. Throws on a damaged piece, since nothing after it can be trusted. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#held += chunk.length

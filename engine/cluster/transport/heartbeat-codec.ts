@@ -1,4 +1,7 @@
-// Columnar encoding of coalesced heartbeats (raft/host/outgoing.ts): a few bytes per group.
+// Encodes a "beat": the heartbeats and replies of all Raft groups between two nodes, coalesced into
+// one message (raft/host/outgoing.ts). It also carries the notices by which idle Raft groups stop
+// sending heartbeats (`sleeps`, `asleep`). The encoding is columnar, and takes a few bytes per Raft
+// group.
 
 import {
   type GroupId,
@@ -15,7 +18,7 @@ import {
   type SleepNotice,
 } from '#raft/host/ports'
 
-/** `BeatColumns` as protobufjs gives it: a column that is empty is zero throughout. */
+/** The decoded protobuf message `BeatColumns`. An empty column means that all its values are 0. */
 export interface WireColumns {
   groups: number[]
   terms?: number[]
@@ -79,7 +82,7 @@ function columnsOf(messages: readonly BeatMessage[]): WireColumns {
   }
 }
 
-/** Throws RangeError for inconsistent columns; the frame is then dropped. */
+/** Decodes a beat. Throws RangeError for inconsistent columns, and the frame is then dropped. */
 export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat {
   const messages: BeatMessage[] = []
   const { heartbeats, replies, sleeps, asleep } = wire

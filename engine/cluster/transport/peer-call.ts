@@ -1,4 +1,4 @@
-// One request and its answer over the peer transport: the envelope, and errors in both directions.
+// Makes one call to another node, and converts errors to and from their wire format.
 
 import type { NodeId } from '#base/brand'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
@@ -12,7 +12,10 @@ interface PeerCall extends Pick<WireCall, 'kind' | 'body' | 'from'> {
   readonly isBrief?: boolean
 }
 
-/** Rethrows the peer's refusal. An unanswered call may have taken effect: OUTCOME_UNKNOWN. */
+/**
+ * Calls a peer, and throws the error that it returns. If there is no response, the call may still
+ * have taken effect, so it throws OUTCOME_UNKNOWN.
+ */
 export async function callPeer(transport: PeerNetwork, call: PeerCall): Promise<Uint8Array> {
   const { kind, body, from, to, shard = 0, timeoutMs } = call
   const wire = { kind, shard, body, deadlineMs: Math.ceil(timeoutMs), from, hops: 1 }

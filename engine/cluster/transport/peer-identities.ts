@@ -9,7 +9,7 @@ interface Called {
 
 interface PeerIdentity<Name> {
   readonly socket: Socket
-  /** Undefined: it showed no certificate. */
+  /** The identity in the peer's certificate, or undefined if it presented none. */
   readonly name: Name | undefined
 }
 
@@ -17,8 +17,9 @@ export class PeerIdentities<Name extends string | number> {
   readonly #byAddress = new Map<string, PeerIdentity<Name>>()
 
   /**
-   * False if another connection has the same remote address (they reached different local ones).
-   * Their calls would be indistinguishable, so the caller must close the second.
+   * Registers a connection. Returns false if another one has the same remote address and port,
+   * which is possible if they reached different local addresses. Their calls would be
+   * indistinguishable, so the caller must close the second.
    */
   note(socket: Socket, name: Name | undefined): boolean {
     const address = `${socket.remoteAddress}:${socket.remotePort}`
@@ -36,7 +37,9 @@ export class PeerIdentities<Name extends string | number> {
     return this.#byAddress.get(call.getPeer())?.name
   }
 
-  /** The refusal for a peer that claims another identity than its certificate's (TLS-1). */
+  /**
+   * Returns an error message if the caller's certificate contradicts its claimed identity (TLS-1).
+   */
   impostorIn(call: Called, claimed: Name): string | undefined {
     const identity = this.#byAddress.get(call.getPeer())
     if (identity === undefined) return 'this connection has ended'

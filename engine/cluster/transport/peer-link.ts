@@ -1,5 +1,6 @@
-// The outgoing link to one peer: Raft frames, snapshots, calls and pings. It never resends; Raft
-// repairs losses.
+// The outgoing link to one peer. Raft messages are batched into "frames" and sent over a dedicated
+// stream, together with "beats" (the coalesced heartbeats of all Raft groups). Snapshots, pings and
+// most calls use gRPC. The link never resends, because Raft repairs losses.
 
 import { crc32 } from 'node:zlib'
 import {
@@ -31,26 +32,26 @@ import {
   type WireSnapshotChunk,
 } from './wire.ts'
 
-/** Frames to one peer that the network has not accepted yet; further ones are dropped. */
+/** The maximum number of frames that the network has not accepted yet. Further ones are dropped. */
 export const framesQueuedMax = 1_024
-/** The same by bytes of their entries; a frame is let through when nothing else is on its way. */
+/** The maximum size of those frames. A larger frame is still sent if no other is pending. */
 export const bytesQueuedMax: number = 64 << 20
-/** Messages to one peer that wait for the next flush; beyond it they are dropped. */
+/** The maximum number of messages that wait for the next flush. Further ones are dropped. */
 export const messagesQueuedMax = 65_536
-/** Beats to one peer that wait for the next flush; beyond it they are dropped. */
+/** The maximum number of beats that wait for the next flush. Further ones are dropped. */
 export const beatsQueuedMax = 64
-/** Wait before a broken stream is opened again. */
+/** The delay before a broken stream is opened again. */
 const reopenDelayMs = 100
 /**
  * A peer that answers no ping for this long gets a new stream: the connection may be dead, and
  * after a partition heals TCP might retransmit only minutes later.
  */
 export const silentMsMax = 8_000
-/** A frame is cut before it exceeds this, by the sizes of its entries. */
+/** Messages are split into several frames if their estimated size exceeds this. */
 const frameBytesMax = 8 << 20
-/** A snapshot that makes no progress for this long is given up. */
+/** The deadline for sending one snapshot stream. */
 const snapshotTimeoutMs = 10 * 60_000
-/** Chunks of a snapshot that are sent before the first of them has left, 256 KiB each. */
+/** The maximum number of snapshot chunks, of 256 KiB each, that are written but not yet sent. */
 export const chunksAheadMax = 8
 /** Timeout of the query for a snapshot's progress. */
 const askTimeoutMs = 2_000
@@ -59,7 +60,9 @@ export interface LinkTraffic {
   frames: number
   messages: number
   bytes: number
-  /** Frames and messages that were not sent: the stream was broken, or a bound reached. */
+  /**
+   * The number of frames and messages dropped because the stream was broken or a queue was full.
+   */
   dropped: number
 }
 
@@ -73,7 +76,7 @@ interface PeerLinkOptions {
   readonly clusterId: string
   readonly clock: Clock
   readonly security: PeerSecurity
-  /** `isRefused`: nothing listens at the peer's address. */
+  /** Called when the stream ends. `isRefused` means that nothing listens at the peer's address. */
   readonly onLost: (isRefused: boolean) => void
 }
 
@@ -92,7 +95,7 @@ export class PeerLink {
   private bytesInFlight = 0
   private sequence = 0
   private closed = false
-  /** Since the start. */
+  /** The total traffic since this link was created. */
   readonly sent: LinkTraffic = { frames: 0, messages: 0, bytes: 0, dropped: 0 }
 
   constructor(options: PeerLinkOptions) {
@@ -124,7 +127,7 @@ export class PeerLink {
     this.stream = stream
   }
 
-  /** The peer answered. */
+  /** Records that the peer has answered a ping. */
   heard(): void {
     this.heardMs = this.options.clock.monotonicMs()
   }
@@ -134,8 +137,9 @@ export class PeerLink {
     if (this.options.clock.monotonicMs() - this.heardMs < silentMsMax) return
     this.heard()
     this.stream?.close()
-    // Keepalive watches a channel that is connected. One that is connecting has no timeout, and
-    // resolves the name again only after a failure, which a vanished machine never causes.
+    // gRPC's keepalive detects a dead channel only once it is connected. A channel that is still
+    // connecting has no timeout, and resolves the name again only after a failure, which a vanished
+    // machine never causes. So replace such a channel.
     if (this.client.getChannel().getConnectivityState(false) === connectivityState.READY) return
     this.client.close()
     this.client = clientFor(this.options)
@@ -153,7 +157,7 @@ export class PeerLink {
 
   flush(): void {
     if (this.beats.length > 0) {
-      // The first one travels with the messages.
+      // A frame holds one beat. The first travels with the messages, and the others get their own.
       for (const beat of this.beats.splice(1)) this.write([], 0, beat)
     }
     const beat = this.beats.pop()
@@ -242,18 +246,19 @@ export class PeerLink {
     })
   }
 
-  /** Streams a snapshot; undefined when the connection broke. */
+  /** Streams a snapshot. It resolves to undefined if the connection broke. */
   async sendSnapshot(
     route: SnapshotRoute,
     source: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
     const { answer, stream } = this.openSnapshot(snapshotTimeoutMs)
-    // After the answer nothing consumes writes, so every pending write must end with it.
+    // Once the peer has responded, nothing consumes writes, so the response must end all pending
+    // ones.
     let answered = false
     const over = answer.then(() => {
       answered = true
     })
-    // A write error surfaces as the call's answer.
+    // Write errors are ignored here, because they also end the call.
     const send = (chunk: WireSnapshotChunk): Promise<unknown> =>
       Promise.race([new Promise((resolve) => stream.write(chunk, resolve)), over])
     const header = this.headerOf(route, source, { first: source.first, asks: false })
@@ -275,7 +280,9 @@ export class PeerLink {
     return await answer
   }
 
-  /** How many chunks of it the peer has; undefined: no answer. */
+  /**
+   * Asks how many chunks of the snapshot the peer has. It resolves to undefined without a response.
+   */
   async askSnapshot(route: SnapshotRoute, head: SnapshotHead): Promise<number | undefined> {
     const { answer, stream } = this.openSnapshot(askTimeoutMs)
     const header = this.headerOf(route, head, { first: 0, asks: true })
