@@ -1,5 +1,5 @@
-// If this breaks: each start that fails, on a full disk one every ten seconds, leaves something
-// open in the process that tries again.
+// Checks that a failed start closes everything that it opened. Otherwise a process that retries, as
+// it does every ten seconds on a full disk, would leak resources.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { installed, orSkip } from '#test-tools'
 import { makeCa, makeNodeCertificate, type NodeConfig, parseConfig, startNode } from './index.ts'
 
-/** A node alone in its cluster, with TLS. */
+/** Creates the configuration of a single-node cluster with TLS. */
 async function configIn(t: TestContext): Promise<NodeConfig> {
   const directory = temporaryDirectory(t)
   const owner = { cluster: 'tests', days: 30 }
@@ -31,7 +31,7 @@ async function configIn(t: TestContext): Promise<NodeConfig> {
   )
 }
 
-/** What keeps the process alive, and who listens to its output. */
+/** Lists the timers that keep the process alive, and the number of listeners on stdout. */
 function open(): readonly string[] {
   const kinds = process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout')
   return [...kinds, `${process.stdout.listenerCount('error')} listeners`].sort()

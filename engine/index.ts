@@ -1,4 +1,5 @@
-// The engine as the daemon runs it: one call opens a node with all its ports.
+// The engine's entry point. `startNode` starts a node with all its ports, and the other exports
+// serve the commands for setup, backups and certificates.
 
 import { getHeapStatistics } from 'node:v8'
 import { pause, systemClock } from '#base/clock'
@@ -43,20 +44,20 @@ export interface RunningNode {
   readonly node: SchedNode
   /** Resolves with the exit code when the node has ended by itself or was stopped. */
   readonly ended: Promise<number>
-  /** Applies what it can of the configuration that `read` returns, and logs the outcome. */
+  /** Applies the reloadable settings of the configuration from `read`, and logs the outcome. */
   reload(read: () => NodeConfig): void
   stop(): void
 }
 
 export interface StartOptions {
-  /** Told once, when the start begins to wait for disk space. */
+  /** Called once, when the startup begins to wait for disk space. */
   readonly onFullDisk?: (error: unknown) => void
 }
 
-/** The node is to be started again at once. */
+/** The value of `ended` by which the node asks to be started again at once. */
 export const restartExit = -1
 
-/** A fatal error leaves this much time for the log line to be written. */
+/** After a fatal error, the node waits this long so that the log line can be written. */
 const fatalGraceMs = 200
 /** A start that failed only because the disk is full is retried after this. */
 const fullDiskPauseMs = 10_000
@@ -116,7 +117,7 @@ async function loggedSecurity(config: NodeConfig, { logger }: NodeLog): Promise<
   return security
 }
 
-/** The node starts as soon as an operator frees space. */
+/** Opens the node, and retries while the disk is full, so that it starts once space is freed. */
 async function openWithRoom(
   options: NodeOptions,
   { logger }: NodeLog,
@@ -134,7 +135,7 @@ async function openWithRoom(
   }
 }
 
-/** Opens a node and its ports; rejects when it must not run, with everything closed again. */
+/** Starts a node and opens its ports. If that fails, it closes everything again and rejects. */
 export async function startNode(
   config: NodeConfig,
   start: StartOptions = {},
@@ -146,7 +147,7 @@ export async function startNode(
   const { logger } = log
   logStart(config, log)
   const { promise: ended, resolve: finish } = Promise.withResolvers<number>()
-  // The first request wins. It may come while the ports are still being opened.
+  // The first stop request sets the exit code. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
   const tracer = await openTracer(config, log)
   const security = await loggedSecurity(config, log)
@@ -163,7 +164,7 @@ export async function startNode(
     onEvent: (event) => {
       logEvent(logger, event)
       if (event.type === 'ready') served?.calls.setServing(true)
-      // A cause that no restart mends has the same exit code whenever it is found.
+      // An error that no restart can fix gets the same exit code as it would at startup.
       if (event.type === 'fatal') setTimeout(finish, fatalGraceMs, exitCodeOf(event.error))
       if (event.type === 'removed') end(removedExit)
       if (event.type === 'restart') end(restartExit)
@@ -174,7 +175,7 @@ export async function startNode(
     node = await openWithRoom(options, log, start)
     served = await serve(node, log, security, adminPort)
   } catch (error) {
-    // First, so that it happens even if the node fails to stop.
+    // Close this first, so that it is closed even if the node fails to stop.
     security.close()
     await adminPort.close()
     await node?.stop()

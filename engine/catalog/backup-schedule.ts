@@ -1,38 +1,39 @@
-// The catalog record of the backup schedule: what it has done, for whichever node leads next.
+// The replicated record of the backup schedule's progress. It lets the next leader of the metadata
+// group continue where the previous one stopped.
 
 import { Packr } from 'msgpackr'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 
-/** The property names are a stored format. */
+/** The schedule's progress. The property names are a stored format. */
 export interface BackupSchedule {
-  /** Random. It marks the backups that retention may delete. */
+  /** A random id. It marks this schedule's backups, the only ones that retention may delete. */
   readonly scheduleId: string
-  /** The last due time that needs no further backup. */
+  /** The latest scheduled time that has been handled and needs no further backup. */
   readonly doneDueMs: number
   /** The backup under way. */
   readonly running?: { readonly backupId: string; readonly dueMs: number } | undefined
-  /** The last backup that has ended, in whichever way; '' at first. */
+  /** The last backup that has ended, successfully or not, or '' if none has. */
   readonly endedId: string
   readonly endedMs: number
-  /** The last backup that succeeded; '' at first. */
+  /** The last backup that succeeded, or '' if none has. */
   readonly succeededId: string
   readonly succeededMs: number
-  /** Since the last success. */
+  /** The number of failed backups since the last success. */
   readonly consecutiveFailures: number
-  /** Of backups and of their retention, ever. */
+  /** The total number of failures, both of backups and of deleting old ones. */
   readonly failureCount: number
 }
 
 export interface BackupScheduleRecord extends BackupSchedule {
-  /** 0: not stored yet. */
+  /** The record's version, or 0 if it is not stored yet. */
   readonly version: number
 }
 
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
-/** Undefined: no scheduled backup was ever begun. */
+/** Reads the record. Returns undefined if no scheduled backup was ever started. */
 export function backupScheduleOf(table: ResourceReader): BackupScheduleRecord | undefined {
   const record = table.get('backupSchedule', recordKey)
   if (record === undefined) return undefined
@@ -40,7 +41,7 @@ export function backupScheduleOf(table: ResourceReader): BackupScheduleRecord | 
   return { ...schedule, version: record.version }
 }
 
-/** Conditional on `version`. */
+/** Builds the change that stores the record, provided that its `version` is still current. */
 export function putBackupSchedule({ version, ...schedule }: BackupScheduleRecord): ResourceChange {
   const value = packr.pack([1, schedule])
   return { kind: 'backupSchedule', key: recordKey, expected: version || 'absent', value }

@@ -1,4 +1,5 @@
-// The address formats and connection options of each kind of broker, without loading its driver.
+// Validates the addresses and connection options of each kind of message broker, without loading
+// its driver.
 
 import { X509Certificate } from 'node:crypto'
 
@@ -18,10 +19,10 @@ const oneOf =
   (value: string): string =>
     known.includes(value) ? '' : `must be one of ${known.join(', ')}`
 
-/** The length of the option `ca`. */
+/** The maximum length of the option `ca`. */
 const caCharsMax = 65_536
 
-/** CA certificates that replace the node's trust store for this broker. */
+/** Validates the option `ca`: certificates that replace the node's trust store for this broker. */
 function ca(value: string): string {
   if (value.length > caCharsMax) return `must have at most ${caCharsMax} characters`
   const certificates = value.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
@@ -83,7 +84,7 @@ export function parseAddress(kind: BrokerKind, text: string, tls: boolean): Brok
     return `begins with ${scheme}//; write host:port or ${expected}//host:port`
   }
   const hostAndPort = match?.[2] ?? text
-  // The http: parser fits any host and port, except that it drops port 80.
+  // Borrow the parser for http: URLs. It drops an explicit port 80, which is restored below.
   const url = URL.parse(`http://${hostAndPort}`)
   if (url === null || url.hostname === '') return 'is not host:port'
   if (url.username !== '' || url.password !== '') {

@@ -1,5 +1,6 @@
-// The stored form of a calendar. `days` holds both the user's days and those imported from
-// `ics_url` (api/calendars/calendar-follower.ts), so evaluation need not know about files.
+// Builds the stored form of a calendar. `days` holds both the days that the user entered and those
+// imported from the iCalendar feed at `ics_url` (api/calendars/calendar-follower.ts). So the code
+// that evaluates schedules need not know about feeds.
 
 import { joinKey } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
@@ -19,24 +20,27 @@ export function calendarChange(
 ): ResourceChange {
   const { namespace, id: calendarId } = name
   const added = { etag: '', createTime: null, updateTime: null, scheduleCount: 0 }
-  // An uploaded file is not stored; its days are.
+  // An uploaded iCalendar file (`ics`) is not stored. Only the days parsed from it are.
   const value = codec.encode({ ...calendar, ...added, ics: '', namespace, calendarId })
   return { kind: 'calendar', key: joinKey(namespace, calendarId), expected, value }
 }
 
-/** The days that the user entered. */
+/** Returns the days that the user entered, without the imported ones. */
 export function ownDays({ days }: Pick<Calendar, 'days'>): readonly CalendarDay[] {
   return days.filter(({ fromIcsUrl }) => !fromIcsUrl)
 }
 
-/** The user's new definition. Imported days stay until the file is read again. */
+/**
+ * Merges a user's new definition with the stored calendar `before`. Imported days are kept until
+ * the feed is read again.
+ */
 export function asGiven(given: Calendar, before?: Calendar): Calendar {
   const { icsUrl } = given
   if (icsUrl === '') {
-    // A copy of a calendar that follows a file gets the imported days as its own.
+    // A new calendar may be a copy of one with a feed. The imported days then become its own.
     const days = before === undefined ? given.days : ownDays(given)
     const plain = days.map((day) => ({ ...day, fromIcsUrl: false }))
-    // The selection of events ends with the subscription.
+    // Removing the feed also removes the filters on its events.
     return { ...given, days: plain, ...unread, ...(before?.icsUrl ? noFilter : {}) }
   }
   const read = (before?.days ?? []).filter(({ fromIcsUrl }) => fromIcsUrl)

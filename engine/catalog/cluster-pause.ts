@@ -1,5 +1,5 @@
-// The catalog record of a cluster-wide pause; holds.ts enforces it.
-// The record outlives the pause, so that every leader knows when its slow start began.
+// The replicated record of a cluster-wide pause, which holds.ts enforces. The record is kept after
+// the pause, because every leader ramps its dispatch rate up from the time at which it ended.
 
 import { Packr } from 'msgpackr'
 import { timestampMs } from '#engine/kernel/wire-time'
@@ -11,7 +11,7 @@ export type PauseInfo = MessageOutputs['PauseInfo']
 
 export interface ClusterPause {
   readonly pause: PauseInfo
-  /** Wall clock; 0: nobody has resumed it. */
+  /** The wall-clock time at which a user resumed the cluster, or 0 if nobody has. */
   readonly resumedMs: number
 }
 
@@ -23,7 +23,7 @@ const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 const codec = apiCodec('PauseInfo')
 
-/** Undefined: it was never paused. */
+/** Reads the current or last pause. Returns undefined if the cluster was never paused. */
 export function clusterPauseOf(table: ResourceReader): ClusterPauseRecord | undefined {
   const record = table.get('clusterPause', recordKey)
   return record && { ...decodeClusterPause(record), version: record.version }
@@ -34,7 +34,7 @@ export function decodeClusterPause({ value }: Pick<ResourceRecord, 'value'>): Cl
   return { pause: codec.decode(pause), resumedMs }
 }
 
-/** `before`: the record that the change is conditional on; undefined: there is none. */
+/** Builds the change that stores a pause, provided that `before` is still the current record. */
 export function putClusterPause(
   before: ClusterPauseRecord | undefined,
   { pause, resumedMs }: ClusterPause,
@@ -43,12 +43,12 @@ export function putClusterPause(
   return { kind: 'clusterPause', key: recordKey, expected: before?.version ?? 'absent', value }
 }
 
-/** When the pause ends or ended; Infinity: it lasts until it is resumed. */
+/** Returns when the pause ends or ended, or Infinity if it lasts until it is resumed. */
 export function endOfPause({ pause, resumedMs }: ClusterPause): number {
   return resumedMs > 0 ? resumedMs : (timestampMs(pause.until) ?? Number.POSITIVE_INFINITY)
 }
 
-/** Null: the cluster is not paused. */
+/** Returns the current pause, or null if the cluster is not paused. */
 export function clusterPauseInForce(table: ResourceReader, nowMs: number): PauseInfo | null {
   const found = clusterPauseOf(table)
   if (found === undefined || found.resumedMs > 0) return null

@@ -1,4 +1,5 @@
-// The catalog record of the finalized cluster version (see cluster/metadata/feature-levels.ts).
+// The replicated record of the version to which an upgrade was last finalized. Newer features stay
+// off until the next finalization, so that nodes can still be rolled back.
 
 import { Packr } from 'msgpackr'
 import type { ResourceReader } from './resource-store.ts'
@@ -14,7 +15,7 @@ export interface ClusterVersion {
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
-/** Undefined: no upgrade was ever finalized. */
+/** Reads the finalized version. Returns undefined if no upgrade was ever finalized. */
 export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefined {
   const record = table.get('clusterVersion', recordKey)
   if (record === undefined) return undefined
@@ -22,7 +23,7 @@ export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefi
   return { version, level }
 }
 
-/** Conditional on the table's current record. */
+/** Builds the change that stores `next`, provided that the record has not changed meanwhile. */
 export function putClusterVersion(table: ResourceReader, next: ClusterVersion): ResourceChange {
   const value = packr.pack([1, next.version, next.level])
   const expected = table.get('clusterVersion', recordKey)?.version ?? 'absent'

@@ -1,4 +1,6 @@
-// Disabled webhook targets: their catalog records, and disabling a target after its response.
+// Tracks the webhook targets to which nothing is sent any more, in records that every node
+// replicates. A target is disabled by a user, or by a response that the task's retry rules map to
+// DISABLE_TARGET.
 //   TARGET-1. A target is disabled on all nodes until a user enables it. If a node dies before it
 //       records a disabling response, the next task gets that response again.
 
@@ -15,22 +17,22 @@ export type DisabledTargetMessage = MessageOutputs['DisabledTarget']
 export interface TargetName {
   readonly namespace: string
   readonly url: string
-  /** '' : none. */
+  /** The credential's name, or '' if none is used. */
   readonly credential: string
 }
 
-/** Targets being disabled at the same time; a further one is disabled by its next response. */
+/** The maximum number of pending changes. A further target is disabled by its next response. */
 export const disablingMax = 100
 const changeTimeoutMs = 5_000
 
 export const targetCodec = apiCodec('DisabledTarget')
 
-/** Namespaces and credential names have no slashes, so the URL follows the second one. */
+/** Builds the key `namespace/credential/url`. It is unambiguous, since only the URL has slashes. */
 export function targetKey({ namespace, url, credential }: TargetName): string {
   return childKey(joinKey(namespace, credential), plainUrl(url))
 }
 
-/** The normalized URL without its fragment, which is never sent. */
+/** Normalizes a URL and removes its fragment, which is never sent. */
 export function plainUrl(url: string): string {
   const parsed = URL.parse(url)
   if (parsed === null) return url
@@ -40,7 +42,7 @@ export function plainUrl(url: string): string {
 
 export class DisabledTargets {
   private readonly options: {
-    /** A function, because the metadata group starts after this object is created. */
+    /** It is a function because the metadata group starts after this object is created. */
     readonly store: () => ResourceStore
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -51,7 +53,7 @@ export class DisabledTargets {
     this.options = options
   }
 
-  /** Why nothing is sent to a target; undefined: it is enabled. */
+  /** Returns a message that says why the target is disabled, or undefined if it is enabled. */
   refusalOf(target: TargetName): string | undefined {
     const { table } = this.options.store()
     if (table.countOf('disabledTarget') === 0) return undefined
@@ -92,7 +94,7 @@ export function readTarget(table: ResourceReader, key: string): DisabledTargetMe
   return record === undefined ? undefined : targetCodec.decode(record.value)
 }
 
-/** Disabled targets, and host limits, removed in one change when their namespace is deleted. */
+/** How many disabled targets, and host limits, one change removes when a namespace is deleted. */
 const removedMax = 90
 
 export function targetRemovals(table: ResourceReader, namespace: string): ResourceChange[] {

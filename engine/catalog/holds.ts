@@ -1,5 +1,6 @@
-// The pauses in force: of the cluster, namespaces, queues and concurrency keys.
-// The set is rebuilt when the catalog changes or a pause ends. Running attempts are not affected.
+// Tracks which pauses ("holds") are in force, for the cluster, namespaces, queues and concurrency
+// keys. A pause keeps due tasks from starting, and does not affect running attempts. The set is
+// rebuilt when the replicated resources change or a timed pause ends.
 
 import type { Clock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
@@ -13,12 +14,15 @@ import type { ResourceRecord } from './resource-table.ts'
 /** A paused scope: `namespace/`, `namespace/queue`, `namespace/queue/key` or the cluster. */
 export type PausedScope = string
 
-/** Cannot collide with a namespace, whose name is never empty. */
+/** The scope of a cluster-wide pause. It is unique, because a namespace's name is never empty. */
 export const clusterScope: PausedScope = '/'
 
 export class Holds {
   private readonly table: () => ResourceReader
-  /** False: the cluster may be paused, and this node has not heard of it yet. */
+  /**
+   * Returns whether this node's metadata has caught up. Until then the cluster counts as paused,
+   * because there may be a pause that this node has not seen.
+   */
   private readonly isCurrent: () => boolean
   private readonly clock: Clock
   private generation = -1
@@ -35,7 +39,7 @@ export class Holds {
     this.clock = clock
   }
 
-  /** The paused scope that holds back such a task, if any. */
+  /** Returns the widest paused scope that applies to the task, if any. */
   pausedScopeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
     if (!this.isCurrent()) return clusterScope
     const scopes = this.current()
@@ -54,13 +58,15 @@ export class Holds {
     return this.current().has(scope) || (scope === clusterScope && !this.isCurrent())
   }
 
-  /** When the next timed pause ends (wall clock); Infinity: there is none. */
+  /** The wall-clock time at which the next timed pause ends, or Infinity if there is none. */
   get nextEndMs(): number {
     this.current()
     return this.endsMs
   }
 
-  /** When the last cluster pause ended (wall clock); 0: there was none, or it is in force. */
+  /**
+   * The wall-clock time at which the last cluster pause ended, or 0 if none has or one is active.
+   */
   get clusterResumedMs(): number {
     this.current()
     return this.clusterEndedMs
@@ -68,7 +74,8 @@ export class Holds {
 
   private current(): ReadonlySet<PausedScope> {
     const table = this.table()
-    // This runs for every due task, and the time is costly: it takes a quorum of clocks.
+    // Read the clock only if there is a timed pause. This runs for every due task, and a reading is
+    // costly because it is checked against the other nodes' clocks.
     const hasEnded = this.endsMs !== Number.POSITIVE_INFINITY && this.clock.wallMs() >= this.endsMs
     if (table.generation === this.generation && !hasEnded) return this.scopes
     const nowMs = this.clock.wallMs()
@@ -93,7 +100,10 @@ export class Holds {
   }
 }
 
-/** 0: not paused. Decoded once per record, since a change leaves most records as they are. */
+/**
+ * Returns until when a resource is paused, or 0 if it is not. The result is cached, since a change
+ * leaves most records as they are.
+ */
 const pausedUntilMs = memoized(({ kind, value }: ResourceRecord): number => {
   if (kind === 'namespace') return apiCodec('Namespace').decode(value).paused ? Infinity : 0
   if (kind === 'queue') {

@@ -1,4 +1,5 @@
-// The catalog record of a concurrency key. Only keys with a limit, a weight or a pause have one.
+// The replicated settings of a concurrency key, which a queue's tasks share in order to be limited
+// together. Only keys with their own limit, weight or pause have a record.
 
 import { timestampMs } from '#engine/kernel/wire-time'
 import { childKey, joinKey, keyPrefix } from '#machine'
@@ -21,7 +22,7 @@ export const keyCodec = apiCodec('Key')
 
 const nothing = new Uint8Array(0)
 
-/** Queue ids have no slash, so the key follows the second one and may contain any character. */
+/** Builds `namespace/queue/key`. The first two parts have no slash, so the key may contain any. */
 export function recordKey({ namespace, queueId, key }: KeyName): string {
   return childKey(joinKey(namespace, queueId), key)
 }
@@ -35,22 +36,24 @@ export function keyRecordOf(
   return { message: keyCodec.decode(record.value), version: record.version }
 }
 
-/** Keys of a queue that have a record, in order. */
+/** Lists the queue's concurrency keys that have a record, in sorted order. */
 export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyScope): string[] {
   const prefix = keyPrefix(joinKey(namespace, queueId))
   return table.list('key', prefix).map(({ key }) => key.slice(prefix.length))
 }
 
-/** The pause in force; null: the key is not paused. */
+/** Returns the key's current pause, or null if it is not paused. */
 export function pauseInForce(key: KeyMessage, nowMs: number): KeyMessage['pause'] {
   const untilMs = timestampMs(key.pause?.until)
   return untilMs !== undefined && untilMs <= nowMs ? null : key.pause
 }
 
-/** Keys that are removed in one change; more take several. */
+/** The maximum number of keys that one change removes. */
 const removedMax = 900
 
-/** The next changes that remove the keys of a queue or namespace; empty: none are left. */
+/**
+ * Builds the next batch of removals for the keys of a queue or namespace. It is empty at the end.
+ */
 export function keyRemovals(
   table: ResourceReader,
   { namespace, queueId }: { readonly namespace: string; readonly queueId?: string },

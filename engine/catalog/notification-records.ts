@@ -1,4 +1,6 @@
-// The catalog records of notification rules, and of the alerts of each rule.
+// The replicated records of notification rules and their alerts. A rule watches for conditions such
+// as dead letters. An alert is one incident of a condition, and its messages go to the rule's
+// channels.
 
 import { Packr } from 'msgpackr'
 import { memoized } from '#engine/kernel/caches'
@@ -23,52 +25,52 @@ export type Condition = (typeof conditions)[number]
 export type Severity = 'info' | 'warning' | 'error' | 'critical'
 
 /**
- * What the evaluator has decided about a rule. It has the rule's key, and outlives the rule until
- * the last message is delivered. The property names here and below are a stored format.
+ * A rule's alerts after its last evaluation. The record has the same key as the rule, and outlives
+ * it until the last message is delivered. The property names here and below are a stored format.
  */
 export interface RuleState {
-  /** At most one per condition. */
+  /** The alerts, at most one per condition. */
   readonly alerts: readonly Alert[]
-  /** Some shard has not answered for several rounds. */
+  /** True if some shard has not responded for several evaluations. */
   readonly isPartial: boolean
 }
 
 /** The content of an alert's latest message. */
 export interface Alert {
   readonly condition: Condition
-  /** '': the whole namespace. */
+  /** The queue that the rule watches, or '' for the whole namespace. */
   readonly queue: string
   readonly severity: Severity
   readonly startedMs: number
-  /** `cleared`: the condition went away. `closed`: the rule no longer watches it. */
+  /** `cleared` means that the condition ended, and `closed` that the rule no longer watches it. */
   readonly status: 'firing' | 'cleared' | 'closed'
-  /** Counts the messages. */
+  /** A counter that increases with each new message about this alert. */
   readonly revision: number
   readonly revisedMs: number
   readonly subjectCount: number
   readonly subjects: readonly Subject[]
-  /** The sum of the weights of all subjects. */
+  /** The size of the problem, summed over all affected queues and schedules. */
   readonly weight: number
   readonly deliveries: readonly Delivery[]
-  /** The cluster that opened the incident, if this one was restored from it meanwhile. */
+  /** The cluster that raised the alert, if this cluster has since been restored from its backup. */
   readonly raisedBy?: string
 }
 
-/** A queue or a schedule. */
+/** A queue or a schedule that an alert is about. */
 export interface Subject {
   readonly id: string
   readonly detail: string
-  /** Only for a condition that has both. */
+  /** The kind is set only for a condition that can affect both queues and schedules. */
   readonly kind?: 'queue' | 'schedule'
 }
 
 export interface Delivery {
   readonly channel: string
   readonly isSent: boolean
-  /** The rule no longer names the channel, which is owed a closing message. */
+  /** True if the channel was removed from the rule, but must still get a closing message. */
   readonly isRemoved: boolean
   readonly error: string
-  /** 0: the last try did not fail. */
+  /** When sending began to fail, or 0 if the last try did not fail. */
   readonly failingSinceMs: number
 }
 
@@ -85,13 +87,16 @@ export function readState(table: ResourceReader, key: string): RuleState {
   return record === undefined ? idle : stateOf(record)
 }
 
-/** Conditional on the current record; none if nothing differs. An idle rule has no record. */
+/**
+ * Builds the changes that store a rule's state, provided that its record has not changed meanwhile.
+ * There are none if nothing differs. The record of a rule with nothing to report is deleted.
+ */
 export function stateChanges(table: ResourceReader, key: string, to: RuleState): ResourceChange[] {
   const record = table.get('ruleState', key)
   if (to.alerts.length === 0 && !to.isPartial) {
     return record ? [{ kind: 'ruleState', key, expected: record.version, value: undefined }] : []
   }
-  // Copied, since the packer's result is a view of a much larger buffer.
+  // Copy the bytes, since the packer's result is a view of a much larger buffer.
   const value = Buffer.from(packr.pack([formatVersion, to]))
   if (record !== undefined && value.equals(record.value)) return []
   return [{ kind: 'ruleState', key, expected: record?.version ?? 'absent', value }]

@@ -1,4 +1,6 @@
-// The catalog record of a long-running operation: its public state, its request and its progress.
+// The replicated record of a long-running operation, such as a bulk cancel: its public state, its
+// request and its progress. A runner processes the operation page by page, and after a failover
+// another runner continues from this record.
 
 import { Packr } from 'msgpackr'
 import { apiCodec, type MessageOutputs } from '#proto'
@@ -10,12 +12,12 @@ export type OperationKind = OperationMessage['kind']
 export interface OperationRequest {
   readonly kind: OperationKind
   readonly namespace: string
-  /** Specific to the kind: encoded messages and plain values. */
+  /** The parameters of this kind of operation, as encoded messages and plain values. */
   readonly details: Readonly<Record<string, unknown>>
   readonly dryRun: boolean
-  /** If more items match, the operation fails without changing anything. 0: no limit. */
+  /** If more items match, the operation fails without changing anything. 0 means no limit. */
   readonly maxAffected: number
-  /** 0: no rate limit. */
+  /** The maximum number of items per second, or 0 for no limit. */
   readonly maxPerSecond: number
 }
 
@@ -24,18 +26,18 @@ export interface OperationRecord {
   readonly request: OperationRequest
   /** Counting comes first if `maxAffected` or a dry run needs it. */
   readonly phase: 'count' | 'change'
-  /** Where the next step continues; '' at the start. Only the step interprets it. */
+  /** Where the next step continues, or '' at the start. Its format depends on the operation. */
   readonly cursor: string
   /** The page after `cursor`, if it may have been written but is not counted yet. */
   readonly begun?: BegunPage | undefined
 }
 
-/** What a page is about to change: enough for another runner to finish and count it. */
+/** The records that a page is about to change, so that another runner can finish and count it. */
 export interface BegunPage {
   readonly records: readonly (readonly [key: string, version: number])[]
-  /** Records of the page that need no change. */
+  /** The number of the page's records that need no change. */
   readonly unchanged: number
-  /** The id that the next page starts after; null: the shard has no more. */
+  /** The id that the next page starts after, or null if the shard has no more. */
   readonly nextAfterId: string | null
 }
 
@@ -56,8 +58,9 @@ export function decodeOperation(value: Uint8Array): OperationRecord {
 }
 
 /**
- * Whether a cancellation leaves the end to the runner, which knows the counts. Operations of the
- * cluster count no user's records, and a page of theirs can take long.
+ * Returns whether a cancelled operation is ended by its runner, which knows the final counts.
+ * Cluster-wide operations end at once instead: they count no user records, and one of their steps
+ * can take long.
  */
 export function isEndedByRunner({ namespace }: OperationRequest): boolean {
   return namespace !== ''

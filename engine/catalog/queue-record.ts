@@ -1,4 +1,4 @@
-// The catalog record of a queue, and the changes that drain and remove it.
+// Builds the changes that store, drain and remove the replicated record of a queue.
 
 import { timestampMs } from '#engine/kernel/wire-time'
 import { joinKey, type QualifiedName } from '#machine'
@@ -9,7 +9,7 @@ import { removalsOf, type ResourceChange } from './resource-table.ts'
 import type { QueueMessage, Resource, ResourceView } from './resource-view.ts'
 
 export interface QueueName extends QualifiedName {
-  /** `namespace/id`. */
+  /** The record's key, `namespace/id`. */
   readonly key: string
 }
 
@@ -33,7 +33,7 @@ export function drainingOf(name: QueueName, found: Resource<QueueMessage>): Reso
   return putOf(name, found, { ...found.message, state: 'QUEUE_STATE_DRAINING', pause: null })
 }
 
-/** Lets the queue accept tasks again after its drain was cancelled. */
+/** Builds the change that lets a queue accept tasks again after its drain was cancelled. */
 export function undrainedOf(
   { view }: { readonly view: ResourceView },
   { namespace, id }: QualifiedName,
@@ -45,8 +45,9 @@ export function undrainedOf(
 }
 
 /**
- * The next changes that remove a queue: first its keys, then the queue; empty: nothing is left.
- * Only a DRAINING queue is removed, since a new queue may have taken its id.
+ * Builds the next changes that remove a queue: first its concurrency keys, then the queue itself.
+ * The result is empty when nothing is left. Only a DRAINING queue is removed, since a new queue may
+ * have taken its id.
  */
 export function removalOf(
   context: { readonly view: ResourceView; readonly store: { readonly table: ResourceReader } },

@@ -1,4 +1,5 @@
-// Access to the catalog: reads are local, changes go through the leader of the metadata group.
+// The interface to the catalog, the table of resources such as namespaces and queues that every
+// node replicates. Reads are local, and changes go through the leader of the metadata group.
 
 import type { ChangeResources, ResourceOutcome, ResourceTable } from './resource-table.ts'
 
@@ -21,8 +22,8 @@ export interface ResourceStore {
   readonly table: ResourceReader
   /** Resolves once `table` has everything that was acknowledged before the call. */
   refresh(timeoutMs: number): Promise<void>
-  /** Committed and applied here when it resolves. Rejects with a SchedulerError. */
+  /** Resolves once the changes are committed and applied here. Rejects with a SchedulerError. */
   change(set: ChangeResources, timeoutMs: number): Promise<ResourceOutcome>
-  /** Throws if a node does not know the field. Absent: there are no other nodes. */
+  /** Throws if some node does not support the field. A store without other nodes omits it. */
   assertKnown?(field: ResourceField): void
 }

@@ -27,15 +27,15 @@ export interface ResourceChange {
   readonly key: string
   /** The precondition: exactly this version, any existing version, or no record. */
   readonly expected: number | 'any' | 'absent'
-  /** Undefined: remove it. */
+  /** The new value, or undefined to remove the resource. */
   readonly value: Uint8Array | undefined
 }
 
 export interface ChangeResources {
   readonly changes: readonly ResourceChange[]
-  /** 0: the caller gave no request id. */
+  /** The hash by which a repeated request is recognised, or 0 if the caller gave no request id. */
   readonly requestHash: number
-  /** The proposer's wall clock: only for the times that users see. */
+  /** The proposer's wall clock. It is used only for the creation and update times. */
   readonly atMs: number
 }
 
@@ -44,14 +44,14 @@ export type ResourceOutcome =
   | {
       readonly ok: false
       readonly code: 'EXISTS' | 'NOT_FOUND' | 'VERSION_MISMATCH' | 'LIMIT'
-      /** Which change was refused. */
+      /** The position of the refused change in the set. */
       readonly position: number
       readonly version: number
-      /** LIMIT: which one. */
+      /** The name of the limit that was reached, if the code is LIMIT. */
       readonly limit?: string
     }
 
-/** Counts and bytes are limited because every node holds the table in memory. */
+/** The maximum counts and sizes. They are needed because every node holds the table in memory. */
 export const resourceLimits = {
   /** Namespaces of the cluster. */
   namespacesMax: 1_000,
@@ -61,7 +61,7 @@ export const resourceLimits = {
   calendarsMax: 1_000,
   /** Operations, ended ones included until they are removed. */
   operationsMax: 1_000,
-  /** Keys with a limit, a weight or a pause of their own, over all queues. */
+  /** Concurrency keys with a limit, a weight or a pause of their own, over all queues. */
   keysMax: 10_000,
   /** Secrets that sign webhooks, over all namespaces. */
   secretsMax: 10_000,
@@ -89,7 +89,7 @@ export const resourceLimits = {
   clusterPausesMax: 1,
   /** The version that was finalized last. */
   clusterVersionsMax: 1,
-  /** What the backup schedule has done. */
+  /** The record of the backup schedule's progress. */
   backupSchedulesMax: 1,
   /** Join tokens that were used within a week. */
   joinTokensMax: 1_000,
@@ -116,7 +116,7 @@ const countLimits = {
   disabledTarget: 'disabledTargetsMax',
   hostLimit: 'hostLimitsMax',
   apiKey: 'apiKeysMax',
-  /** Changed when an API key was used. */
+  /** Records when an API key was last used. */
   apiKeyUse: 'apiKeysMax',
   subject: 'subjectsMax',
   channel: 'channelsMax',
@@ -151,7 +151,7 @@ export class ResourceTable {
   #bytes = 0
   /** All versions come from one counter, so a reused key never repeats one. */
   #lastVersion: number
-  /** Grows with every change, which invalidates cached views. */
+  /** A counter that increases with every change, so that readers can invalidate their caches. */
   #generation = 0
 
   constructor(stored: StoredResources = noResources) {
@@ -172,7 +172,7 @@ export class ResourceTable {
     return this.#counts.get(kind) ?? 0
   }
 
-  /** The records of a kind whose keys begin with `prefix`, in key order. */
+  /** Lists the records of a kind whose keys begin with `prefix`, in key order. */
   list(kind: ResourceKind, prefix = ''): ResourceRecord[] {
     let sorted = this.#sorted.get(kind)
     if (sorted === undefined) {
@@ -184,7 +184,7 @@ export class ResourceTable {
     return sorted.filter(({ key }) => key.startsWith(prefix))
   }
 
-  /** The only way to change the table (RESOURCE-1, RESOURCE-2). */
+  /** Applies a change set atomically (RESOURCE-1), unless it repeats a request (RESOURCE-2). */
   apply(set: ChangeResources): ResourceOutcome {
     const answered = set.requestHash === 0 ? undefined : this.#requests.get(set.requestHash)
     if (answered !== undefined) return { ok: true, repeated: true, versions: answered }
@@ -199,7 +199,7 @@ export class ResourceTable {
     return { ok: true, repeated: false, versions }
   }
 
-  /** The versions that an earlier try of this request wrote, while it is remembered. */
+  /** Returns the versions that an earlier try of this request wrote, if it is still remembered. */
   answerTo(requestHash: number): readonly number[] | undefined {
     return this.#requests.get(requestHash)
   }
@@ -268,7 +268,7 @@ export class ResourceTable {
   }
 }
 
-/** Changes that remove these records, unless they have changed meanwhile. */
+/** Builds changes that remove these records, unless they have changed meanwhile. */
 export function removalsOf(records: readonly ResourceRecord[]): ResourceChange[] {
   return records.map(({ kind, key, version }) => ({
     kind,

@@ -1,4 +1,6 @@
-// Decoded view of this node's catalog, including the implicit default namespace and queues.
+// Decodes the queues, namespaces, calendars and connections in this node's copy of the replicated
+// resource table. It adds the default namespace and default queues, which exist implicitly without
+// a record.
 
 import { memoized } from '#engine/kernel/caches'
 import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
@@ -20,7 +22,7 @@ export interface Resource<Message> {
   readonly message: Message
 }
 
-/** Decodes each record once. */
+/** Creates a decoder that caches its result for each record. */
 function decoder<Name extends MessageName>(
   name: Name,
 ): (record: ResourceRecord) => Resource<MessageOutputs[Name]> {
@@ -47,9 +49,11 @@ interface QueueLookup {
 
 export class ResourceView {
   readonly #source: { readonly table: ResourceReader }
-  /** By existing namespace. */
+  /** Caches the implicit default queue of each existing namespace. */
   readonly #implicitQueues = new Map<string, Resource<QueueMessage>>()
-  /** A new task asks for its queue five times, and the next task mostly for the same. */
+  /**
+   * Caches the last lookup. Creating a task needs its queue five times, and often so does the next.
+   */
   #lastQueue: QueueLookup | undefined
 
   /** `table` is read on each use, because installing a snapshot replaces it. */
@@ -57,12 +61,12 @@ export class ResourceView {
     this.#source = source
   }
 
-  /** Grows with every change of any resource. */
+  /** A counter that increases with every change of any resource. */
   get generation(): number {
     return this.#source.table.generation
   }
 
-  /** Every namespace has the queue `default`, whether it was created or not. */
+  /** Finds a queue. Every namespace has the queue `default`, whether it was created or not. */
   queue(namespace: string, id: string): Resource<QueueMessage> | undefined {
     const { table } = this.#source
     const { generation } = table
@@ -80,7 +84,7 @@ export class ResourceView {
     return id === defaultQueue ? this.#implicitQueue(namespace) : undefined
   }
 
-  /** The namespace `default` always exists. */
+  /** Finds a namespace. The namespace `default` always exists. */
   namespace(id: string): Resource<NamespaceMessage> | undefined {
     const record = this.#source.table.get('namespace', id)
     if (record !== undefined) return namespaceOf(record)
@@ -108,7 +112,7 @@ export class ResourceView {
     return all.sort((a, b) => (a.message.queueId < b.message.queueId ? -1 : 1))
   }
 
-  /** The queues of all namespaces, without the implicit ones. */
+  /** Lists the queues of all namespaces, without the implicit ones. */
   storedQueues(): Resource<QueueMessage>[] {
     return this.#source.table.list('queue').map(queueOf)
   }
@@ -117,7 +121,7 @@ export class ResourceView {
     return this.#source.table.list('calendar', keyPrefix(namespace)).map(calendarOf)
   }
 
-  /** Of all namespaces. */
+  /** Lists the calendars of all namespaces. */
   everyCalendar(): Resource<CalendarMessage>[] {
     return this.#source.table.list('calendar').map(calendarOf)
   }
@@ -129,7 +133,9 @@ export class ResourceView {
     return all.sort((a, b) => (a.message.namespace < b.message.namespace ? -1 : 1))
   }
 
-  /** Cached, because every task needs its queue. */
+  /**
+   * Returns a namespace's implicit default queue. It is cached, since every task needs its queue.
+   */
   #implicitQueue(namespace: string): Resource<QueueMessage> {
     const known = this.#implicitQueues.get(namespace)
     if (known !== undefined) return known

@@ -1,14 +1,15 @@
-// Retention by count: a queue's or schedule's limit of finished tasks, or else its namespace's.
+// Looks up how many finished tasks a queue or schedule retains. If it has no limit of its own, its
+// namespace's applies.
 
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ResourceView } from './resource-view.ts'
 
 /** A set of finished tasks that share one limit. */
 export interface RetentionScope {
-  /** `dead`: the dead letters of a queue. */
+  /** The finished tasks of a queue, only its dead letters (`dead`), or the runs of a schedule. */
   readonly type: 'queue' | 'dead' | 'schedule'
   readonly namespace: string
-  /** Of the queue or schedule. */
+  /** The id of the queue or schedule. */
   readonly id: string
 }
 
@@ -21,7 +22,7 @@ export class RetentionCounts {
     this.view = view
   }
 
-  /** Infinity: there is no limit. `own`: the schedule's own policy. */
+  /** Returns the scope's limit, or Infinity. For a schedule, `own` is its retention policy. */
   maxOf({ type, namespace, id }: RetentionScope, own?: Policy): number {
     const queue = type === 'schedule' ? undefined : this.view.queue(namespace, id)?.message
     if (type === 'dead') {
@@ -33,7 +34,7 @@ export class RetentionCounts {
     return Number(ofNamespace ?? 0) || Number.POSITIVE_INFINITY
   }
 
-  /** Whether full dead letters stop the queue; otherwise the oldest are removed. */
+  /** Returns whether the queue stops at its dead-letter limit, instead of dropping the oldest. */
   stopsWhenFull({ type, namespace, id }: RetentionScope): boolean {
     const policy = this.view.queue(namespace, id)?.message.deadLetterPolicy
     return type === 'dead' && policy?.onFull === 'DEAD_LETTER_OVERFLOW_STOP_DISPATCH'

@@ -1,4 +1,5 @@
-// Retention by age, per terminal state. The schedule overrides the queue, the queue the namespace.
+// Resolves how long a finished task is retained in each final state. A schedule's setting overrides
+// the queue's, which overrides the namespace's.
 
 import { durationMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { StateRetention, TaskState } from '#machine'
@@ -14,7 +15,7 @@ export function atLeastMinimum(age: WireTimestamp | null | undefined): WireTimes
   return ms >= apiLimits.retentionMsMin ? (age ?? null) : toDuration(apiLimits.retentionMsMin)
 }
 
-/** Precedence: `own`, then the queue's dead-letter policy, then `policies` in order. */
+/** Merges the retentions. `own` wins, then the dead-letter policy, then `policies` in order. */
 export function retentionsOf(
   own: readonly StateRetention[],
   { deadLetters, policies }: { deadLetters: DeadLetters; policies: readonly Policy[] },

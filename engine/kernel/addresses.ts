@@ -1,15 +1,15 @@
-// Network addresses and CIDR ranges as operators write them.
+// Parses and validates network addresses and CIDR ranges from the configuration.
 
 import { isIP, isIPv4 } from 'node:net'
 
-/** `[::1]:7401` and `a.example:7401` alike. */
+/** Splits an address such as `a.example:7401` or `[::1]:7401`, and removes IPv6 brackets. */
 export function hostAndPort(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
   return { host, port: Number(address.slice(colon + 1)) }
 }
 
-/** An address and a prefix length. */
+/** Returns whether the text is a CIDR range: an IP address and a prefix length. */
 export function isNetwork(text: string): boolean {
   const [address = '', prefix = '', ...rest] = text.split('/')
   const family = isIP(address)
@@ -20,7 +20,7 @@ export function isNetwork(text: string): boolean {
 export const networkAdvice =
   'is not a network; write an address and a prefix length, for example "10.0.0.0/8" or "fd00::/8"'
 
-/** `host:port`, as nodes are configured and added. */
+/** Returns whether the text has the form `host:port` with a valid port. */
 export function isAddress(text: string): boolean {
   const port = Number(addressForm.exec(text)?.[1] ?? 0)
   return port >= 1 && port <= portMax

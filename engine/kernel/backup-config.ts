@@ -12,13 +12,16 @@ const everyMsMax = 366 * 86_400_000
 
 const bucketLocation = /^s3:\/\/([a-z0-9][a-z0-9._-]{1,61}[a-z0-9])((?:\/[\w=-][\w.=-]*)*)\/?$/
 
-/** Undefined: no location in a bucket. The prefix is empty or ends with a slash. */
+/** Parses an `s3://` location, or returns undefined. The prefix is empty or ends with a slash. */
 export function bucketOf(location: string): { bucket: string; prefix: string } | undefined {
   const [, bucket, path = ''] = bucketLocation.exec(location) ?? []
   return bucket === undefined ? undefined : { bucket, prefix: `${path}/`.slice(1) }
 }
 
-/** Never quotes the location: a mistyped one may hold credentials. */
+/**
+ * Returns what is wrong with a location, if anything. The message never quotes the location,
+ * because a mistyped one may hold credentials.
+ */
 export function locationProblem(location: string): string | undefined {
   if (location.length > locationCharsMax) return `has more than ${locationCharsMax} characters`
   if (isAbsolute(location) || bucketOf(location) !== undefined) return undefined
@@ -41,7 +44,7 @@ function durationProblem(text: string, minMs: number): string | undefined {
 }
 
 function recipientProblem(recipient: string): string | undefined {
-  // Loaded here, so that only a configuration with encryption pays for it.
+  // The library is loaded here, so that only a configuration with encryption pays for it.
   const age = createRequire(import.meta.url)('age-encryption') as typeof import('age-encryption')
   try {
     new age.Encrypter().addRecipient(recipient)
@@ -160,7 +163,7 @@ export const backupSchema = z
 export type BackupConfig = z.infer<typeof backupSchema>
 export type S3Config = BackupConfig['s3']
 
-/** A duration of a validated configuration. Absent: 0. */
+/** Converts a validated duration setting to milliseconds. An absent one is 0. */
 export function configuredMs(duration: string | undefined): number {
   const reading = readDuration(duration ?? '0s')
   return reading.ok ? reading.value : 0

@@ -10,7 +10,7 @@ export function setBounded<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: numb
   }
 }
 
-/** Computes once per object, for as long as the object lives. Errors are not cached. */
+/** Wraps `compute` so that its result is cached for as long as the key object lives. */
 export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const cache = new WeakMap<K, V>()
   return (key) => {

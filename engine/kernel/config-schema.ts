@@ -14,7 +14,7 @@ import { metricsConfig } from './metrics-config.ts'
 /** How long audit records are kept unless the configuration says otherwise. */
 export const auditKeptDaysDefault = 90
 
-/** Longer than a restart of a machine, shorter than it takes somebody to wake up. */
+/** Ten minutes is longer than a machine takes to reboot, and shorter than waking an operator. */
 const replaceAfterMsDefault = 600_000
 const replaceAdvice = 'must be 0 (never) or 3000 to 604800000, a week'
 

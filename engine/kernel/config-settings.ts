@@ -1,4 +1,5 @@
-// The configuration schema as a flat list of settings, for the reference page and the check.
+// Flattens the configuration schema into a list of settings, for the generated reference page and
+// for the command that checks a configuration.
 
 import { z } from 'zod'
 import { configSchema } from './config-schema.ts'
@@ -6,16 +7,16 @@ import { configSchema } from './config-schema.ts'
 export type SettingSchema = z.core.JSONSchema.JSONSchema
 
 export interface Setting {
-  /** Such as `tls.keyFile`; `cluster.nodes[].zone` for a field of a list's entries. */
+  /** A path such as `tls.keyFile`, or `cluster.nodes[].zone` for a field of a list's entries. */
   readonly path: string
   readonly schema: SettingSchema
-  /** It must be given if its section is. */
+  /** True if the setting must be given whenever its section is. */
   readonly isRequired: boolean
-  /** Its value is never printed. */
+  /** True if the value must never be printed. */
   readonly isSecret: boolean
 }
 
-/** Sections too, each before its settings. */
+/** Lists all settings. Sections are listed too, each before its settings. */
 export function allSettings(): Setting[] {
   return settingsIn(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }), '')
 }

@@ -39,7 +39,7 @@ export function parseConfig(value: unknown, source: string): NodeConfig {
 type Issue = z.core.$ZodIssue
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Phrases a problem as its fix. */
+/** Words a validation issue so that it says how to fix the setting. */
 function remedyOf(issue: Issue): string {
   switch (issue.code) {
     case 'invalid_type':
@@ -59,7 +59,10 @@ function remedyOf(issue: Issue): string {
   }
 }
 
-/** "must be 1, 3 or 5" makes no sense to someone who has written "1". */
+/**
+ * Returns a hint for a number or boolean that was written in quotes. Without it, "must be 1, 3 or
+ * 5" would make no sense to someone who has written "1".
+ */
 function quotesHintOf(issue: Issue): string {
   const { input } = issue
   if (typeof input !== 'string' || !/^(-?\d+(\.\d+)?|true|false)$/.test(input)) return ''
@@ -127,12 +130,12 @@ export const environmentSettings = {
   SCHEDD_LOG_LEVEL: ['log', 'level'],
 } as const
 
-/** Reads a YAML or JSON file, then the environment. */
+/** Reads a YAML or JSON file, applies the environment's overrides, and validates the result. */
 export function loadConfig(path: string, env: Environment): NodeConfig {
   return parseConfig(withEnvironment(readConfigFile(path), env), path)
 }
 
-/** What the file says, unchecked. */
+/** Reads and parses the file without validating its settings. */
 export function readConfigFile(path: string): unknown {
   let bytes: Buffer
   try {
@@ -145,12 +148,13 @@ export function readConfigFile(path: string): unknown {
   }
   const read = readText(bytes)
   const text = (read.ok ? read.value : new TextDecoder().decode(bytes)).replaceAll(/\r\n?/g, '\n')
-  // Latin-1 in a comment is harmless, but a value would silently lose characters.
+  // Invalid UTF-8 is harmless in a comment, but a value would silently lose characters.
   if (!read.ok && hasLostLetters(text)) throw new ConfigError(path, [`${read.wrong}; ${read.mend}`])
   try {
     return parseYaml(text)
   } catch (error) {
-    // The rest quotes the file, which may hold a token or a password, and this goes to the log.
+    // Keep only the start of the parser's message. The rest quotes the file, which may hold a token
+    // or a password, and this error is logged.
     const [where = ''] = (error instanceof Error ? error.message : String(error)).split(':\n')
     throw new ConfigError(path, [where])
   }

@@ -1,9 +1,12 @@
-// The error table: what can go wrong at the edge, what it means for the caller, and how it looks on
-// gRPC. SDK behaviour and CLI exit codes derive from the same codes.
+// Defines the errors that the API can return: each code's meaning, its gRPC status and whether the
+// caller may retry. SDK behaviour and CLI exit codes derive from the same codes.
 
 import { status } from '@grpc/grpc-js'
 
-/** Whether the caller may retry. `sameRequestId`: the call may have taken effect already. */
+/**
+ * Whether the caller may retry. `sameRequestId` means that the call may already have taken effect,
+ * so a retry must use the same request id.
+ */
 export type TryAgain = 'yes' | 'no' | 'sameRequestId'
 
 interface ErrorKind {
@@ -11,7 +14,7 @@ interface ErrorKind {
   readonly tryAgain: TryAgain
 }
 
-/** The comments are the meanings in docs/reference/errors.md. */
+/** All error codes. docs/reference/errors.md is generated from their one-line comments. */
 export const errorTable = {
   /** This node does not lead the shard; the metadata names the leader. Nothing was written. */
   NOT_LEADER: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
@@ -41,7 +44,7 @@ export const errorTable = {
   TASK_NOT_COMPLETED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** An attempt of the task is running. */
   TASK_IN_FLIGHT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A receiver may have got the task under this id, and would take another one for a repeat. */
+  /** A receiver may already have seen this task id, and would drop a new task as a duplicate. */
   TASK_DELIVERED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** Another task holds the dedupe key; the metadata names it. */
   DEDUPE_KEY_HELD: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
@@ -132,7 +135,7 @@ export class SchedulerError extends Error {
   }
 }
 
-/** `leader`: the node that leads the shard, or 0 if none is known. */
+/** Creates the redirect to a shard's leader. `leader` is its node, or 0 if none is known. */
 export function notLeaderError(shard: number, leader: number): SchedulerError {
   const metadata = { leader: String(leader) }
   return leader === 0
@@ -140,7 +143,7 @@ export function notLeaderError(shard: number, leader: number): SchedulerError {
     : new SchedulerError('NOT_LEADER', `shard ${shard} is led by node ${leader}`, { metadata })
 }
 
-/** `limit` names the limit that was reached. */
+/** Creates an OVERLOADED error. `limit` names the limit that was reached. */
 export function overloaded(limit: string, message: string, retryAfterMs = 100): SchedulerError {
   return new SchedulerError('OVERLOADED', message, { metadata: { limit }, retryAfterMs })
 }

@@ -1,4 +1,5 @@
-// What a configuration leaves open to a network, unless it says `insecure: true`.
+// Finds the ports that a configuration exposes to the network without access control or TLS, so
+// that the node can warn about them. `insecure: true` turns the check off.
 
 import { isLoopback } from './addresses.ts'
 import type { NodeConfig } from './config.ts'

@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
 /**
- * Below the ephemeral range, so that no outgoing connection takes a port meanwhile, and above
- * 10080, to which `fetch` and browsers refuse to connect.
+ * The range lies below the ephemeral ports, so that no outgoing connection takes one meanwhile. It
+ * lies above 10080, a port to which `fetch` and browsers refuse to connect.
  */
 const firstPort = 10_100
 const blockSize = 32
@@ -16,10 +16,10 @@ const blockCount = 700
 
 /** Concurrent processes start their search at different blocks. */
 let nextBlock = process.pid
-/** Of the claimed blocks, in ascending order within each. */
+/** The ports of the claimed blocks that have not been handed out yet. */
 const unused: number[] = []
 
-/** Free ports that no other call has returned, in this process or in another that still runs. */
+/** Returns free ports that no other call has returned, in this or any other running process. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {

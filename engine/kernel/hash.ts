@@ -1,4 +1,4 @@
-// Stable hashes of texts and requests. They are stored, so their results never change.
+// Hashes of strings and requests. The results are stored, so the algorithms must never change.
 
 /** A 53-bit hash of a text: two 32-bit FNV-1a lanes, finished by murmur3's mixer. Never 0. */
 export function hash53(text: string): number {
@@ -57,11 +57,14 @@ function digestedBytes(bits: number, bytes: Uint8Array): number {
   return h
 }
 
-/** Cached key orders: messages of one type have the same keys, so each type is sorted once. */
+/**
+ * The size of the cache of sorted keys. Messages of one type have the same keys, so each type is
+ * sorted only once.
+ */
 const ordersMax = 1_000
 const orders = new Map<string, { readonly of: readonly string[]; readonly order: string[] }>()
 
-/** The keys that are hashed, in canonical order. */
+/** Returns the keys that are hashed, in canonical order. */
 function countedKeys(value: object): readonly string[] {
   const of = Object.keys(value)
   const first = of[0]

@@ -1,5 +1,6 @@
-// Label selectors: `key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key`, `!key`,
-// joined by commas, all of which have to hold.
+// Parses and evaluates label selectors. A selector is a comma-separated list of requirements, all
+// of which must hold: `key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key` or
+// `!key`.
 
 import { apiLimits, namePatterns } from '#proto'
 import type { Violations } from './violations.ts'
@@ -13,7 +14,7 @@ export type Selector = readonly Requirement[]
 const setPattern = /^(\S+)\s+(in|notin)\s*\(([^()]*)\)$/
 const comparisonPattern = /^([^=!\s]+)\s*(!=|==?)\s*(.*)$/
 
-/** Adds a violation for each invalid part; the result must not be used then. */
+/** Parses a selector. Each invalid part adds a violation, and the result must then not be used. */
 export function parseSelector(v: Violations, field: string, text: string): Selector {
   if (text.length > apiLimits.labelSelectorCharsMax) {
     v.add(field, `must have at most ${apiLimits.labelSelectorCharsMax} characters`)
@@ -35,7 +36,7 @@ export function parseSelector(v: Violations, field: string, text: string): Selec
   return selector
 }
 
-/** Commas inside of parentheses separate values, others requirements. */
+/** Splits a selector into requirements at the commas that are outside parentheses. */
 function partsOf(text: string): string[] {
   const parts: string[] = []
   let part = ''
@@ -63,7 +64,7 @@ function parsePart(part: string): Requirement | undefined {
   return { type: 'exists', key: part }
 }
 
-/** As in Kubernetes: `!=` and `notin` hold as well where the key is missing. */
+/** Evaluates a selector. As in Kubernetes, `!=` and `notin` also match if the key is missing. */
 export function labelsMatch(selector: Selector, labels: Readonly<Record<string, string>>): boolean {
   return selector.every((requirement) => {
     const value = Object.hasOwn(labels, requirement.key) ? labels[requirement.key] : undefined

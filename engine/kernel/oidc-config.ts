@@ -5,7 +5,7 @@ import { isLoopback } from './addresses.ts'
 
 const text = z.string().min(1)
 
-/** Off by default: some providers vouch for every address, and never send the claim. */
+/** This is off by default, because some providers verify every address but never send the claim. */
 export const requireVerifiedEmail = z
   .boolean()
   .default(false)
@@ -13,7 +13,7 @@ export const requireVerifiedEmail = z
     'With `subjectClaim: email`, also refuses a token without `email_verified` or `xms_edov`.',
   )
 
-/** What the node sends itself, or what would change the flow that it checks. */
+/** Parameters that cannot be configured: the node sets them, or they would change the flow. */
 const ownParameters: readonly string[] = [
   'client_id',
   'code_challenge',
@@ -69,8 +69,9 @@ export const oidcSchema = z.strictObject({
 const anyTenant = /^https:\/\/login\.microsoftonline\.com\/(common|organizations)\b/i
 
 /**
- * Why nobody may sign in; undefined if they may. These issuers of Entra ID vouch for every
- * organisation, and each one chooses the names and addresses of its own people.
+ * Returns why sign-in must be refused with this configuration, or undefined if it is safe. Entra
+ * ID's shared issuers accept every organisation, and each organisation chooses its own users' names
+ * and addresses. So any of them could impersonate a user who is identified by such a claim.
  */
 export function tenantProblem(rules: z.infer<typeof oidcSchema>): string | undefined {
   const { issuer, tenants, subjectClaim } = rules
@@ -82,7 +83,7 @@ export function tenantProblem(rules: z.infer<typeof oidcSchema>): string | undef
   )
 }
 
-/** The client secret and people's tokens travel over this connection. */
+/** Requires HTTPS or loopback, since the client secret and users' tokens use this connection. */
 function isConfidential(issuer: string): boolean {
   const { protocol, hostname } = new URL(issuer)
   return protocol === 'https:' || isLoopback(`${hostname}:1`)

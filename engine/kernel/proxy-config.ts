@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 
-/** Marked as a secret, since the URL may hold the proxy's password. */
+/** The setting is marked as a secret, since the URL may hold the proxy's password. */
 export const proxySchema = z
   .string()
   .refine(isProxy, 'must be http:// or https://, a host and a port, such as http://proxy:3128')

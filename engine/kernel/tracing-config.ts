@@ -35,12 +35,14 @@ export const tracingSchema = z
 export type TracingConfig = z.infer<typeof tracingSchema>
 
 export interface TracingSettings {
-  /** Where spans are posted. */
+  /** The URL to which spans are posted. */
   readonly url: string
   readonly protocol: 'http/json' | 'http/protobuf'
   readonly serviceName: string
   readonly sampleRatio: number
-  /** A task with a trace context follows its caller's decision instead of `sampleRatio`. */
+  /**
+   * If true, a task with a trace context follows its caller's sampling instead of `sampleRatio`.
+   */
   readonly followsParent: boolean
 }
 
@@ -48,8 +50,9 @@ type Environment = Readonly<Record<string, string | undefined>>
 type Variables = (name: string) => string | undefined
 
 /**
- * Undefined: tracing is off. A string: it is off because of this fault in a variable. That must not
- * keep a node from starting, since platforms set these variables for every process.
+ * Combines the configuration with the OTEL_ variables. Returns undefined if tracing is off, or a
+ * message if it is off because a variable is invalid. That must not keep the node from starting,
+ * since platforms set these variables for every process.
  */
 export function tracingSettings(
   config: TracingConfig,
@@ -100,7 +103,7 @@ function samplingOf(
   return 'OTEL_TRACES_SAMPLER_ARG must be a number from 0 to 1'
 }
 
-/** The endpoint is logged, so it must not hold a secret. */
+/** Validates an endpoint. It is logged, so credentials and queries are not allowed in it. */
 function isEndpoint(text: string): boolean {
   const url = URL.parse(text)
   if (url === null || !['http:', 'https:'].includes(url.protocol)) return false

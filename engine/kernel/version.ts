@@ -6,7 +6,10 @@ const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'u
 
 export const version: string = (JSON.parse(manifest) as { version: string }).version
 
-/** Every proposal compares versions, and `localeCompare` would make a collator each time. */
+/**
+ * The collator is cached: every proposal compares versions, and `localeCompare` would create one
+ * each time.
+ */
 let collator: Intl.Collator | undefined
 
 export const byVersion = (a: string, b: string): number =>

@@ -2,7 +2,7 @@
 
 import { type FieldViolation, SchedulerError } from './errors.ts'
 
-/** Violations reported at a time. */
+/** The maximum number of violations that one error reports. */
 const violationsMax = 20
 
 export class Violations {
@@ -23,13 +23,13 @@ export class Violations {
     return new SchedulerError('INVALID_ARGUMENT', message, { violations: [...this.list] })
   }
 
-  /** Throws when something was wrong. */
+  /** Throws INVALID_ARGUMENT if any violation was added. */
   check(): void {
     if (this.any) throw this.toError()
   }
 }
 
-/** The error for a single violation. */
+/** Creates the error for a single violation. */
 export function invalid(field: string, description: string): SchedulerError {
   const violations = new Violations()
   violations.add(field, description)

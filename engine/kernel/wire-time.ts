@@ -1,11 +1,11 @@
-// Protobuf timestamps and durations, to and from milliseconds.
+// Converts protobuf timestamps and durations to and from milliseconds.
 
 export interface WireTimestamp {
   readonly seconds?: string | number
   readonly nanos?: number
 }
 
-/** Milliseconds, rounded up: a task is never early. Undefined: absent. */
+/** Converts to milliseconds, rounded up so that a task is never early. Absent stays undefined. */
 export function timestampMs(value: WireTimestamp | null | undefined): number | undefined {
   if (value === null || value === undefined) return undefined
   return Number(value.seconds ?? 0) * 1_000 + Math.ceil((value.nanos ?? 0) / 1_000_000)

@@ -1,13 +1,14 @@
-// Messages of the API as the server writes them, and those that define a task as its parser accepts
-// them. Both are derived from the generated types.
+// Variants of the API's generated message types: a strict one for the responses that the server
+// builds, and a loose one for task definitions that have not been validated yet.
 
 import type { StateRetention } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WireTimestamp } from './wire-time.ts'
 
 /**
- * A message that the server writes. It has every field, even one at its default: TypeScript lets
- * an unknown key pass in many places, and a misspelt field is then noticed as a missing one.
+ * A message that the server builds. Every field is required, even at its default value. TypeScript
+ * accepts unknown keys in many places, so this is what catches a misspelt field: the correct one is
+ * then missing.
  */
 export type Output<Name extends keyof MessageOutputs> = Written<MessageOutputs[Name]>
 
@@ -17,7 +18,7 @@ type Written<T> = T extends Uint8Array
     ? { readonly [Field in keyof T]: Written<T[Field]> }
     : T
 
-/** Every field is optional, and an enum may hold any name, so the parser must check both. */
+/** Unvalidated input. Every field is optional, and an enum may hold any string. */
 type Unchecked<T> = T extends string
   ? string
   : T extends Uint8Array
@@ -38,6 +39,6 @@ export type WireRetryRule = Unchecked<MessageOutputs['RetryRule']>
 export type WireJitter = Unchecked<MessageOutputs['Jitter']>
 
 export interface WireTask extends Unchecked<MessageOutputs['Task']> {
-  /** From the task's queue and namespace, by state. Not a field of the API. */
+  /** The retention per final state from the task's queue and namespace. It is not an API field. */
   inheritedRetentions?: readonly StateRetention[]
 }

@@ -1,6 +1,6 @@
-// A shard's replica for tests, driven entry by entry as the host drives it: crashes, restarts and
-// snapshots at the moments that a test chooses. The machine and LevelDB are real.
-// Owns: the driving, and a shard's life drawn from a seed.  Does not: judge.
+// Lets a test drive a shard's replica without Raft. The test supplies the log entries, and chooses
+// when the replica crashes, restarts or installs a snapshot. The state machine and LevelDB are
+// real. The file also generates random commands from a seed.
 
 import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
@@ -32,12 +32,12 @@ export class DrivenReplica {
   readonly clock: StandingClock
   readonly fatal: unknown[] = []
   replica!: ShardReplica
-  /** Of the last finalized upgrade. */
+  /** The storage format that the replica writes. In a cluster, the finalized version sets it. */
   stateFormat: StateFormat = latestStateFormat
   isLeader = false
-  /** As the host does: no flush while a snapshot is swapped in. */
+  /** True while a snapshot is installed. As in the real Raft host, that prevents flushes. */
   private installing = false
-  /** Ends a wait for timers that will never be loaded. */
+  /** Fails `follow` after a fatal error, when the data that it waits for will never be loaded. */
   private failWait: (error: unknown) => void = () => {}
   private endLife: () => void = () => {}
 
@@ -52,10 +52,10 @@ export class DrivenReplica {
     return driven
   }
 
-  /** The process died and starts again: what was not flushed is gone. */
+  /** Simulates a crash and a restart. Everything that was not flushed is lost. */
   async restart(): Promise<void> {
     const { clock } = this
-    // A write that is under way belongs to the process that died: it is there or not, before this.
+    // Block new writes of the old replica, and wait for those in progress with an empty write.
     this.endLife()
     await this.store.write(this.store.batch())
     const store = this.storeOfLife()
@@ -79,12 +79,12 @@ export class DrivenReplica {
       flushed: () => {},
     }
     Object.defineProperty(handle, 'isLeader', { get: () => this.isLeader })
-    // The replica asks nothing else of its group.
+    // The replica uses no other member of its Raft handle.
     replica.bind(handle as GroupHandle, () => {})
     this.replica = replica
   }
 
-  /** The store as one process has it: what that has not begun to write when it dies never is. */
+  /** Wraps the store for one simulated process. After its crash, new writes never happen. */
   private storeOfLife(): StateStore {
     let isOver = false
     this.endLife = () => {
@@ -99,7 +99,7 @@ export class DrivenReplica {
     })
   }
 
-  /** Applies what of the log it has not applied, up to `until`; waits where it has to load. */
+  /** Applies the log up to index `until`, and waits whenever the replica pauses to load data. */
   async follow(log: readonly Entry[], until: number = log.length): Promise<unknown[]> {
     const results: unknown[] = []
     const { replica } = this
@@ -141,18 +141,19 @@ export class DrivenReplica {
     return `${appliedIndex}: ${digestHigh}-${digestLow}`
   }
 
-  /** Every event that is kept, as text. */
+  /** Returns all retained events as JSON strings. */
   async events(): Promise<string[]> {
     const found = await this.replica.events.after({ index: 0, place: 0 }, 1_000_000)
     return found.map((event) => JSON.stringify(event))
   }
 
-  /** Every row of the shard on disk as text, in state format 1 whichever it has. */
+  /** Returns the shard's stored rows as text, converted to storage format 1 for comparison. */
   async rows(): Promise<string[]> {
     const rows: string[] = []
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
     const text = ({ key, value }: Row): string => `${hex(key)}=${hex(value)}`
-    // Rows of events are cut where flushes were: what is in them is compared by itself.
+    // Event rows depend on when flushes happened, so `events` compares their content instead. The
+    // indexes are added below, entry by entry.
     const leftOut = ['events', 'page', 'due', 'dead', 'index']
     for await (const page of this.store.scan(keys.groupRange(soloGroup))) {
       const own = page.filter(({ key }) => !leftOut.includes(keys.parseKey(key)?.type ?? ''))
@@ -182,13 +183,13 @@ function inFirstFormat({ key, value }: Row): Row {
   return { key, value: encodeMeta(meta) }
 }
 
-/** An entry with these commands, at the end of the log. */
+/** Appends an entry with these commands to the log. */
 export function append(
   log: Entry[],
   commands: readonly Command[],
   atMs = 1_700_000_000_000,
 ): Entry {
-  // Both formats of an entry, in turns.
+  // Alternate between the two encodings of an entry.
   const coder = new EntryCoder(() => log.length % 2 === 0)
   const entry: Entry = {
     index: (log.length + 1) as LogIndex,
@@ -200,12 +201,12 @@ export function append(
   return entry
 }
 
-// ---------------------------------------------------------------------------------------- a life
+// ------------------------------------------------------------------------------- random commands
 
 const session = { sessionId: 5, nodeId: 1, ttlMs: 60_000 }
 const keyCount = 30
 
-/** Commands as a leader and its clients would propose them, looking at the leader's machine. */
+/** Generates commands that a leader and its clients could propose in the replica's state. */
 export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Command[] {
   const { machine } = replica
   const commands: Command[] = [

@@ -1,6 +1,6 @@
-// A Raft group of one replica for tests, in a real host: its log is in memory and can be held
-// back, its clock stands until it is moved.
-// Owns: the host's ports.  Does not: know what is replicated; the state machine is given.
+// Runs a single-replica Raft group for tests, in the real Raft host and with any state machine. Its
+// log is in memory, and a test can block the log's writes. Its clock is frozen until the test
+// advances it.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock, type Timer } from '#base/clock'
@@ -38,7 +38,7 @@ export class StandingClock implements Clock {
     return this.wall
   }
 
-  /** Timers and turns are those of the real event loop: only the readings stand. */
+  /** Timers run on the real event loop. Only the clock's readings are frozen. */
   after(delayMs: number, act: () => void): Timer {
     return systemClock.after(delayMs, act)
   }
@@ -61,7 +61,7 @@ const freshState: RestoredState = {
   membership: soloMembership,
 }
 
-/** Writes return when they are let through. What was written is kept for a later start. */
+/** An in-memory log. After `hold`, writes do not complete until `letThrough` is called. */
 class HeldLog implements LogStore {
   private barrier: Promise<void> = Promise.resolve()
   private letGo: () => void = () => {}
@@ -73,7 +73,7 @@ class HeldLog implements LogStore {
     this.entries = [...restored.entries]
   }
 
-  /** What a start finds, with a state that has applied up to `applied`. */
+  /** Returns the Raft state for a restart, given the state machine's applied index. */
   contents(applied: LogIndex): RestoredState {
     const { hardState, entries } = this
     return { ...freshState, hardState, entries: [...entries], applied }
@@ -129,12 +129,12 @@ export interface SoloGroup {
   readonly core: RaftNode
   readonly clock: StandingClock
   readonly log: HeldLog
-  /** What ended the node, if anything did. */
+  /** The fatal errors that the host has reported. */
   readonly fatal: unknown[]
   stop(): Promise<void>
 }
 
-/** Starts the group; `campaign()` of its handle makes it lead. */
+/** Starts the Raft group as a follower. Call `handle.campaign()` to make it the leader. */
 export function startSoloGroup(
   machine: StateMachine,
   options: { readonly clock?: StandingClock; readonly restored?: RestoredState } = {},
@@ -165,15 +165,15 @@ export function startSoloGroup(
   return { host, handle, core, clock, log, fatal, stop }
 }
 
-/** Nothing in a test takes this long unless it never comes. */
+/** A condition that takes this long is assumed never to become true. */
 const timeoutMs = 20_000
 
-/** Waits for a fact, turn by turn; throws if it does not come. */
+/** Checks a condition in every turn of the event loop until it holds. Throws after a timeout. */
 export async function until(holds: () => boolean): Promise<void> {
   const givenUpMs = systemClock.monotonicMs() + timeoutMs
   while (!holds()) {
     if (systemClock.monotonicMs() > givenUpMs)
-      throw new Error(`waited in vain: ${holds.toString()}`)
+      throw new Error(`timed out waiting for: ${holds.toString()}`)
     await nextTurn()
   }
 }

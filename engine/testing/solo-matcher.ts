@@ -1,5 +1,5 @@
-// A lone shard that leads and has a worker matcher, for tests.
-// Owns: the composition.  Does not: execute anything; gateways are the tests' own.
+// A test fixture: a single-replica shard with its leader scheduler and the matcher that hands tasks
+// to pull workers. Nothing is executed, and the tests make the workers' calls themselves.
 
 import type { TestContext } from 'node:test'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
@@ -37,7 +37,9 @@ export interface SoloMatcher extends SoloShard {
   readonly scheduler: LeaderScheduler
 }
 
-/** `room`: of the node's executor, which runs nothing to its end. */
+/**
+ * Starts the fixture. `room` is the number of slots of a fake executor, whose attempts never end.
+ */
 export async function startSoloMatcher(
   t: TestContext,
   { room = 10, stepGapMsMax }: { readonly room?: number; readonly stepGapMsMax?: number } = {},
@@ -95,7 +97,7 @@ export async function startSoloMatcher(
     warn: () => {},
     clusterLevel: () => Number.POSITIVE_INFINITY,
     agingMsOf: () => 60_000,
-    // It is pumped when a test has something done.
+    // No timers are set. The scheduler runs only after a test's call or an applied entry.
     wakeAt: () => {},
   })
   replica.bind(handle, pump)
@@ -115,7 +117,7 @@ export async function createWork(
   await propose(shard, { type: 'CreateTask', key, definition, requestHash: 0 })
 }
 
-/** Of a task for any worker. */
+/** Builds the definition of a task that any worker may take. */
 export function workDefinition(fireAtMs: number): TaskDefinition {
   const spec = encodeSpec({
     target: { worker: { handler: '' } },
@@ -128,7 +130,7 @@ export function workDefinition(fireAtMs: number): TaskDefinition {
   return { ...anyDefinition, fireAtMs, spec, extra }
 }
 
-/** Resolves when it is applied. */
+/** Proposes a command, and resolves when it is applied. */
 export async function propose({ proposer, clock }: SoloShard, command: Command): Promise<void> {
   const options = { bytes: 100, deadlineMs: clock.monotonicMs() + 60_000 }
   const error = await new Promise((resolve) => {

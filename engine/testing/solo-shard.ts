@@ -1,5 +1,5 @@
-// One shard on one node for tests: the real machine over a real LevelDB, led by a lone replica.
-// Owns: the composition.  Does not: execute anything.
+// A test fixture: a shard with a single replica, using the real state machine and a real LevelDB.
+// It has no scheduler, so its tasks never run.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -24,14 +24,14 @@ import {
   until,
 } from './solo-group.ts'
 
-/** An empty directory that is gone when the test ends. */
+/** Creates an empty directory that is deleted when the test ends. */
 export function temporaryDirectory(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'schedd-engine-'))
   t.after(() => rmSync(path, { recursive: true, force: true }))
   return path
 }
 
-/** A store in a directory of its own, closed when the test ends. */
+/** Opens a store in a temporary directory, and closes it when the test ends. */
 export async function temporaryStore(t: TestContext): Promise<StateStore> {
   const path = temporaryDirectory(t)
   const store = await openStateStore(path)
@@ -40,7 +40,7 @@ export async function temporaryStore(t: TestContext): Promise<StateStore> {
 }
 
 export interface SoloShard extends SoloGroup {
-  /** Of what queues and schedules keep; nothing is bounded without. */
+  /** The limits on how many finished tasks queues and schedules retain, if there are any. */
   readonly bounds: RetentionCounts | undefined
   readonly store: StateStore
   readonly replica: ShardReplica
@@ -48,7 +48,7 @@ export interface SoloShard extends SoloGroup {
   readonly local: LocalShard
 }
 
-/** Starts the shard; it leads when this resolves, unless it is not to. */
+/** Starts the shard, and waits until it is the leader unless `leads` is false. */
 export async function startSoloShard(
   t: TestContext,
   {
@@ -66,8 +66,8 @@ export async function startSoloShard(
 }
 
 /**
- * Ends the shard and starts it again from its log and from what of its state was written: as after
- * a crash, unless `flush` has everything written first.
+ * Stops the shard and starts it again from its log and its stored state. Without `flush`, unflushed
+ * state is lost as in a crash, and is rebuilt from the log.
  */
 export async function restartSoloShard(
   t: TestContext,

@@ -1,4 +1,5 @@
-// The catalog record of a notification channel: a public part, and the whole channel encrypted.
+// Encodes the stored record of a notification channel. It holds the channel twice: without its
+// secrets in plain text, and in full in encrypted form.
 
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceRecord } from '../resource-table.ts'
@@ -19,12 +20,12 @@ export function shownChannel(record: ResourceRecord): ChannelMessage {
   return channelCodec.decode(publicPartOf(record))
 }
 
-/** Includes the secrets. Throws a DecryptionError. */
+/** Decrypts the channel, including its secrets. Throws a DecryptionError if that fails. */
 export function channelOf(keyring: Keyring, record: ResourceRecord): ChannelMessage {
   return channelCodec.decode(decrypted(keyring, record))
 }
 
-/** Clears every INPUT_ONLY field. */
+/** Clears the secret fields, which the API marks as INPUT_ONLY. */
 export function withoutChannelSecrets(channel: ChannelMessage): ChannelMessage {
   const { webhook, slack, email, pagerduty, ...rest } = channel
   return {

@@ -6,15 +6,18 @@ const blockBytes = 64
 const digestBytes = 32
 const scratchBytesStart = 4_096
 
-/** Holds the key block and the message. All keys can share it, since a digest is synchronous. */
+/** Holds the key block and the message. All keys can share it, since hashing is synchronous. */
 let scratch = Buffer.alloc(scratchBytesStart)
 
-/** Two hashes over reused memory. Measured under load: 2.4 µs; `createHmac` takes 5 to 30 µs. */
+/**
+ * Computes an HMAC with two one-shot hashes over reused buffers. Under load that was measured at
+ * 2.4 µs, against 5 to 30 µs for `createHmac`.
+ */
 export class Hmac {
   readonly #inner = Buffer.alloc(blockBytes, 0x36)
   readonly #outer = Buffer.alloc(blockBytes + digestBytes, 0x5c)
 
-  /** At most 64 bytes. */
+  /** The key must have at most 64 bytes. */
   constructor(key: Uint8Array) {
     for (const [position, byte] of key.entries()) {
       this.#inner[position] = byte ^ 0x36
@@ -22,7 +25,7 @@ export class Hmac {
     }
   }
 
-  /** The digest of a Latin-1 text followed by bytes. */
+  /** Returns the HMAC of a Latin-1 text followed by `bytes`. */
   digest(text: string, bytes: Uint8Array, encoding: 'base64' | 'base64url'): string {
     const length = blockBytes + text.length + bytes.length
     if (scratch.length < length) scratch = Buffer.alloc(length * 2)

@@ -15,7 +15,7 @@ export interface Encrypted {
   readonly tag: Uint8Array
 }
 
-/** The message is for operators, and contains nothing secret. */
+/** A secret could not be decrypted. The message is for operators, and contains nothing secret. */
 export class DecryptionError extends Error {
   override readonly name = 'DecryptionError'
 }
@@ -30,7 +30,7 @@ export class Keyring {
   readonly #current: string | undefined
   readonly #random: RandomInt
 
-  /** Throws a ConfigError that names the file. */
+  /** Loads the key files. Throws a ConfigError that names the file if one is unusable. */
   constructor(files: NodeConfig['secrets'], read: (path: string) => string, random: RandomInt) {
     this.#random = random
     const { keyFile, oldKeyFiles } = files
@@ -38,7 +38,7 @@ export class Keyring {
     if (keyFile !== undefined) this.#current = this.#add(keyFile, read)
   }
 
-  /** The id of the key that encrypts; undefined: there is none. */
+  /** The id of the key that new secrets are encrypted with, or undefined if none is configured. */
   get currentId(): string | undefined {
     return this.#current
   }
@@ -58,7 +58,7 @@ export class Keyring {
     return { keyId, nonce, sealed, tag: encryptor.getAuthTag() }
   }
 
-  /** Throws {@link DecryptionError}. */
+  /** Throws {@link DecryptionError} if the key is missing or the ciphertext is not authentic. */
   decrypt(name: string, { keyId, nonce, sealed, tag }: Encrypted): Uint8Array {
     const key = this.#keys.get(keyId)
     if (key === undefined) {
@@ -78,13 +78,13 @@ export class Keyring {
     }
   }
 
-  /** Derives a key for another purpose from the current key; undefined: there is none. */
+  /** Derives a key for another purpose from the current key. Returns undefined if there is none. */
   derive(purpose: string): Uint8Array | undefined {
     const key = this.#keys.get(this.#current ?? '')
     return key === undefined ? undefined : derived(key, purpose)
   }
 
-  /** As `derive`, from the current key and all old ones. */
+  /** Derives one key for the purpose from the current key, and one from each old key. */
   deriveAll(purpose: string): Uint8Array[] {
     return [...this.#keys.values()].map((key) => derived(key, purpose))
   }
@@ -117,7 +117,7 @@ export class Keyring {
   }
 }
 
-/** The associated data, which the tag authenticates along with the ciphertext (EGRESS-4). */
+/** Returns the associated data that binds a ciphertext to its resource's name (EGRESS-4). */
 function bindingOf(name: string): Uint8Array {
   return Buffer.from(name)
 }

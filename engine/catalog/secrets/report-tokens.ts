@@ -1,5 +1,6 @@
-// Report tokens: a receiver that reports later presents one to prove that it got the attempt.
-// The lease, not the token, decides whether the attempt is still running.
+// Creates and verifies report tokens. A webhook receiver that finishes its work asynchronously
+// presents one with its result, to prove that it got the attempt. The lease, not the token, decides
+// whether the attempt is still running.
 //   EGRESS-6. A token names one attempt of one task, and cannot be forged without the key file.
 
 import { timingSafeEqual } from 'node:crypto'
@@ -12,14 +13,16 @@ const macChars = 22
 const noBytes = new Uint8Array(0)
 
 export interface ReportedAttempt {
-  /** `namespace/task_id`. */
+  /** The task's key, `namespace/task_id`. */
   readonly key: string
-  /** The fencing token of its lease. */
+  /** The fencing token of the attempt's lease. */
   readonly token: number
 }
 
 export class ReportTokens {
-  /** Signs new tokens, also in the webhook thread; undefined: there is no key file. */
+  /**
+   * The key for new tokens, which the webhook thread also uses. It is undefined without a key file.
+   */
   readonly currentKey: Uint8Array | undefined
   readonly #current: Hmac | undefined
   readonly #all: readonly Hmac[]
@@ -30,14 +33,14 @@ export class ReportTokens {
     this.#all = keyring.deriveAll(purpose).map((key) => new Hmac(key))
   }
 
-  /** Undefined: there is no key file. */
+  /** Creates the token for an attempt. Returns undefined if the node has no key file. */
   of({ key, token }: ReportedAttempt): string | undefined {
     if (this.#current === undefined) return undefined
     const text = `${key}/${token}`
     return `${text}/${macOf(this.#current, text)}`
   }
 
-  /** Undefined: the token is invalid, or its key has been retired. */
+  /** Returns the token's attempt, or undefined if the token is invalid or its key was retired. */
   open(text: string): ReportedAttempt | undefined {
     const match = /^([^/]+\/[^/]+)\/(\d{1,16})\/([\w-]+)$/.exec(text)
     if (match === null) return undefined

@@ -1,4 +1,5 @@
-// The catalog records of secrets and credentials: a public part, and the encrypted material.
+// Encodes the stored records of webhook signing secrets and credentials. Each has a public part,
+// which the API may return, and encrypted secret "material".
 
 import { memoized } from '#engine/kernel/caches'
 import { keyPrefix } from '#machine'
@@ -16,7 +17,7 @@ export interface SigningSecret {
   readonly untilMs: number
 }
 
-/** `open`: the public part. */
+/** The codec of a stored record. Its field `open` is the public part. */
 const recordCodec = internalCodec<Encrypted & { readonly open: Uint8Array }>('SealedRecord')
 const signingCodec = internalCodec<{ secrets: readonly SigningSecret[] }>('SigningMaterial')
 const credentialCodec = apiCodec('Credential')
@@ -56,17 +57,15 @@ export function publicPartOf(record: ResourceRecord): Uint8Array {
   return recordCodec.decode(record.value).open
 }
 
-/** The public part of a secret. */
 export function shownSecret(record: ResourceRecord): WebhookSecretMessage {
   return secretCodec.decode(publicPartOf(record))
 }
 
-/** The public part of a credential. */
 export function shownCredential(record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(publicPartOf(record))
 }
 
-/** Throws a DecryptionError. */
+/** Decrypts a record's signing secrets. Throws a DecryptionError if that fails. */
 export function signingSecretsOf(
   keyring: Keyring,
   record: ResourceRecord,
@@ -74,23 +73,23 @@ export function signingSecretsOf(
   return signingCodec.decode(decrypted(keyring, record)).secrets
 }
 
-/** Includes the material. Throws a DecryptionError. */
+/** Decrypts a credential, including its secret fields. Throws a DecryptionError if that fails. */
 export function credentialOf(keyring: Keyring, record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(decrypted(keyring, record))
 }
 
-/** Secrets and credentials, which must be deleted before their namespace. */
+/** Counts a namespace's secrets and credentials, which must be deleted before the namespace. */
 export function secretCount(table: ResourceReader, namespace: string): number {
   const prefix = keyPrefix(namespace)
   return table.list('secret', prefix).length + table.list('credential', prefix).length
 }
 
-/** Throws a DecryptionError. */
+/** Decrypts a record's material. Throws a DecryptionError if that fails. */
 export function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
   return keyring.decrypt(nameOf(record), recordCodec.decode(record.value))
 }
 
-/** The id of the key that the material is encrypted under. */
+/** Returns the id of the key that the material is encrypted with. */
 export function encryptionKeyIdOf(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
@@ -99,7 +98,7 @@ export function encryptedRecords(table: ResourceReader): ResourceRecord[] {
   return (['secret', 'credential', 'channel'] as const).flatMap((kind) => table.list(kind))
 }
 
-/** The keys that records are encrypted under and that the keyring lacks, sorted. */
+/** Returns the sorted ids of the keys that stored records need and the keyring lacks. */
 export function missingKeyIds(keyring: Keyring, table: ResourceReader): string[] {
   const ids = new Set(encryptedRecords(table).map(keyIdOf))
   return [...ids].filter((id) => !keyring.has(id)).sort()
@@ -116,7 +115,7 @@ export function reencrypted(keyring: Keyring, record: ResourceRecord): Uint8Arra
   })
 }
 
-/** Clears every INPUT_ONLY field. */
+/** Clears the secret fields, which the API marks as INPUT_ONLY. */
 export function withoutMaterial(credential: CredentialMessage): CredentialMessage {
   const { bearer, basic, oauth, tls, aws, header, ...rest } = credential
   return {

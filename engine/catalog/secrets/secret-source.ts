@@ -14,14 +14,17 @@ import { parseSigningKey, type SigningKey } from './signing-key.ts'
 export type { SigningKey } from './signing-key.ts'
 
 export interface SecretSource {
-  /** Undefined: it does not exist. Throws a DecryptionError if it cannot be decrypted. */
+  /** Returns a credential, or undefined if it does not exist. It can throw a DecryptionError. */
   credential(namespace: string, id: string): OpenCredential | undefined
-  /** The keys that are valid now, the newest first. Otherwise as {@link credential}. */
+  /**
+   * Returns a secret's unexpired keys, the newest first, or undefined if the secret does not exist.
+   * It can throw a DecryptionError.
+   */
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined
 }
 
 export type OpenCredential = {
-  /** Hosts it may be sent to; `*.example.com` is allowed. Empty: all. */
+  /** The hosts that it may be sent to, such as `*.example.com`. An empty list allows all. */
   readonly allowedHosts: readonly string[]
   readonly material: CredentialMaterial
 }
@@ -36,7 +39,7 @@ export type CredentialMaterial = {
 
 interface CachedKeys {
   readonly keys: readonly { readonly key: SigningKey; readonly untilMs: number }[]
-  /** The keys that are valid until `untilMs`. */
+  /** The unexpired keys. The list must be rebuilt at `untilMs`, when the next one expires. */
   current: readonly SigningKey[]
   untilMs: number
 }

@@ -16,9 +16,9 @@ export interface SignedHead {
 
 export interface SigningKey {
   readonly algorithm: SigningAlgorithm
-  /** Its text form, for another thread. Secret. */
+  /** The key's secret text form, from which another thread can rebuild it. */
   readonly text: string
-  /** One signature as the header `webhook-signature` holds it: `v1,…` or `v1a,…`. */
+  /** Returns a signature in the form of the header `webhook-signature`: `v1,…` or `v1a,…`. */
   sign(head: SignedHead, body: Uint8Array): string
 }
 
@@ -40,14 +40,14 @@ const hmacBytesMade = 32
 const seedBytes = 32
 const base64Form = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
-/** Throws {@link SigningKeyError}, which does not repeat the text. */
+/** Parses a secret. It throws a {@link SigningKeyError}, whose message never quotes the text. */
 export function parseSigningKey(text: string): SigningKey {
   if (text.startsWith(secretPrefixes.HMAC_SHA256)) return hmacKey(text)
   if (text.startsWith(secretPrefixes.ED25519)) return ed25519Key(text)
   throw new SigningKeyError('is no secret: it begins with whsec_ or whsk_, and base64 follows')
 }
 
-/** A new secret, in its text form. */
+/** Generates a new secret in its text form. */
 export function makeSigningSecret(algorithm: SigningAlgorithm, random: RandomInt): string {
   const isHmac = algorithm === 'HMAC_SHA256'
   const drawn = drawBytes(random, isHmac ? hmacBytesMade : seedBytes)
@@ -55,13 +55,13 @@ export function makeSigningSecret(algorithm: SigningAlgorithm, random: RandomInt
   return secretPrefixes[algorithm] + bytes.toString('base64')
 }
 
-/** The receiver's verification key: the secret itself, or the public half of the pair. */
+/** Returns the receiver's verification key: the HMAC secret itself, or the Ed25519 public key. */
 export function receiverKeyOf(text: string): string {
   if (!text.startsWith(secretPrefixes.ED25519)) return text
   return publicPrefix + publicBytes(privateKeyOf(text)).toString('base64')
 }
 
-/** The first 8 hexadecimal digits of the SHA-256 of the receiver's key, without its prefix. */
+/** Returns the first 8 hexadecimal digits of the SHA-256 of the verification key's bytes. */
 export function fingerprintOf(text: string): string {
   const shown = receiverKeyOf(text)
   const bytes = Buffer.from(shown.slice(shown.indexOf('_') + 1), 'base64')
@@ -104,10 +104,10 @@ function ed25519Key(text: string): SigningKey {
   }
 }
 
-/** PKCS #8 around the 32 bytes of a private key (RFC 8410). */
+/** The PKCS #8 header that precedes the 32 bytes of an Ed25519 private key (RFC 8410). */
 const keyFrame = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-/** Accepts 32 bytes, or 64 with the public half appended, as most tools write a pair. */
+/** Parses a private key of 32 bytes, or of 64 with the public key appended, as most tools write. */
 function privateKeyOf(text: string): KeyObject {
   const bytes = decoded(text, secretPrefixes.ED25519)
   if (bytes.length !== seedBytes && bytes.length !== 2 * seedBytes) {

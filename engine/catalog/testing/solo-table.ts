@@ -1,11 +1,11 @@
-// A ResourceStore for tests: a real table without a log, answering as the metadata group would.
+// A ResourceStore for tests. It applies changes directly to a real table, without Raft.
 
 import type { ResourceStore } from '../resource-store.ts'
 import { type ChangeResources, type ResourceOutcome, ResourceTable } from '../resource-table.ts'
 
 export class SoloTable implements ResourceStore {
   readonly table: ResourceTable = new ResourceTable()
-  /** Called before each change: another writer may be faster. */
+  /** Runs once, just before the next change. A test sets it to simulate a concurrent writer. */
   before: () => void = () => {}
 
   async refresh(): Promise<void> {}

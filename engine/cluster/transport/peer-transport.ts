@@ -1,4 +1,10 @@
-// The peer transport: a link to every peer, pings, and the server of the peer port.
+// The network between nodes. It keeps an outgoing link to every peer, pings them, and serves the
+// peer port. Batches of Raft messages ("frames") have their own connections, and snapshots, pings
+// and most calls use gRPC.
+//
+// A peer is identified by its node id and its "incarnation", the random id of its data directory. A
+// "tombstone" records that a node was removed or its directory replaced, and such a peer is refused
+// for ever.
 
 import type { Server as SocketServer, Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
@@ -53,12 +59,12 @@ import {
 /** Interval of the pings that sample a peer's liveness and clock. */
 export const pingIntervalMs = 500
 const pingTimeoutMs = 2_000
-/** Calls of peers that still run when the node ends are cut after this. */
+/** How long running calls from peers may take to finish when the node stops. */
 const shutdownGraceMs = 500
 
 export type RemovalTombstone = 'removed' | 'replaced'
 
-/** A peer's answer to a first ping; undefined: none. A refusal with a tombstone is final. */
+/** A peer's response to a first ping, or undefined if it did not respond. */
 export type Introduction =
   | 'known'
   | { readonly refusal: string; readonly tombstone?: RemovalTombstone }
@@ -72,7 +78,7 @@ export interface PeerAddress {
 /** Why a peer does not count as alive. */
 export interface PeerFailure {
   readonly reason: string
-  /** Of a peer that is refused for it. */
+  /** The peer's version, if that is why it is refused. */
   readonly version?: string
 }
 
@@ -85,20 +91,20 @@ export interface PeerTransportOptions {
   readonly listen: string
   readonly peers: readonly PeerAddress[]
   readonly clock: Clock
-  /** Absent: peers are not authenticated. */
+  /** The TLS setup. If it is absent, peers are not authenticated. */
   readonly security?: PeerSecurity | undefined
   readonly onCall: (call: WireCall) => Promise<WireCallAnswer>
-  /** This node gives its leaderships away. */
+  /** Returns whether this node is giving up its leaderships. */
   readonly isDraining: () => boolean
-  /** Shards that this node leads, with more due than it can run. */
+  /** Returns the shards that this node leads and that have more due tasks than it can run. */
   readonly backlogged: () => readonly number[]
   /** Identifies this node's data directory. */
   readonly incarnation: number
   /** Returns the reason if the peer's incarnation is refused. */
   readonly admit: (peer: NodeId, incarnation: number) => Promise<string | undefined>
-  /** Whether the peer, with this data directory, is gone for good (NODE-5). */
+  /** Returns the tombstone of a peer or its data directory, if there is one (NODE-5). */
   readonly tombstoneFor: (peer: NodeId, incarnation: number) => RemovalTombstone | undefined
-  /** A peer reports that this node is gone for good. */
+  /** Called when a peer reports a tombstone for this node. */
   readonly onTombstone: (tombstone: RemovalTombstone) => void
   /** Returns the reason if a peer of this version must not take part. */
   readonly versionRefusal?: (peer: NodeId, version: string) => string | undefined
@@ -111,13 +117,16 @@ export interface PeerTransportOptions {
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-/** The Raft transport, plus calls and introductions. */
+/** The Raft transport, extended by calls to peers and by the first ping at startup. */
 export interface PeerNetwork extends Transport {
   /** Replaces the set of peers. */
   setPeers(peers: readonly PeerAddress[]): void
-  /** Binds the peer port; rejects with the reason when it is taken. */
+  /** Binds the peer port. It rejects if the port is in use. */
   listen(): Promise<void>
-  /** Undefined: there is no such peer. `isBrief`: the answer is small, and a client may wait. */
+  /**
+   * Calls a peer, or returns undefined if there is no usable link to it. `isBrief` marks a
+   * latency-sensitive call with a small response, which may use the faster Raft connection.
+   */
   call(
     to: NodeId,
     request: WireCall,
@@ -125,21 +134,21 @@ export interface PeerNetwork extends Transport {
     isBrief?: boolean,
   ): Promise<WireCallAnswer> | undefined
   introduce(peer: NodeId): Promise<Introduction>
-  /** Summed over all links, since the start. */
+  /** Returns the total traffic sent over all current links. */
   traffic(): Readonly<LinkTraffic>
 }
 
 export class PeerTransport implements PeerNetwork {
   private readonly options: PeerTransportOptions
   private readonly links = new Map<NodeId, PeerLink>()
-  /** Shared by gRPC and frame streams. */
+  /** The peer port's listener, which gRPC and frame streams share. */
   private readonly listener: SocketServer
   private readonly server: Server
   private readonly security: PeerSecurity
   private readonly names = new PeerIdentities<number>()
   /** Connections over which peers send their frames. */
   private readonly streams = new Set<Socket>()
-  /** Peers whose version is refused, with the reason. Only pings go to them and come from them. */
+  /** The peers whose version is too old, with the reason. Only pings are exchanged with them. */
   private readonly outdated = new Map<number, string>()
   private handler: TransportHandler | undefined
   private pingTimer: NodeJS.Timeout | undefined
@@ -285,7 +294,7 @@ export class PeerTransport implements PeerNetwork {
     link.ping(this.pingRequest(), pingTimeoutMs).then(
       (pong) => {
         if (this.closed) return
-        // After a change of addresses, another node may have this one.
+        // After a change of addresses, a different node may answer at this peer's old address.
         if (pong.node !== node) return onPingFailed?.(node, { reason: `it is node ${pong.node}` })
         link.heard()
         if (this.noteVersion(node, pong.version) !== undefined) return
@@ -299,7 +308,7 @@ export class PeerTransport implements PeerNetwork {
     )
   }
 
-  /** Returns the reason if the version is refused. */
+  /** Records whether a peer's version is too old, and returns the reason if it is. */
   private noteVersion(peer: NodeId, version: string): string | undefined {
     const reason = this.options.versionRefusal?.(peer, version)
     if (reason === undefined) return void this.outdated.delete(peer)
@@ -360,7 +369,10 @@ export class PeerTransport implements PeerNetwork {
     }
   }
 
-  /** A refusal ends the stream, and gRPC tells the sender's next try why. */
+  /**
+   * Serves a call that arrived in a frame. A refusal throws and so ends the stream. The sender's
+   * next try then uses gRPC, which can return the reason.
+   */
   private takeCall({ call, from, sequence }: WireFrame, incarnation: number, socket: Socket): void {
     if (call === undefined || call.length === 0) return
     this.checkNotGone(from, incarnation)
@@ -489,7 +501,7 @@ function tombstoneOf(error: unknown): RemovalTombstone | undefined {
   return code === tombstoneCodes.replaced ? 'replaced' : undefined
 }
 
-/** Data chunks in order, each checked; throws when one is missing or altered. */
+/** Yields a snapshot's data chunks in order. Throws if one is missing or fails its checksum. */
 async function* checkedChunks(
   frames: AsyncIterator<WireSnapshotChunk>,
   first: number,

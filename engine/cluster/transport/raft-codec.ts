@@ -33,7 +33,7 @@ export interface WireEntry {
   payload: Uint8Array
 }
 
-/** The protobuf message has the same fields. */
+/** The protobuf message has the same fields as `SnapshotMeta`. */
 export type WireSnapshotMeta = SnapshotMeta
 
 /** A `RaftMessage` as protobufjs gives it: absent fields have their defaults. */
@@ -55,7 +55,10 @@ export interface WireMessage {
   toNumber?: number
 }
 
-/** Every field is there, so that the encoder meets one shape. Zeros are not sent. */
+/**
+ * Converts a message for encoding. It sets every field, so that the encoder always sees the same
+ * object shape and stays optimized. Fields that are 0 are not sent.
+ */
 export function messageToWire(group: GroupId, message: PeerMessage): WireMessage {
   const wire: Required<WireMessage> = {
     group,
@@ -148,14 +151,16 @@ function entryFromWire(wire: WireEntry): Entry {
   }
 }
 
-/** `from` and `to` are the frame's nodes. Throws RangeError for an unknown type. */
+/** Converts a message between the nodes `from` and `to`. Throws RangeError for an unknown type. */
 export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): GroupMessage {
   const sender = memberId(from, wire.fromNumber ?? 0)
   const message = peerMessage(wire, sender, memberId(to, wire.toNumber ?? 0))
   return { group: wire.group as GroupId, message }
 }
 
-/** The fields are written out: spreading objects into these would cost more than decoding. */
+/**
+ * Builds the typed message. Common fields are repeated, because a spread costs more than decoding.
+ */
 function peerMessage(wire: WireMessage, from: NodeId, to: NodeId): PeerMessage {
   const term = wire.term as Term
   const index = (wire.index ?? 0) as LogIndex
@@ -218,7 +223,7 @@ function peerMessage(wire: WireMessage, from: NodeId, to: NodeId): PeerMessage {
     case types.ReadIndexReply:
       return { type: 'ReadIndexReply', from, to, term, requestId: context, index }
     default:
-      // InstallSnapshot never travels in a frame: the stream carries it.
+      // InstallSnapshot has no case, because it is sent on its own gRPC stream.
       throw new RangeError(`Raft message type ${wire.type} is unknown to this build`)
   }
 }

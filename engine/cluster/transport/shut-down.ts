@@ -3,8 +3,8 @@
 import type { Server } from '@grpc/grpc-js'
 
 /**
- * Running calls get `graceMs` to finish. The server never reports its shutdown if a connection
- * breaks at that moment, so the wait ends with the grace period.
+ * Gives running calls `graceMs` to finish, and then forces the shutdown. It does not wait for
+ * gRPC's callback after that, which never comes if a connection breaks during the shutdown.
  */
 export function shutDown(server: Server, graceMs: number): Promise<void> {
   return new Promise((resolve) => {

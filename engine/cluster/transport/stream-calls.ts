@@ -1,11 +1,13 @@
-// Calls on a stream of Raft frames. A call is named by its frame's sequence number, and is answered
-// on the same connection, so no answer can reach another process or a later stream.
-//   answer = sequence u48 | CallResponse
+// Matches responses to small calls that travel on the connection for Raft messages, which is faster
+// than gRPC. A call is identified by the sequence number of its frame. It is answered on the same
+// connection, so a response cannot reach another process or a later connection.
+//
+//   response = sequence u48 | CallResponse
 
 import type { Clock } from '#base/clock'
 import { peerService, type WireCallAnswer } from './wire.ts'
 
-/** A larger request goes by gRPC, where it holds up no Raft frame. */
+/** A larger request uses gRPC instead, so that it does not delay Raft messages. */
 export const streamCallBytesMax: number = 64 << 10
 const sequenceBytes = 6
 

@@ -10,7 +10,10 @@ import { messageFromWire, type WireSnapshotMeta } from './raft-codec.ts'
 
 export type { WireFrame }
 
-/** Throws RangeError for anything unknown to this build; the whole frame is then dropped. */
+/**
+ * Converts a received batch of Raft messages and coalesced heartbeats. Throws RangeError for
+ * anything that this build does not know, and the whole batch is then dropped.
+ */
 export function frameFromWire(
   { messages, beat }: WireFrame,
   from: NodeId,
@@ -122,9 +125,9 @@ export const peerService = {
   Ping: method<WirePing, WirePong>('Ping', 'PingRequest', 'PingResponse'),
 } satisfies ServiceDefinition
 
-/** Metadata of every call between nodes: the sender's cluster, encoded like a part of a URL. */
+/** The gRPC metadata key for the sender's URL-encoded cluster id. Every peer call has it. */
 export const originKey = 'schedd-cluster'
-/** Likewise the sender: `<node>.<incarnation>`. */
+/** The gRPC metadata key for the sender, as `<node id>.<id of its data directory>`. */
 export const senderKey = 'schedd-sender'
 
 /** Options of every channel and server between nodes. */
@@ -134,7 +137,7 @@ export const peerChannelOptions = {
   'grpc-node.flow_control_window': 8 << 20,
   'grpc.enable_retries': 0,
   'grpc.enable_channelz': 0,
-  // Peers connect directly, as their Raft frames do, whatever `https_proxy` says.
+  // Ignore `https_proxy`. Peers connect directly, as they do for Raft messages.
   'grpc.enable_http_proxy': 0,
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 1_000,
