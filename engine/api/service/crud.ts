@@ -1,5 +1,6 @@
-// Create, get, list, update and delete (CRUD) for resources: names, etags, update masks,
-// `validate_only` and `allow_missing`. Each service supplies only the rules of its own type.
+// Implements create, get, list, update and delete once for all resource types, such as queues and
+// connections. It handles names, etags, update masks, `validate_only` and `allow_missing`. Each
+// service supplies only the rules of its own type.
 
 import type { ResourceChange, ResourceKind, ResourceRecord } from '#engine/catalog/resource-table'
 import type { Resource } from '#engine/catalog/resource-view'
@@ -16,25 +17,25 @@ import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { checkResourceId, required, validated } from './checks.ts'
 
 export interface ResourceType<M, Context = ResourceContext> {
-  /** Also names the request fields: `queue` holds a definition, `queue_id` an id. */
+  /** The kind also names the request fields: for 'queue' they are `queue` and `queue_id`. */
   readonly kind: ResourceKind
   readonly message: MessageName
   readonly find: (context: Context, name: ResourceName) => Resource<M> | undefined
   readonly toWire: (resource: Resource<M>, context: Context) => M
-  /** Absent: a page token is the id of the last resource. */
+  /** Derives a page token from the key of the page's last resource. The default is its id. */
   readonly pageTokenOf?: (key: string) => string
   /** Refuses a deletion while tasks or schedules use the resource. */
   readonly assertUnused?: (context: Context, name: ResourceName, call: CallContext) => Promise<void>
-  /** Changes that commit together with a deletion. */
+  /** Returns further changes to commit atomically with a deletion. It may throw to prevent it. */
   readonly cascade?: (context: Context, name: ResourceName) => ResourceChange[]
 }
 
-/** A type that clients define by a message. A write runs these steps in order. */
+/** A resource type that clients create and update. A write calls these hooks in this order. */
 export interface EditableType<M extends object, Context = ResourceContext>
   extends ResourceType<M, Context> {
   /** Normalizes the client's message. */
   readonly parse?: (v: Violations, given: M, context: Context) => M
-  /** The definition that an update starts from, if `find` shows only part of it. */
+  /** Returns the full definition for an update to start from, if `find` omits its secrets. */
   readonly decrypt?: (context: Context, record: ResourceRecord) => M
   /** Derives dependent fields of the new definition; `update` is absent on creation. */
   readonly complete?: (next: M, update?: MaskedChange<M>) => M
@@ -94,14 +95,14 @@ export async function getResource<M, C extends ResourceContext>(
   return readResource(type, context, name)
 }
 
-/** The list method of a type, whose response has the resources in `field`. */
+/** Creates the List method of a resource type. The response holds the resources in `field`. */
 export function listMethod<M, C extends ResourceContext, Field extends string>(
   type: ResourceType<M, C>,
   field: Field,
 ) {
   return async (context: C, request: ListRequest, call: CallContext) => {
     const { items, nextPageToken } = await listResources(type, context, request, call)
-    // TypeScript widens a computed key to any string.
+    // The cast is needed because TypeScript widens a computed key to `string`.
     return { ...({ [field]: items } as Record<NoInfer<Field>, M[]>), nextPageToken }
   }
 }
@@ -215,7 +216,7 @@ export function assertNamespace({ view }: ResourceContext, namespace: string): v
   if (view.namespace(namespace) === undefined) throw notFound('namespace', namespace)
 }
 
-/** These fields come from the record, and are not stored in its value. */
+/** Clears the fields that are derived from a record's version and times, before it is encoded. */
 export const noRecordFields = { etag: '', createTime: null, updateTime: null } as const
 
 export function withRecordFields<M>({ record, message }: Resource<M>): M {
@@ -224,7 +225,7 @@ export function withRecordFields<M>({ record, message }: Resource<M>): M {
   return { ...message, etag: etagOf(version), ...times }
 }
 
-/** A `find` for the kinds that ResourceView does not decode. */
+/** Creates a `find` hook for a kind of resource that ResourceView does not decode. */
 export function findRecord<M>(
   kind: ResourceKind,
   decode: (record: ResourceRecord) => M,

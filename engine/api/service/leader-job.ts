@@ -11,18 +11,24 @@ export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) 
 export interface LeaderJobContext {
   readonly view: ResourceView
   readonly clock: Clock
-  /** Whether this node leads the metadata group and is not stopping. A long round checks it too. */
+  /**
+   * Returns whether this node leads the metadata group and is not stopping. A job that takes long
+   * should check this again as it runs.
+   */
   readonly leads: () => boolean
   readonly warn: Warn
 }
 
 interface LeaderJobOptions extends BackgroundJob {
-  /** The warning that is logged when a round fails. */
+  /** The warning that is logged when a run of the job fails. */
   readonly failure: string
   run(): Promise<void>
 }
 
-/** A round may fail whenever a group changes its leader, so a failure does not stop the node. */
+/**
+ * Restricts a job to the metadata leader. A failed run is logged and does not stop the node,
+ * because failures are expected whenever a Raft group changes its leader.
+ */
 export function createLeaderJob(
   context: Pick<LeaderJobContext, 'leads' | 'warn'>,
   job: LeaderJobOptions,
@@ -35,7 +41,7 @@ export function createLeaderJob(
   }
 }
 
-/** One conditional write without a request id. A conflict is returned, not retried. */
+/** Makes one conditional write without a request id. A conflict is returned, not retried. */
 export function tryChange(
   context: Pick<ResourceContext, 'store' | 'clock'>,
   changes: readonly ResourceChange[],

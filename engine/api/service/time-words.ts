@@ -1,4 +1,4 @@
-// Durations and cron expressions in English, for the answers about schedules and the forecast.
+// Describes durations and cron expressions in English, for use in API responses.
 
 import { setBounded } from '#engine/kernel/caches'
 import { CronError, cronWords } from '#engine/schedule/index'
@@ -23,11 +23,14 @@ export function spanWords(ms: number): string {
 
 export const hasHash = (cron: string): boolean => /(?:^|\s)H/i.test(cron)
 
-/** A page of schedules mostly has few expressions, and parsing one is slow. */
+/** Caches descriptions, because parsing is slow and many schedules share the same expression. */
 const said = new Map<string, string>()
 const saidMax = 1_000
 
-/** Undefined: it is no valid expression, or has `H` and no schedule's `key`. */
+/**
+ * Describes a cron expression. Returns undefined if it is invalid, or if it contains `H` and `key`
+ * is empty. `H` stands for a value that is derived from a hash of the schedule's key.
+ */
 export function tryCronWords(text: string, key: string): string | undefined {
   try {
     const words = said.get(text) ?? cronWords(text, key)

@@ -115,12 +115,15 @@ function checkConnections(
   }
 }
 
-/** Names a host as its circuit breaker does: by the origin of a URL, or as a connection. */
+/**
+ * Validates a host and normalizes it to the name that its circuit breaker uses: a URL origin, or
+ * `connection NAME` for a broker.
+ */
 function checkHost(v: Violations, host: string): string {
   if (host.length > apiLimits.urlCharsMax) v.add('host', 'is too long')
   if (connectionPattern.test(host)) return host
   const url = URL.parse(host)
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url.origin
-  v.add('host', 'must be as https://api.example.com, or `connection` and the name of one')
+  v.add('host', 'must be a URL such as https://api.example.com, or `connection NAME` for a broker')
   return ''
 }

@@ -1,4 +1,7 @@
-// Reads the tasks that another one waits for: its predecessors by key, its children by index.
+// Reads the tasks that a task in a group waits for. These are either its predecessors (siblings
+// that must finish first), which are read by key, or its children, which are found by an index. The
+// stage 'before' selects the tasks that it awaits before it runs, and 'started' selects the
+// children that its own attempt has created.
 
 import type { GroupId } from '#base/brand'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
@@ -14,17 +17,17 @@ import type { CallContext, ShardContext } from '../request/context.ts'
 import { deadlineOf, readShard } from '../request/shard-calls.ts'
 import { keyOfChild } from './child-id.ts'
 
-/** Records that one page looks at. */
+/** The maximum number of records to scan for one page. */
 const scanMax = 5_000
 
 export interface AwaitedQuery {
   readonly task: TaskRecord
   readonly shard: GroupId
   readonly stage: Stage
-  /** Empty: all. */
+  /** The states to include. An empty list includes all states. */
   readonly states: readonly VisibleTaskState[]
   readonly limit: number
-  /** The `next` of the page before; '': from the start. */
+  /** The `next` cursor of the previous page, or '' for the first page. */
   readonly after: string
 }
 

@@ -1,5 +1,6 @@
-// Adds the buffered occurrences of a schedule to the tasks that a bulk cancel pages through.
-// They come first. Otherwise the cancel of the current run would start the next buffered one.
+// Makes a bulk cancel include a schedule's buffered runs. These wait in the schedule's record for
+// an earlier run to end, and are not tasks yet. They are listed first, since cancelling the current
+// run would otherwise start the next buffered one.
 
 import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
 import { lifeOf, previewBufferedRun, stateAt, type TaskRecord } from '#machine'
@@ -9,7 +10,7 @@ import { locate } from '../request/shard-calls.ts'
 
 type List = BulkKind<TaskRecord>['list']
 
-/** Within the buffer the cursor is this mark and a nominal time. No other cursor begins so. */
+/** A cursor into the buffer is this prefix plus a run's scheduled time. No other cursor uses it. */
 const mark = '#buffer:'
 
 export function withBufferedRuns(context: ShardContext, listTasks: List): List {

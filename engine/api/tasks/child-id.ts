@@ -1,9 +1,13 @@
-// The ids of children. They follow from names, so they are the same in a retry and after a restore.
+// Derives the id of a child task from its parent's id and its own name, so that a retried request
+// or a restored cluster produces the same id.
 
 import { idOf, siblingKey, type Stage } from '#machine'
 import { digestOf } from './task-extras.ts'
 
-/** The part before the `@` is the root's, which keeps a family on one shard. */
+/**
+ * Returns the id prefix of all descendants of a root task. The part of an id before the `@` selects
+ * the shard, so reusing the root's keeps the whole family on one shard.
+ */
 export function familyPrefix(memberId: string): string {
   return `${memberId.split('@')[0]}@c-`
 }

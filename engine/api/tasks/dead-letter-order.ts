@@ -1,4 +1,4 @@
-// Merges the shards' dead letters into pages, newest first.
+// Merges the shards' dead letters (FAILED tasks) into pages, newest first.
 //   DLQ-1. Pages of any size add up to the whole list, each entry once and in one order, as long
 //       as no task ends or is redriven meanwhile.
 
@@ -8,7 +8,10 @@ import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskRecord } from '#machine'
 import { decodeToken, encodeToken } from '../request/paging.ts'
 
-/** A position in the order over all shards: later ends first, then lower shards and numbers. */
+/**
+ * A position in the merged list, which is sorted by end time (latest first), then by shard, then by
+ * the task's sequence number in its shard.
+ */
 export interface Position extends DeadCursor {
   readonly shard: number
 }
@@ -31,7 +34,10 @@ export function isBefore(a: Position, b: Position): boolean {
   return a.shard !== b.shard ? a.shard < b.shard : a.number < b.number
 }
 
-/** Where a shard's part begins. Lower shards have already returned their ties with `from`. */
+/**
+ * Converts a position in the merged list to a cursor for one shard. Among tasks with the same end
+ * time as `from`, those of lower shards have already been returned.
+ */
 export function startIn(shard: number, from: Position | undefined): DeadCursor | undefined {
   if (from === undefined) return undefined
   const { endedMs, number } = from
@@ -39,7 +45,10 @@ export function startIn(shard: number, from: Position | undefined): DeadCursor |
   return { endedMs: shard > from.shard ? endedMs : Math.max(0, endedMs - 1), number: 0 }
 }
 
-/** The page stops at the first position that some shard has not scanned. */
+/**
+ * Merges the shards' results into a page. The page ends at the first position that some shard has
+ * not scanned, since that shard may have a task there.
+ */
 export function merge(
   parts: readonly ShardPart[],
   limit: number,

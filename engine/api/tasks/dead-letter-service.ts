@@ -1,5 +1,5 @@
-// The dead-letter queue (DLQ): list, read and redrive FAILED tasks. These are methods of
-// QueueService.
+// Implements the methods of QueueService that list, read and redrive dead letters. A dead letter is
+// a FAILED task, and redriving it starts it again.
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -28,7 +28,7 @@ import {
 import { fireAt, momentOf } from './task-input.ts'
 import { admitOverrides, withOverrides } from './task-overrides.ts'
 
-/** Records that a shard scans for one page. */
+/** The maximum number of records that each shard scans for one page. */
 const scanPerShardMax = 5_000
 
 export const deadLetterMethods: Methods<'QueueService', TaskContext> = {

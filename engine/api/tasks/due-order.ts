@@ -1,4 +1,4 @@
-// Merges the shards' waiting tasks into pages in the order of the due index, soonest first.
+// Merges the shards' waiting tasks into pages for ListTasks, soonest due time first.
 //   TASKLIST-1. Pages of any size add up to the whole list, each task once and in one order, as
 //       long as no task changes meanwhile.
 
@@ -11,10 +11,10 @@ import type { FoundTask } from './task-calls.ts'
 
 export const nextFirst = 'next_attempt_time'
 
-/** After every number that a task can have. */
+/** An upper bound on the sequence number that a task has within its shard. */
 const lastNumber = 2 ** 52
 
-/** A position in the order: sooner ones first, then lower shards and numbers. */
+/** A position in the merged list, which is sorted by due time, shard and sequence number. */
 export interface Position {
   readonly dueMs: number
   readonly shard: number
@@ -23,23 +23,26 @@ export interface Position {
 
 interface WaitingPage {
   readonly tasks: readonly FoundTask[]
-  /** The last position scanned; undefined: nothing is left. */
+  /** The position after which the next page starts, or undefined if this is the last page. */
   readonly next: Position | undefined
 }
 
-/** Only waiting tasks have a next attempt time. */
+/** Restricts a filter to waiting tasks, which are the only tasks with a next attempt time. */
 export function waitingOnly(filter: TaskFilter): TaskFilter {
   return { ...filter, nextAttemptTime: { fromMs: 1, ...filter.nextAttemptTime } }
 }
 
-/** Other filters are served by narrower indexes, which are in a different order. */
+/**
+ * Rejects this order unless the query would use the due-time index. Other filters use more
+ * selective indexes, which are sorted differently.
+ */
 export function checkNextFirst(v: Violations, namespace: string, filter: TaskFilter): void {
   const [position, ...others] = planOf(namespace, waitingOnly(filter), 0)
   if (namespace !== '-' && position?.type === 'due' && others.length === 0) return
   v.add(
     'order_by',
-    `"${nextFirst}" is for one namespace, and for a filter of nothing but times and states ` +
-      'among which PENDING or READY is; leave it out for other filters',
+    `"${nextFirst}" is for one namespace, and for a filter that has only times and states ` +
+      '(which must include PENDING or READY); leave it out for other filters',
   )
 }
 
@@ -51,7 +54,10 @@ export interface ShardPart {
   readonly nextAfterId: string | undefined
 }
 
-/** The page stops at the earliest position up to which some shard has scanned. */
+/**
+ * Merges the shards' results into a page. The page ends at the earliest position at which a shard
+ * stopped scanning, since that shard may have more tasks right after it.
+ */
 export function merge(parts: readonly ShardPart[], size: number): WaitingPage {
   const ends = parts.flatMap(({ shard, nextAfterId }) =>
     nextAfterId === undefined || nextAfterId === null ? [] : [positionOf(shard, nextAfterId)],
@@ -84,18 +90,21 @@ function positionOf(shard: number, cursor: string): Position {
   return { dueMs, shard, number }
 }
 
-/** Lower shards have already returned their tasks due at `dueMs`; higher ones have not. */
+/**
+ * Converts a position in the merged list to a cursor for one shard. Lower shards have already
+ * returned their tasks that are due at exactly `dueMs`, and higher shards have not.
+ */
 export function cursorIn(shard: number, { dueMs, shard: of, number }: Position): string {
   if (shard === of) return `0~${dueMs}.${number}`
   return `0~${shard < of ? dueMs : Math.max(0, dueMs - 1)}.${lastNumber}`
 }
 
-/** A position as the `after` field of a ListTasks page token. */
+/** Formats a position for the `after` field of a ListTasks page token. */
 export function positionText({ dueMs, number }: Position): string {
   return `${nextFirst} ${dueMs}.${number}`
 }
 
-/** Undefined: the first page, or a text of another format. */
+/** Parses the output of `positionText`. Returns undefined if the text is empty or malformed. */
 export function readPosition(shard: number, text: string): Position | undefined {
   const [name, cursor = ''] = text.split(' ')
   const position = positionOf(shard, cursor)

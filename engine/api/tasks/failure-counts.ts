@@ -1,5 +1,6 @@
-// CountFailures: dead letters, retrying and expired tasks by receiver and error, each group with
-// the filters that select it (FAILURE-1).
+// Implements CountFailures, which counts dead letters, retrying tasks and expired tasks by receiver
+// and error. Each row comes with filters that select its tasks, for example for a bulk redrive
+// (FAILURE-1).
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -43,7 +44,8 @@ export const failureMethods: Methods<'TaskService'> = {
       )
     const first = await ask({})
     const listed = first.groups.filter(({ cause }) => cause !== undefined)
-    // A cause that is large on one shard may be among the others on the next: all count again.
+    // Each shard lumps its rare causes together as "others", so a cause that one shard lists may be
+    // hidden there on another. In that case all shards count again, with one common list.
     const hasOthers = byCause && listed.length < first.groups.length
     const { groups, lowerBound } = hasOthers ? await ask({ listed: listed.map(groupName) }) : first
     const toWire = (group: FailureGroup): Output<'FailureGroup'> =>
@@ -69,10 +71,12 @@ function groupToWire(group: FailureGroup, given: WireFilter, id: string): Output
     targetKinds: [targetKind],
     causeId,
   })
-  // No status is below 100. In JSON, 0 to 0 would be an empty range, which bulk calls refuse.
+  // Status 0 (no response) is selected as 0 to 99, which contains no real status. In JSON, 0 to 0
+  // would be an empty range, which bulk calls reject.
   const httpStatuses = [{ first: status, last: status || 99 }]
   const filter = { ...ofCause, failureKinds: [kind], httpStatuses }
-  // The end leaves out what fails after the count, a redriven task that fails again included.
+  // Limit the end time, so that the filter excludes tasks that fail after this count, such as a
+  // redriven task that fails again.
   const endTime = { from: given?.endTime?.from ?? null, until: toTimestamp(group.lastDeadMs + 1) }
   const states = ['TASK_STATE_RETRYING', 'TASK_STATE_READY'] as const
   return {

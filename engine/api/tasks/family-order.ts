@@ -1,8 +1,11 @@
-// The order in which bulk calls visit the members of families.
-//   GROUP-10. A cancel reaches a task before those that it waits for, or their end would start or
-//       fail it. A redrive reaches it after them, or it would run without them.
-// No index has that order, so an operation scans a shard in several passes, one for each rank that
-// has work. Tasks outside of families belong to the first pass, and cause no other.
+// Defines the order in which bulk operations change the tasks of a family, which is a root task and
+// all its descendants.
+//   GROUP-10. A task is cancelled before the tasks that it waits for, or their end would start or
+//       fail it. It is redriven after them, or it would run without them.
+//
+// A task's rank is its position in that dependency order. No index is sorted by rank, so an
+// operation scans a shard in several passes, one for each rank that has work. Tasks outside of
+// families are handled in the first pass, and never cause another.
 
 import { idOf, limits, stageOf, type TaskRecord } from '#machine'
 import type { Listed } from '../operations/bulk-step.ts'
@@ -21,18 +24,18 @@ export const waitersLast: FamilyOrder = (task) => {
 
 interface Pass {
   readonly number: number
-  /** If all that is left is in one family, its ids begin with this, which shortens the scan. */
+  /** The id prefix of the remaining tasks if they are all in one family. It shortens the scan. */
   readonly idPrefix: string
 }
 
-/** Where an operation is within a shard. It is stored as JSON, so the names are fixed. */
+/** An operation's position within a shard. It is stored as JSON, so do not rename its fields. */
 interface Position {
   readonly pass: Pass
   /** The shard's own cursor within the pass. */
   readonly afterId: string
-  /** The pass that follows, judging by the tasks that this one has put off so far. */
+  /** The next pass, as determined by the tasks that this pass has deferred so far. */
   readonly next?: Pass | undefined
-  /** How many tasks the first pass has put off, less those that later passes have taken. */
+  /** The number of tasks that the first pass deferred and no later pass has handled yet. */
   readonly owed: number
 }
 
@@ -50,7 +53,8 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
   const { pass } = position
   const { records: listed, nextAfterId: afterId } = await scan.list(position.afterId, pass.idPrefix)
   const open = listed.filter((task) => order(task) >= pass.number && needsChange(task))
-  // If nothing was put off before the last page, that page has all that is left. Sorting will do.
+  // If this is the last page and nothing was deferred before it, it holds all remaining tasks.
+  // Sorting them is then enough, and no further pass is needed.
   const takesAll = afterId === undefined && position.next === undefined
   const isTaken = (task: TaskRecord): boolean => takesAll || order(task) === pass.number
   const records = open.filter(isTaken).sort((a, b) => order(a) - order(b))
@@ -69,11 +73,15 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
   if (next !== undefined) {
     return { ...page, nextAfterId: formatCursor({ pass: next, afterId: '', owed }) }
   }
-  // Those still owed needed no change in the end, such as the children of a cancelled parent.
+  // Deferred tasks that no pass handled turned out to need no change, such as the children of a
+  // cancelled parent. Count them as skipped.
   return { records, skipped: page.skipped + Math.max(0, owed), nextAfterId: undefined }
 }
 
-/** Until a task is put off, the cursor is the shard's own, which never begins with a brace. */
+/**
+ * Returns whether the operation has deferred a task, in which case its cursor is JSON. Until then
+ * it uses the shard's own cursor, which never starts with a brace.
+ */
 export function hasPutOff(cursor: string): boolean {
   return cursor.startsWith('{')
 }

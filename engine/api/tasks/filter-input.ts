@@ -74,7 +74,7 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   return filter
 }
 
-/** A URL would silently match nothing. */
+/** Rejects a URL in a target filter. Webhooks are matched by host, so a URL would match nothing. */
 export function checkTargetFilter({ v, field }: FieldPath, target: string): void {
   if (!/^https?:\/\//i.test(target)) return
   const host = URL.parse(target)?.host || 'example.com'

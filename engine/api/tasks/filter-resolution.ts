@@ -1,5 +1,6 @@
-// Completes a valid task filter with what depends on the caller and on the cluster. A page token is
-// bound to the filter as it was given, since these parts may change between two pages.
+// Extends a validated task filter with fields that depend on the caller's permissions and on the
+// cluster's state. These may change between two pages, so page tokens are bound to the original
+// filter instead.
 
 import { isIP } from 'node:net'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
@@ -10,7 +11,7 @@ import type { CallContext, ServiceContext } from '../request/context.ts'
 import { assertInForce, locate, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { familyPrefix } from './child-id.ts'
 
-/** The namespace `-` means all of them. */
+/** Returns the filter to send to the shards. The namespace `-` means all namespaces. */
 export async function resolveFilter(
   context: ServiceContext,
   namespace: string,
@@ -19,13 +20,15 @@ export async function resolveFilter(
 ): Promise<TaskFilter> {
   if (filter.causeId !== undefined) assertInForce(context, 'failureCauses', 'filter.cause_id')
   const parentNumber = await parentNumberOf(context, namespace, filter, call)
-  // An older leader would ignore both flags, and an operation would cover only some shards.
+  // Add nothing until all nodes are upgraded. An older leader would ignore the two flags below, so
+  // a bulk operation would apply them on only some shards.
   if (!context.router.allows('failureCauses')) return filter
-  // Whoever can search a response can read it, letter by letter.
+  // Searching response bodies requires the right to read them, since repeated searches would reveal
+  // a response letter by letter.
   const searchesResponse = filter.errorContains !== undefined && readsResults(call, namespace)
   const seeksHandler = await isHandler(context, namespace, filter, call)
   return {
-    // No index has them, and this keeps the scan to the one family.
+    // Descendants have no index, so use their common id prefix to limit the scan.
     ...(filter.includesDescendants && { idPrefix: familyPrefix(filter.parentId ?? '') }),
     ...filter,
     ...(parentNumber !== undefined && { parentNumber }),
@@ -51,8 +54,9 @@ function readsResults({ caller }: CallContext, namespace: string): boolean {
 }
 
 /**
- * Handlers have no index, so finding one takes a scan of all tasks. A name that may as well be a
- * host, like `mail.send`, gets that scan only if the index of hosts does not have it.
+ * Decides whether the filter's target is the name of a worker's handler. Handlers have no index, so
+ * searching for one scans all tasks. A name that could also be a host, such as `mail.send`, counts
+ * as a handler only if the index of hosts does not contain it.
  */
 async function isHandler(
   context: ServiceContext,

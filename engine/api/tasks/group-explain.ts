@@ -1,4 +1,5 @@
-// The part of ExplainTask about groups: which tasks one waits for, and which of them have failed.
+// The part of ExplainTask that covers groups: which tasks a task waits for, and which of them have
+// failed. A task's "barrier" holds the counts and the policy of that wait.
 
 import { defined } from '#base/assert'
 import {
@@ -21,13 +22,16 @@ import { type AwaitedPage, readAwaited } from './awaited-tasks.ts'
 import type { ReadTask } from './task-calls.ts'
 import { type Explanation, finding } from './task-explain.ts'
 
-/** Tasks that one sentence names. */
+/** The maximum number of tasks that one sentence lists. */
 const namedMax = 5
 
-/** A chain of siblings can be long. */
+/** The maximum number of dependencies to follow, since a chain of siblings can be long. */
 const hopsMax = 8
 
-/** Follows the first awaited task that waits in turn, down to the cause. */
+/**
+ * Explains what a task waits for. If an awaited task is itself waiting, the first such task is
+ * explained next, and so on down to the root cause.
+ */
 export async function explainWait(
   context: ShardContext,
   { task: first, shard }: ReadTask,
@@ -54,7 +58,10 @@ const isAtBarrier = (task: TaskRecord): boolean =>
   (isBlocked(task) && stageOf(task) !== undefined) || hasFailedWaiting(task)
 const nameOf = ({ extra }: TaskRecord): string => extra?.family?.link?.name ?? ''
 
-/** Its attempt has not succeeded, so the task does not wait for them. */
+/**
+ * Reports the unfinished children of an attempt that has not succeeded. The task starts to wait for
+ * its children only after a success.
+ */
 function leftRunning({ extra }: TaskRecord): Explanation[] {
   const started = extra?.family?.started
   if (started?.state !== 'OPEN' || started.unfinished === 0) return []
@@ -77,7 +84,8 @@ function explainBarrier(task: TaskRecord, open: AwaitedPage, lost: AwaitedPage):
   }
   const lostCount = barrier.failed + barrier.cancelled
   if (lostCount > 0) {
-    // Forcing this one would skip the task between, whose advice follows.
+    // Give no advice if an awaited task failed only because of its own dependencies. Forcing this
+    // task to run would skip that one, which gets its own advice next.
     const advice = lost.tasks.some(isAtBarrier) ? '' : `; ${outlook(task, barrier)}`
     findings.push(finding('AWAITED_FAILED', `no success for ${named(lostCount, lost)}${advice}`, 0))
   }
@@ -92,7 +100,7 @@ function explainBarrier(task: TaskRecord, open: AwaitedPage, lost: AwaitedPage):
 
 function outlook({ key }: TaskRecord, barrier: Barrier): string {
   if (isTolerable(barrier)) return 'it tolerates that'
-  const force = `"schedctl task run ${idOf(key)}" lets it go on without them`
+  const force = `"schedctl task run ${idOf(key)}" lets it continue without them`
   const redrive = isTolerable({ ...barrier, failed: 0 }) ? 'redrive the failed ones, or ' : ''
   return `it tolerates ${barrier.toleratedFailures}: ${redrive}${force}`
 }

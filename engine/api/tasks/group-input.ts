@@ -1,4 +1,5 @@
-// Validates the children and the policy of a group.
+// Validates the children and the policy of a group, which is a parent task that waits for its child
+// tasks.
 
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
@@ -31,7 +32,7 @@ export function waitPolicyOf(
   return { toleratedFailures, timeoutMs }
 }
 
-/** For a parent as for a child. */
+/** Rejects the options that neither the parent nor a child of a group may have. */
 export function checkMember(v: Violations, path: string, task: WireTask): void {
   for (const field of ['dedupe', 'orderingKey'] as const) {
     if (task[field]) v.add(path + snakeCase(field), 'is not possible in a group; leave it out')
@@ -41,7 +42,7 @@ export function checkMember(v: Violations, path: string, task: WireTask): void {
   }
 }
 
-/** Throws if there are too many. */
+/** Lists the resources that each child refers to. Throws if there are too many children. */
 export function childReferences(
   v: Violations,
   children: readonly WireChild[],
@@ -58,11 +59,11 @@ interface Siblings {
   readonly parent: Located
   readonly stage: Stage
   readonly children: readonly WireChild[]
-  /** One for each child. */
+  /** The resources that each child refers to, in the same order as `children`. */
   readonly references: readonly TaskReferences[]
 }
 
-/** Throws all violations. */
+/** Validates the children and builds their definitions. Throws one error with all violations. */
 export function newChildren(
   context: TaskContext,
   v: Violations,
@@ -90,7 +91,8 @@ export function newChildren(
       key,
       name,
       definition,
-      // Not its time, which a handler that is retried computes anew.
+      // The hash identifies a repeat of the same child. It omits the due time, because a retried
+      // handler computes a different one.
       contentHash: contentBits(task.payload, task.target, after, group !== null),
       keepsExisting: task.ifExists === 'IF_EXISTS_KEEP',
       after,

@@ -1,4 +1,5 @@
-// TaskService methods that make families: CreateGroup and AddChildren. Each is one command.
+// Implements CreateGroup and AddChildren of TaskService. A group is a parent task that waits for
+// its children. They share a shard, so each call is one atomic command.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { contentBits } from '#engine/kernel/hash'
@@ -29,7 +30,7 @@ import {
 import { checkOpen, resolveReferences, type TaskReferences } from './task-defaults.ts'
 import { momentOf } from './task-input.ts'
 
-/** Records in one read between nodes. */
+/** The maximum number of tasks to read from a shard in one call. */
 const readPerCallMax = 100
 
 export const groupMethods: Methods<'TaskService', TaskContext> = {
@@ -81,7 +82,8 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     const token = Number(request.leaseToken)
     const { seal: seals } = request
     if (token !== 0 && seals) v.add('seal', 'is not for an attempt, whose success seals its group')
-    if (token === 0 && request.policy) v.add('policy', 'needs lease_token: a group keeps its first')
+    if (token === 0 && request.policy)
+      v.add('policy', 'needs lease_token: the policy of a group is fixed')
     const policy = request.policy ? waitPolicyOf(v, 'policy', request.policy) : undefined
     const references = childReferences(v, request.children, parent.namespace)
     await resolveReferences(context, references, call)
@@ -107,7 +109,10 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
   },
 }
 
-/** If the parent exists, the call creates nothing, and needs no room. */
+/**
+ * Throws if a quota or a draining queue refuses the group. If the parent already exists, the call
+ * creates nothing and is always admitted.
+ */
 async function admitGroup(
   context: TaskContext,
   { shard, key }: Located,
@@ -123,7 +128,10 @@ async function admitGroup(
   }
 }
 
-/** A draining queue takes them, or their parent could not finish. Repetitions need no room. */
+/**
+ * Throws if the children exceed a quota, not counting those that already exist. A draining queue
+ * still accepts children, because their parent could not finish otherwise.
+ */
 async function admitChildren(
   context: TaskContext,
   parent: Located,

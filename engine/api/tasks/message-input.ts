@@ -8,7 +8,7 @@ import { apiLimits, namePatterns } from '#proto'
 import type { InputContext } from '../request/validate.ts'
 import { checkHeaders } from './webhook-input.ts'
 
-/** An SQS message may have ten attributes; up to seven are ours. */
+/** An SQS message may have ten attributes, and schedd itself uses up to seven. */
 const sqsHeadersMax = 3
 const exchangeBytesMax = 255
 const subjectCharsMax = 1_024
@@ -34,7 +34,7 @@ type Parser<F extends Field> = (
   at: string,
 ) => NonNullable<SpecMessage[F]>
 
-/** The connections that a task's messages go through: its own and those of its callbacks. */
+/** Lists the broker connections that a task's target and its callbacks use. */
 export function connectionsOf(task: WireTask): string[] {
   if (!task.target?.queue && !task.callbacks?.length) return []
   const targets = [task.target, ...(task.callbacks ?? []).map(({ target }) => target)]
@@ -96,7 +96,7 @@ const checkNats: Parser<'nats'> = ({ subject = '' }, v, at) => {
   const field = `${at}.nats.subject`
   const isSubject = /^[^\s.*>]+(\.[^\s.*>]+)*$/.test(subject) && subject.length <= subjectCharsMax
   if (!isSubject) v.add(field, 'is required: words joined by dots, without wildcards')
-  // Such subjects carry commands to the server.
+  // NATS reserves subjects that start with $ or _ for its own use, such as server commands.
   if (/^[$_]/.test(subject)) v.add(field, 'must not begin with $ or _: those are the server’s own')
   return { subject }
 }

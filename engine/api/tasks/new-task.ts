@@ -1,4 +1,4 @@
-// Turns one task of a request into its id and the command that creates it.
+// Validates one task of a request, chooses its id, and builds the command that creates it.
 
 import { drawHex, type RandomInt } from '#base/prng'
 import { defaultNamespace } from '#engine/kernel/default-names'
@@ -18,11 +18,11 @@ import { definitionOf, isJson } from './task-input.ts'
 import { taskWarnings } from './task-warnings.ts'
 import { secretsOf } from './webhook-references.ts'
 
-/** Where in a request a task is. */
+/** Describes the request that a task came from, and the task's position in it. */
 interface Origin extends Pick<InputContext, 'path' | 'nowMs' | 'latestMs'> {
   readonly position: number
   readonly requestId: string
-  /** Its number among the tasks that share the request id. */
+  /** The task's index among the tasks that share this request id. */
   readonly serial: number
   readonly references: TaskReferences
 }
@@ -32,7 +32,7 @@ export interface NewTask {
   readonly origin: Origin
   readonly name: Located
   readonly command: Extract<Command, { type: 'CreateTask' | 'CollectEvent' }>
-  /** A task that has the id already is the answer. */
+  /** If true, an existing task with the same id is returned instead of causing an error. */
   readonly keepsExisting: boolean
   readonly warnings: readonly Warning[]
 }
@@ -78,7 +78,10 @@ export function newTask(
 
 const noBytes = new Uint8Array(0)
 
-/** The task that an event begins if it is the first. Its payload is made when it is sent. */
+/**
+ * Builds the digest task that this event creates if it is the first with its dedupe key. A digest
+ * collects many events, so its payload stays empty until it is delivered.
+ */
 function digestFor(event: WireTask, input: InputContext): WireTask {
   const { violations: v, path } = input
   const { payload = noBytes, delay, scheduleTime, contentType } = event
@@ -108,13 +111,19 @@ export function referencesOf(task: WireTask, namespace: string): Required<TaskRe
   }
 }
 
-/** The content that identifies a retry. It omits policies, which may be inherited and change. */
+/**
+ * Hashes the fields that must match for a request to count as a retry. Policies are left out,
+ * because they may be inherited from the queue and change between attempts.
+ */
 export function contentOf(task: WireTask): number {
   const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = task
   return contentBits(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
 }
 
-/** An ordered task's id selects the key's shard, and its time is its position in the order. */
+/**
+ * Rejects a custom id or jitter together with an ordering key. The id must route the task to the
+ * key's shard, and the due time determines the task's place in the order.
+ */
 function checkOrdered(v: Violations, path: string, task: WireTask): void {
   const { orderingKey, taskId, jitter } = task
   if (!orderingKey) return
@@ -126,8 +135,9 @@ function checkOrdered(v: Violations, path: string, task: WireTask): void {
 }
 
 /**
- * Random, or derived from the request id so that a retry gets the same one. With an ordering or
- * dedupe key, the part before the `@` is the key's hash, which puts all its tasks on one shard.
+ * Generates a random task id, or derives it from the request id so that a retry gets the same id.
+ * With an ordering or dedupe key, the part before the `@` is the key's hash, which puts all tasks
+ * with that key on one shard.
  */
 function newTaskId(
   random: RandomInt,
@@ -149,10 +159,13 @@ function newTaskId(
     : `d-${digestOf(reservation.key).slice(0, 26)}@${unique}`
 }
 
-/** Asks for an idempotency record, so that a retry after the holder has ended creates no task. */
+/**
+ * Chooses how long the shard remembers a request that an existing task absorbed. If the shard
+ * forgot it, a retry that arrives after that task has ended would create a new task.
+ */
 function memoryOf(onConflict: DedupeConflict, requestId: string): { readonly memoryMs?: number } {
   if (onConflict === 'REJECT') return {}
-  // Without a request id only the engine itself repeats it.
+  // Without a request id, only the engine's own retries can repeat the request, and they come soon.
   const isShort = onConflict === 'RETURN_EXISTING' || requestId === ''
   return { memoryMs: isShort ? apiLimits.creationMemoryMs : apiLimits.requestIdMemoryMs }
 }

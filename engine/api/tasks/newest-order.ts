@@ -1,5 +1,6 @@
-// Merges the shards' tasks into pages, newest first. A page token has a cursor for each shard, so
-// TASKLIST-1 holds even where the clocks of two leaders disagree.
+// Merges the shards' tasks into pages for ListTasks, newest first. The page token has a separate
+// cursor for each shard, so every task is listed exactly once even if the clocks of two leaders
+// disagree (TASKLIST-1).
 
 import { invalid, type Violations } from '#engine/kernel/violations'
 import type { NewestTasks } from '#engine/shard/query/newest-tasks'
@@ -8,10 +9,10 @@ import type { FoundTask } from './task-calls.ts'
 
 export const newestFirst = 'create_time desc'
 
-/** The cursor of a shard that has nothing left. That of the first page is 0. */
+/** The cursor of a shard that has no more tasks. The first page uses the cursor 0. */
 export const ended = -1
 
-/** Records that all shards together read for one call, unless they are very many. */
+/** The scan budget of one call, which the shards share. Each gets at least `scanPerShardMin`. */
 const scanPerCallMax = 20_000
 const scanPerShardMin = 250
 
@@ -19,7 +20,10 @@ export function scanShareOf(shardCount: number): number {
   return Math.max(scanPerShardMin, Math.ceil(scanPerCallMax / shardCount))
 }
 
-/** Tasks are spread evenly, so twice a shard's share of a page nearly always fills it. */
+/**
+ * Returns how many tasks to request from each shard. Tasks are spread evenly, so twice a shard's
+ * share is nearly always enough to fill the page.
+ */
 export function limitShareOf(pageSize: number, shardCount: number): number {
   return Math.min(pageSize, Math.ceil((2 * pageSize) / shardCount) + 10)
 }
@@ -34,11 +38,14 @@ export interface NewestPart extends NewestTasks {
 
 interface NewestPage {
   readonly tasks: readonly FoundTask[]
-  /** The cursors of the next page; undefined: nothing is left. */
+  /** The encoded cursors of the next page, or undefined if this is the last page. */
   readonly after: string | undefined
 }
 
-/** `parts` are in shard order. The page ends where a shard may have newer tasks than it gave. */
+/**
+ * Merges `parts`, which must be in shard order, into a page. The page ends early if the next newest
+ * task may be one that a shard has not returned yet.
+ */
 export function mergeNewest(parts: readonly NewestPart[], size: number): NewestPage {
   if (parts.some((part) => part.isUnordered)) throw unordered()
   const heads = parts.map((part, at) => ({ part, shard: at + 1, taken: 0 }))

@@ -1,5 +1,5 @@
-// ListReceivers: joins what the shards' leaders know of each host with the catalog's disabled
-// targets and host limits.
+// Implements ListReceivers. A receiver is a webhook host or a broker connection. The list combines
+// the shard leaders' delivery statistics with the stored disabled URLs and host limits.
 
 import { compareText } from '#base/order'
 import { targetCodec } from '#engine/catalog/disabled-targets'

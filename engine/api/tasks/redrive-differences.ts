@@ -1,5 +1,6 @@
-// Checks a bulk redrive for overrides that would give one URL, host or payload to tasks in which it
-// differs. The old values are lost, and refunds that go to the invoice endpoint may well succeed.
+// Guards a bulk redrive (a retry of many failed tasks) against overrides that would replace
+// different URLs, hosts or payloads with a single one. The old values would be lost, and the
+// mistake might go unnoticed: a refund that is sent to the invoice endpoint may well succeed.
 
 import type { GroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
@@ -14,7 +15,7 @@ import type { Warning } from '../request/warnings.ts'
 import { scanShareOf } from './newest-order.ts'
 import type { Overrides } from './task-overrides.ts'
 
-/** Dead letters in one call to a shard. Large payloads make its pages shorter. */
+/** The number of dead letters to request per call. A shard returns fewer if payloads are large. */
 const pageSize = 500
 
 interface Redrive {
@@ -24,12 +25,12 @@ interface Redrive {
   readonly onDifference: RequestOf<'RedriveDeadLetters'>['onDifference'] | undefined
 }
 
-/** Something that an override overwrites. */
+/** A property of a task that an override would overwrite. */
 interface Aspect {
   readonly field: string
   readonly valueOf: (spec: Spec) => string
   readonly describe: (examples: string) => string
-  /** Refused unless the caller asks to overwrite; others are only warned of. */
+  /** If true, a difference is an error by default. Otherwise it is only a warning by default. */
   readonly isGrave?: boolean
 }
 
@@ -62,7 +63,7 @@ const payloads: Aspect = {
   describe: () => 'overwrites payloads that differ from task to task',
 }
 
-/** Throws what is refused, and returns the warnings. */
+/** Compares the selected tasks. Throws for a forbidden difference, and warns of other ones. */
 export async function checkDifferences(
   context: ShardContext,
   redrive: Redrive,
@@ -75,7 +76,7 @@ export async function checkDifferences(
     ...(overrides.overridePayload ? [payloads] : []),
   ]
   if (aspects[0] === undefined || onDifference === 'ON_DIFFERENCE_OVERWRITE') return []
-  // Two values prove a difference.
+  // Keep at most two values per aspect, which is enough to prove a difference.
   const seen = new Map(aspects.map((aspect) => [aspect, new Set<string>()]))
   const note = (spec: Spec): void => {
     for (const [{ valueOf }, values] of seen) if (values.size < 2) values.add(valueOf(spec))
@@ -99,7 +100,7 @@ export async function checkDifferences(
   return [...warnings.values(), { code: 'NOT_ALL_COMPARED', field: aspects[0].field, message }]
 }
 
-/** True: it has visited all of the shard's dead letters that match. */
+/** Scans the shard's matching dead letters up to a limit, and returns whether it saw them all. */
 async function visit(
   context: ShardContext,
   { namespace, filter }: Redrive,

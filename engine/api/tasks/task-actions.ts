@@ -1,5 +1,5 @@
-// TaskService methods that move a task through its lifecycle: reschedule, run now, cancel, retry
-// and delete. The machine decides whether a transition is allowed.
+// Implements the methods of TaskService that move a task through its lifecycle: reschedule, run
+// now, cancel, retry and delete. The shard's state machine decides whether a transition is allowed.
 
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
@@ -38,10 +38,13 @@ import {
 } from './task-calls.ts'
 import { fireAt, momentOf } from './task-input.ts'
 
-/** Only the engine retries a delete without a request id, and soon if at all. */
+/**
+ * How long a shard remembers a deletion without a request id. Only the engine itself retries such a
+ * request, and it does so promptly.
+ */
 const unnamedMemoryMs = 60_000
 
-/** Records in one read between nodes. */
+/** The maximum number of tasks to read from a shard in one call. */
 const readPerCallMax = 100
 
 export const taskActionMethods: Methods<'TaskService', TaskContext> = {
@@ -124,7 +127,11 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
   },
 }
 
-/** Sorts the tasks of one shard by GROUP-10. Only children are read, and their ids tell them. */
+/**
+ * Sorts the tasks of one shard so that each is cancelled before the tasks that it waits for, whose
+ * end would otherwise start or fail it (GROUP-10). Only child tasks have to be read for this, and
+ * they are recognisable by their ids.
+ */
 async function sortForCancel<Name extends Located>(
   context: TaskContext,
   names: readonly Name[],
@@ -141,7 +148,10 @@ async function sortForCancel<Name extends Located>(
   return names.toSorted((a, b) => (passes.get(a.key) ?? 0) - (passes.get(b.key) ?? 0))
 }
 
-/** Checks the fields that all actions have. `submit` throws the violations, or writes. */
+/**
+ * Validates the fields that all actions share. The returned `submit` throws any violations
+ * collected so far, and otherwise writes the command.
+ */
 function beginAction(
   context: TaskContext,
   kind: string,

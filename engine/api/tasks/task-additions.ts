@@ -1,5 +1,6 @@
-// Finds out what the tasks of a call would really add. It costs a read for each, so it is asked
-// only after a quota or a draining queue has refused the call as a whole.
+// Works out which tasks of a create request would really be new, as opposed to retries or
+// duplicates. That costs a read per task, so it is done only after a quota or a draining queue has
+// refused the whole request. A "holder" is the existing task that has the same dedupe key.
 
 import {
   type DigestRoom,
@@ -14,17 +15,18 @@ import { readShard } from '../request/shard-calls.ts'
 import type { NewTask } from './new-task.ts'
 import type { TaskReferences } from './task-defaults.ts'
 
-/** A duplicate goes into a task that exists, so it adds bytes but no task. */
+/** The load that a task adds. A duplicate merges into an existing task, so it adds only bytes. */
 type Addition = TaskReferences & { readonly isDuplicate: boolean }
 
-/** Repeated requests add nothing, and are left out. */
+/** Returns what each task would add. Retries of earlier requests add nothing and are omitted. */
 export async function findAdditions(
   context: ShardContext,
   tasks: readonly NewTask[],
   call: CallContext,
 ): Promise<Addition[]> {
   const found = await Promise.all(tasks.map((task) => lookUp(context, task, call)))
-  // Earlier events of the same call fill a digest too.
+  // Track the room left in each digest (a task that collects events), since earlier events of this
+  // request use some of it.
   const rooms = new Map<string, DigestRoom>()
   return found.flatMap(({ task: { command, origin }, own, holder, isRepeated }) => {
     const add = (isDuplicate: boolean): Addition[] => [{ ...origin.references, isDuplicate }]
@@ -38,7 +40,7 @@ export async function findAdditions(
       rooms.set(key, room)
       return add(room.fits)
     }
-    // An edit that comes too late for the holder becomes a task of its own.
+    // A debounced request becomes a new task if the holder is no longer waiting.
     const mayFollow = command.reservation?.onConflict === 'DEBOUNCE'
     return add(holder !== undefined && (!mayFollow || isWaiting(holder)))
   })
@@ -46,7 +48,8 @@ export async function findAdditions(
 
 async function lookUp(context: ShardContext, task: NewTask, call: CallContext) {
   const { type, key, requestHash, reservation } = task.command
-  // A request that went into another task has left no record of its own, but a reservation.
+  // A request that was merged into another task has no task of its own. Its retry is recognised by
+  // the reservation that it left under its request hash.
   const scope = type === 'CollectEvent' ? key : (reservation?.key ?? key)
   const dedupeKeys = [requestName(scope, requestHash), ...(reservation ? [reservation.key] : [])]
   const answer = await readShard(context, task.name.shard, { tasks: [key], dedupeKeys }, call)

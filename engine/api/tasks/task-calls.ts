@@ -1,4 +1,5 @@
-// Reads and writes of a task at its shard, and the shard's outcomes as replies and errors.
+// Helpers that read and write a task on its shard, and convert the results to API responses and
+// errors.
 
 import type { GroupId } from '#base/brand'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
@@ -26,7 +27,7 @@ import { checkNamespace, tooMany } from '../request/validate.ts'
 import { checkTaskId } from './task-input.ts'
 import type { TaskQuotas } from './task-quotas.ts'
 
-/** Tries of an update without an etag that conflicts with concurrent writes. */
+/** The maximum number of attempts at an update without an etag that races with other writes. */
 export const updateTriesMax = 8
 
 export interface TaskContext extends ServiceContext {
@@ -50,7 +51,7 @@ export interface WrittenTask extends Omit<FoundTask, 'task'> {
   readonly task: TaskRecord | undefined
 }
 
-/** The caller throws the violations. */
+/** Validates a task's name and finds its shard. The caller must call `v.check()`. */
 export function locateTask(context: ShardContext, v: Violations, name: TaskName, at = ''): Located {
   const namespace = checkNamespace(v, `${at}namespace`, name.namespace)
   return locate(context, namespace, checkTaskId(v, `${at}task_id`, name.taskId))
@@ -73,7 +74,7 @@ export function locateBatch(
   return { namespace, byShard: Map.groupBy(names, ({ shard }) => shard) }
 }
 
-/** The result of one task of a batch that failed. */
+/** Builds the result for a failed item of a batch. */
 export function failedItem(taskId: string, error: unknown): Output<'BatchTaskResult'> {
   return { taskId, error: statusObject(richStatusOf(error)), task: null }
 }
@@ -120,7 +121,7 @@ export function writtenAt(answer: WriteAnswer, at: number, { key, shard }: Locat
   return { key, shard, clockMs, outcome: outcomes[at], task: tasks[at] }
 }
 
-/** The reply of most methods that change a task. Throws if the machine refused. */
+/** Builds the response of most methods that change a task. Throws if the write was refused. */
 export function changeReply(written: WrittenTask): Output<'CancelTaskResponse'> {
   const { outcome, task, key, shard, clockMs } = written
   const inFlightAttempt = inFlight(task, accepted(outcome, key))
@@ -131,7 +132,7 @@ export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean):
   return taskToWire(task, { shard, clockMs, full })
 }
 
-/** Throws the machine's refusal as an error. */
+/** Returns the outcome of a successful write, or throws the API error for a refused write. */
 export function accepted(outcome: Outcome | undefined, key: string): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
@@ -175,11 +176,14 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
 }
 
 export function notFound(key: string): SchedulerError {
-  const message = `there is no task ${key}; it never was, or its retention has passed`
+  const message = `there is no task ${key}; it never existed, or its retention has passed`
   return new SchedulerError('TASK_NOT_FOUND', message, { metadata: { task: key } })
 }
 
-/** The attempt in flight at a write, if any. The record has its lease unless the write ended it. */
+/**
+ * Describes the attempt that was in flight during a write, if any. The details come from the task's
+ * lease or, if the write ended the attempt, from its list of attempts.
+ */
 export function inFlight(
   record: TaskRecord | undefined,
   outcome: Accepted,

@@ -1,5 +1,5 @@
-// The resources that a task refers to: its queue must exist (or is created on use), and the task
-// inherits unset fields from the queue, then from the namespace.
+// Checks that the resources which a task refers to exist, and creates its queue if the namespace
+// allows that. It also fills the task's unset fields from its queue, and then from its namespace.
 
 import { kindOf } from '#engine/catalog/connection-record'
 import type { NamespaceMessage, QueueMessage } from '#engine/catalog/resource-view'
@@ -18,11 +18,11 @@ import type { SecretReference } from './webhook-references.ts'
 
 export interface TaskReferences {
   readonly namespace: string
-  /** '' : the queue `default`. */
+  /** The queue's id, where '' means the queue `default`. */
   readonly queue: string
-  /** The broker connections of its messages. */
+  /** The broker connections that the task and its callbacks publish through. */
   readonly connections?: readonly string[]
-  /** The secrets and credentials of its webhooks. */
+  /** The secrets and credentials that the webhooks of the task and its callbacks use. */
   readonly secrets?: readonly SecretReference[]
   readonly payloadBytes?: number
 }
@@ -94,7 +94,10 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
   }
 }
 
-/** Throws if a queue is draining (DrainQueue). Its own tasks and schedules are exempt. */
+/**
+ * Throws if any of the queues is draining (DrainQueue), and so accepts no new tasks. This check is
+ * not applied to a queue's existing tasks or to the runs of its schedules.
+ */
 export function checkOpen(context: ResourceContext, tasks: readonly TaskReferences[]): void {
   for (const { namespace, queue } of tasks) {
     const id = queue || defaultQueue
@@ -112,7 +115,10 @@ export function checkOpen(context: ResourceContext, tasks: readonly TaskReferenc
 
 export type InputRules = Pick<InputContext, 'connections' | 'payloadBytesMax'>
 
-/** `storedBytes`: a payload that another node accepted stays valid, whatever this one allows. */
+/**
+ * Returns this node's settings for validating a task. In an update, `storedBytes` is the size of
+ * the current payload, which stays valid even if this node's limit is lower.
+ */
 export function inputRules(
   context: ResourceContext,
   namespace: string,
@@ -134,7 +140,7 @@ export function inherit({ view }: ResourceContext, namespace: string, task: Wire
   return isImplicit ? task : withDefaults(task, queue.message, tenant.message)
 }
 
-/** A field that both Task and Queue have is inherited, unless it is named here. */
+/** The fields that a task inherits: all that Task and Queue share, except those listed here. */
 type Inherited = Exclude<
   keyof WireTask & keyof QueueMessage,
   'namespace' | 'labels' | 'state' | 'etag' | 'version' | 'createTime' | 'updateTime'
@@ -156,14 +162,18 @@ function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMess
   } satisfies Record<Inherited | 'inheritedRetentions', unknown>
 }
 
-/** Field by field: a task that names its own attempts still has the queue's backoff. */
+/**
+ * Merges retry policies field by field. For example, a task that sets only its number of attempts
+ * still gets the queue's backoff.
+ */
 function mergedPolicy(
   own: WireRetryPolicy | null,
   queue: QueueMessage['retryPolicy'],
 ): WireRetryPolicy | null {
   if (own === null || queue === null) return own ?? queue
   const { waits = [] } = own
-  // Listed waits and a backoff exclude each other, and the list says how many attempts there are.
+  // Inherit no timing if the task lists its waits, or sets a backoff where the queue lists waits.
+  // The two exclude each other, and a list also determines the number of attempts.
   const isOther = waits.length > 0 || (queue.waits.length > 0 && hasBackoff(own))
   const pace: WireRetryPolicy = isOther ? {} : queue
   const jitter = own.jitter ?? pace.jitter

@@ -1,5 +1,5 @@
-// ExplainTask: why a task has or has not run, as sentences. First its history, then what it waits
-// for.
+// Writes the sentences with which ExplainTask says why a task has or has not run. They describe the
+// task's history first, and then what it is waiting for.
 
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
@@ -42,12 +42,12 @@ export type Explanation = Output<'Explanation'>
 /** A pause that holds a task back. */
 interface Paused {
   readonly scope: 'CLUSTER' | 'NAMESPACE' | 'QUEUE' | 'KEY'
-  /** As a sentence names it. */
+  /** The paused thing as it appears in a sentence, such as "queue mail". */
   readonly name: string
   readonly info: MessageOutputs['PauseInfo'] | null
 }
 
-/** The widest pause that applies to the task, in this node's view. */
+/** Finds the broadest pause that applies to the task, according to this node's metadata. */
 export function pauseOf(
   { view, clock, store }: ResourceContext,
   task: TaskRecord,
@@ -70,7 +70,7 @@ export function pauseOf(
   return info === null ? undefined : { scope: 'KEY', name: `key ${key} of queue ${queueId}`, info }
 }
 
-/** The tasks that a connected worker asks for. */
+/** The queues and handlers that a connected worker serves. */
 export interface WorkerInterests {
   readonly namespace: string
   readonly queues: readonly string[]
@@ -78,17 +78,17 @@ export interface WorkerInterests {
   readonly overdueCount?: number
 }
 
-/** The circumstances of a task that its record does not hold. */
+/** The current circumstances of a task, which are not part of its record. */
 interface Moment {
   readonly clockMs: number
   readonly pause: Paused | undefined
-  /** The reason for its wait, according to the shard's leader. */
+  /** The reason why the task is held back, according to the shard's leader. */
   readonly hold: TaskHold | undefined
   /** The connected workers, if the task waits for one. */
   readonly workers?: readonly WorkerInterests[]
 }
 
-/** The machine-readable reason why a due task waits; undefined: it is not due. */
+/** Returns the code for why a due task is waiting, or undefined if the task is not READY. */
 export function blockReason(task: TaskRecord, moment: Moment): HoldReason | 'CAPACITY' | undefined {
   const { clockMs, pause, hold } = moment
   if (visibleState(task, clockMs) !== 'READY') return undefined
@@ -150,7 +150,7 @@ function awaited(task: TaskRecord, moment: Moment): Explanation[] {
     const message = 'it waits for its turn among the runs of its schedule, by the overlap policy'
     return [finding('AWAITS_RUNS', message, 0), ...paused(moment.pause)]
   }
-  // group-explain.ts says for whom.
+  // The task waits for other tasks, which group-explain.ts lists.
   if (isBlocked(task)) return paused(moment.pause)
   const state = visibleState(task, moment.clockMs)
   switch (state) {
@@ -177,8 +177,7 @@ function pending(task: TaskRecord): Explanation {
     return finding('NOT_DUE', message, nextAttemptAtMs)
   }
   const spread = nextAttemptAtMs - definition.fireAtMs
-  const jitter =
-    spread > 0 ? `, ${spread} ms after its time for its place in its jitter window` : ''
+  const jitter = spread > 0 ? `, ${spread} ms after its scheduled time because of jitter` : ''
   return finding('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
 }
 
@@ -232,14 +231,14 @@ function ready(task: TaskRecord, { pause, hold, workers = [] }: Moment): Explana
     case 'HOST_CONCURRENCY':
       return since(`it waits for the ${limitOf(hold.reason)} of its target's host`)
     case 'KEY_THROTTLED':
-      return since(`it waits for key ${key} of queue ${queue}, whose targets asked for less`)
+      return since(`it waits for key ${key} of queue ${queue}, whose targets asked to slow down`)
     case 'NAMESPACE':
-      return since('it waits for what its namespace may start: a quota is used up')
+      return since('it waits until its namespace may start more tasks: a quota is used up')
     case 'CLUSTER_PAUSED':
-      return since('the cluster was paused, or its leader has just started; it goes on')
+      return since('the cluster was paused, or its leader has just started; tasks are resuming')
     case 'QUEUE_PAUSED':
     case 'KEY_PAUSED':
-      return since(`queue ${queue} was paused, and goes on`)
+      return since(`queue ${queue} was paused, and is resuming`)
     default:
       if (hold.connections !== undefined) return since(awaitedConnection(hold.connections))
       return hold.host === undefined ? since('it waits for its host') : awaitsHost(hold.host)
@@ -262,7 +261,7 @@ function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay
   const since = sinceMs === 0 ? '' : ` since ${iso(sinceMs)}`
   const why = {
     SILENT: `does not answer${since}: the circuit is open, and one task at a time tries it`,
-    THROTTLED: `asked for less${since}`,
+    THROTTLED: `asked to slow down${since}`,
     BUSY: 'has as many attempts under way as it keeps up with',
   }[reason]
   const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
@@ -283,7 +282,7 @@ function awaitedConnection({ host, limit, source, latencyMs }: ConnectionUse): s
   return `it waits for a connection to ${idOf(host)}: its node allows ${limit}${pace}; ${why}`
 }
 
-/** Handlers that an explanation names. */
+/** The maximum number of handlers that an explanation lists. */
 const handlersNamedMax = 20
 
 function awaitedWorker({ key, definition }: TaskRecord, all: readonly WorkerInterests[]): string {
@@ -294,7 +293,7 @@ function awaitedWorker({ key, definition }: TaskRecord, all: readonly WorkerInte
   const workers = all.filter(
     (one) => one.namespace === namespaceOf(key) && one.queues.includes(queue),
   )
-  // A worker that names no handlers takes all.
+  // A worker that lists no handlers accepts tasks for any handler.
   const isKnown = workers.some(
     ({ handlers }) => handlers.length === 0 || handlers.includes(handler),
   )
@@ -321,7 +320,7 @@ function paused(pause: Paused | undefined): Explanation[] {
   return [finding(`${scope}_PAUSED`, `${name} is paused${since}${why}${until}`, untilMs)]
 }
 
-/** The limits that would end the task without another attempt. */
+/** Explains the limits that could end the task without another attempt. */
 function limits(task: TaskRecord): Explanation[] {
   const { retry, startDeadlineMs } = task.definition
   const dueMs = dueAtMs(task.definition)
@@ -345,7 +344,7 @@ function limits(task: TaskRecord): Explanation[] {
 function running(task: TaskRecord, state: VisibleTaskState): Explanation {
   const { lease } = task
   if (lease?.sessionId === noSession) {
-    const message = `the receiver of attempt ${lease.attempt} works on it, and reports until then`
+    const message = `the receiver of attempt ${lease.attempt} works on it, and must report by then`
     return finding('IN_FLIGHT', message, lease.deadlineMs)
   }
   const executor = lease && executorName(lease.nodeId, lease.worker)
@@ -368,6 +367,6 @@ function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
     state === 'FAILED' && task.endReason !== 'DEPENDENCY_FAILED'
       ? '; it is a dead letter and can be redriven'
       : ''
-  const stops = task.lease ? '; its handler is still stopping, and keeps its place until then' : ''
+  const stops = task.lease ? '; its handler is still stopping, and keeps its slot until then' : ''
   return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}${stops}`, task.endedAtMs)
 }

@@ -25,7 +25,7 @@ export const jitterRange = { min: 0, max: apiLimits.jitterMsMax }
 
 export const digestOf = (text: string): string => hash('sha256', text)
 
-/** The task's reservation of its dedupe key; undefined: it has none. */
+/** Validates the dedupe options, if any, and builds the reservation that claims the task's key. */
 export function reservationOf(
   task: WireTask,
   namespace: string,
@@ -56,7 +56,8 @@ export function reservationOf(
   }
   checkDuration({ v, field: `${path}dedupe.max_wait` }, dedupe.maxWait, dedupeRange)
   checkCollecting(v, `${path}dedupe.`, dedupe)
-  // An event must not join a digest that goes elsewhere, nor be replaced by a task of another kind.
+  // With COLLECT, events merge into one digest task, so the key includes the destination. Otherwise
+  // an event could join a digest for another target, or be replaced by an ordinary task.
   const collected = onConflict === 'COLLECT' ? `+${digestOf(addressOf(task)).slice(0, 26)}` : ''
   const reservation = {
     key: `${joinKey(namespace, task.queue || defaultQueue)}${ordered}${collected}\n${key}`,
@@ -82,7 +83,7 @@ function checkCollecting(
   }
 }
 
-/** Where a task goes, whatever its headers. */
+/** Builds a string that identifies the task's destination, ignoring its headers. */
 function addressOf({ target }: WireTask): string {
   const { webhook, worker, queue } = target ?? {}
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue ?? {}
@@ -92,7 +93,7 @@ function addressOf({ target }: WireTask): string {
   return JSON.stringify([webhook?.url, worker?.handler, connection, topic, route])
 }
 
-/** The task's offset in its jitter window, in milliseconds. */
+/** Validates the jitter and chooses the task's offset within its window, in milliseconds. */
 export function jitterOf(jitter: WireJitter | null | undefined, context: InputContext): number {
   if (jitter === null || jitter === undefined) return 0
   const { violations: v, path } = context
@@ -108,14 +109,17 @@ export function jitterOf(jitter: WireJitter | null | undefined, context: InputCo
   return hash53(source.stableKey) % maxMs
 }
 
-/** Accepts '': the caller decides whether a key is required. */
+/** Validates a key's length and encoding. It accepts '', so callers must check required keys. */
 export function checkConcurrencyKey(v: Violations, field: string, key: string): void {
   const max = apiLimits.keyBytesMax
   if (key === '' || (Buffer.byteLength(key) <= max && key.isWellFormed())) return
   v.add(field, `must be at most ${max} bytes of UTF-8`)
 }
 
-/** The task's key in the fair queue; undefined: its concurrency key serves, if it has one. */
+/**
+ * Parses the key and weight with which the task gets its fair share of the queue. Without them, the
+ * task's concurrency key is used, if it has one.
+ */
 export function fairnessOf(
   { fairness }: WireTask,
   { violations: v, path }: InputContext,

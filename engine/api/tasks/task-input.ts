@@ -1,5 +1,6 @@
-// The parser of a task's definition. Creation, updates, schedule templates, callbacks and overrides
-// all validate through it. A field that can not be honoured is refused by name, never ignored.
+// Validates a submitted task and converts it to the stored definition. Creation, updates, schedule
+// templates, callbacks and overrides all use this parser. A field that cannot be honoured causes an
+// error that names it, and is never ignored.
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { Violations } from '#engine/kernel/violations'
@@ -33,7 +34,9 @@ export function checkTaskId(v: Violations, field: string, value = ''): string {
   return value
 }
 
-/** Adds violations to the context; if there are any, the result must not be used. */
+/**
+ * Parses a task. Errors are added to `context.violations`, and then the result must not be used.
+ */
 export function definitionOf(task: WireTask, context: InputContext): TaskDefinition {
   const { violations: v, path } = context
   const target = checkTarget(task, context)
@@ -98,7 +101,7 @@ export function checkTarget(task: WireTask, context: InputContext): Spec['target
   const { worker, queue } = task.target ?? {}
   if (queue) return { queue: checkMessage(queue, context) }
   if (!worker) return { webhook: checkWebhook(task, context) }
-  // '' is the worker's only handler.
+  // An empty name selects the worker's only handler.
   const { handler = '' } = worker
   if (!/^[A-Za-z0-9_.:~-]{0,128}$/.test(handler)) {
     const field = `${context.path}target.worker.handler`
@@ -107,7 +110,10 @@ export function checkTarget(task: WireTask, context: InputContext): Spec['target
   return { worker: { handler } }
 }
 
-/** The less common fields that the machine needs. Most tasks have none, and store nothing. */
+/**
+ * Parses the less common fields that the state machine needs. Most tasks have none of them, and
+ * then this returns undefined so that nothing is stored.
+ */
 function extraOf(
   task: WireTask,
   context: InputContext,
@@ -137,17 +143,20 @@ function extraOf(
   return worker || !isPlain(extra) ? extra : undefined
 }
 
-/** Whether it says no more than its absence would. */
+/** Returns whether `extra` holds only default values, and so can be omitted. */
 export function isPlain(extra: DefinitionExtra): boolean {
   const { jitterMs, callbacks, basicSpec: _, ...optional } = extra
   const hasOptional = Object.values(optional).some((value) => value !== undefined)
   return jitterMs === 0 && callbacks.length === 0 && !hasOptional
 }
 
-/** `{ [ " - 0…9 t f n` and white space: JSON begins with nothing else. */
+/** Matches every character that JSON can start with, to reject other payloads without parsing. */
 const jsonStart = /^[\s{["\-\dtfn]/
 
-/** Detects the content type, so that receivers and workers need not guess it. */
+/**
+ * Returns whether the payload is JSON. This sets the default content type, so that receivers and
+ * workers do not have to guess it.
+ */
 export function isJson(payload: Uint8Array): boolean {
   const first = payload[0]
   if (first === undefined || !jsonStart.test(String.fromCharCode(first))) return false
@@ -167,7 +176,10 @@ const { attemptTimeoutPushMsMax, attemptTimeoutWorkerMsMax, contentTypeCharsMax 
 const taskEvents = ['SUCCESS', 'ATTEMPT_FAILURE', 'DEAD_LETTER', 'CANCELLED', 'MISSED'] as const
 export const scheduleEvents = ['CONSECUTIVE_FAILURES', 'RECOVERY'] as const
 
-/** Each callback is delivered by a task of its own, whose payload is written when it is sent. */
+/**
+ * Parses callbacks into task definitions. Each callback is delivered by a separate task, whose
+ * payload is generated when it is sent.
+ */
 export function callbacksOf<Event extends string>(
   owner: WireTask,
   context: InputContext,
@@ -189,7 +201,7 @@ export function callbacksOf<Event extends string>(
       return event === undefined ? [] : [event]
     })
     const carrier = { queue, priority, labels, retention, target, contentType: 'application/json' }
-    // A handler that cleans up after a long job may need as long as the job.
+    // A worker callback inherits a long timeout, since cleanup may take as long as the task did.
     const isLong = (durationMs(owner.attemptTimeout) ?? 0) > apiLimits.attemptTimeoutMsDefault
     if (target?.worker && isLong) Object.assign(carrier, { attemptTimeout: owner.attemptTimeout })
     const definition = definitionOf(carrier as WireTask, { ...context, path: at })
@@ -224,7 +236,7 @@ function guaranteeOf(value: string | number | undefined, context: InputContext):
   return 'AT_LEAST_ONCE'
 }
 
-/** The time of a request. All its tasks are created at this one moment. */
+/** Reads the clock once for a request, so that all its tasks use the same time. */
 export function momentOf({ clock }: ShardContext): Pick<InputContext, 'nowMs' | 'latestMs'> {
   return { nowMs: clock.wallMs(), latestMs: clock.latestMs?.() }
 }

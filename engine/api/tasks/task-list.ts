@@ -1,5 +1,6 @@
-// ListTasks: scans namespace by namespace and shard by shard, with bounded work per page.
-// Pages may be short: an empty page with a token means "continue".
+// Implements ListTasks. Unless an order is requested, it scans one namespace and one shard after
+// another. The work per page is bounded, so a page may be short or even empty. The list ends only
+// when a page has no token.
 
 import type { GroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
@@ -36,14 +37,14 @@ import {
 } from './newest-order.ts'
 import { foundToWire } from './task-calls.ts'
 
-/** Records scanned for one page over all shards: bounds the time of a call. */
+/** The maximum number of records that all shards scan for one page. It bounds a call's duration. */
 const scanPerPageMax = 20_000
-/** Records scanned in one call to a shard. */
+/** The maximum number of records to scan in one call to a shard. */
 const scanPerCallMax = 5_000
 
 /** Where the next page starts. The filter's hash binds the token to its query. */
 interface PageToken {
-  /** '' unless all namespaces are listed. */
+  /** The namespace in which to continue if all namespaces are listed, and otherwise ''. */
   readonly namespace: string
   readonly shard: number
   readonly after: string
@@ -51,7 +52,7 @@ interface PageToken {
 }
 
 interface Listing {
-  /** The namespace `-` means all of them. */
+  /** The query for the shards. Its namespace is `-` if all namespaces are listed. */
   readonly query: Omit<ListRequest, 'afterId'>
   readonly token: PageToken
   readonly full: boolean
@@ -135,7 +136,7 @@ async function listByShard(
   const names = isOfAll
     ? context.view.namespaces().map(({ message }) => message.namespace)
     : [query.namespace]
-  // A namespace that was deleted since the last page had no tasks.
+  // If the token's namespace has been deleted, it had no tasks left. Continue with the next one.
   let at = names.findIndex((name) => !isOfAll || name >= token.namespace)
   const isSame = !isOfAll || names[at] === token.namespace
   let { shard, after } = isSame ? token : { shard: 1, after: '' }
@@ -167,7 +168,7 @@ async function listByShard(
     for (const task of page.tasks) {
       const wire = taskToWire(task, view)
       tasks.push(wire)
-      // Without payloads only labels can be long.
+      // The basic view has no payloads, so only the labels can be large.
       bytes += full ? recordBytes(task) : labelBytes(wire)
     }
     scanned += page.nextAfterId === undefined ? page.tasks.length : scanPerCallMax
@@ -187,7 +188,8 @@ function writeToken({ shard, after, filter, namespace }: PageToken): string {
 function readToken(v: Violations, text: string, filter: string): PageToken {
   const fields = decodeToken<[number, string, string, string?]>(v, text, (given) => {
     const [shard, after, , namespace = ''] = given
-    // Shards are 1…N. A page beyond the last is empty, but no node would answer for shard 0.
+    // Shards are numbered from 1. A number that is too high just gives an empty page, but no node
+    // would respond for shard 0.
     const isShard = Number.isSafeInteger(shard) && shard >= 1
     return isShard && typeof after === 'string' && typeof namespace === 'string'
   })

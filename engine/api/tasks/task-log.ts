@@ -1,4 +1,5 @@
-// TaskService.GetTaskLog: the lines that a task's attempts have logged, and a long poll for more.
+// Implements GetTaskLog, which returns the lines that a task's attempts have logged, and can
+// long-poll for new lines.
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -10,13 +11,16 @@ import { answerMs } from '../request/status.ts'
 import { checkSpan } from '../request/validate.ts'
 import { foundToWire, locateTask, readTask } from './task-calls.ts'
 
-/** A parked read ends at once when the task ends. Lines are found by looking again after this. */
+/** The interval of polling for new lines. The shard ends a wait early only when the task ends. */
 const lookMs = 250
 
-/** The version of the task that a reader has seen, and the last line of it. */
+/** The last task version and the last log line that the client has seen. */
 interface Cursor {
   readonly version: number
-  /** Of the line's attempt. Tokens grow, also across snoozes, redrives and replacements. */
+  /**
+   * The lease token of the line's attempt. It orders attempts, because it keeps growing even across
+   * snoozes, redrives and replacements.
+   */
   readonly token: number
   readonly line: number
 }
@@ -70,7 +74,8 @@ function cursorOf(v: Violations, text: string): Cursor {
 
 function linesOf(task: TaskRecord): FoundLine[] {
   const { attempts, lease } = task
-  // The lease of a cancelled task repeats its last attempt (LEASE-7).
+  // A cancelled task keeps its lease until the handler stops (LEASE-7), but that attempt is already
+  // in `attempts`. Do not list its lines twice.
   const all = lease === undefined || hasEnded(task) ? attempts : [...attempts, lease]
   return all.flatMap(({ attempt, token, output }) =>
     (output?.log ?? []).map((line) => ({ ...line, attempt, token })),

@@ -1,4 +1,4 @@
-// The merge of UpdateTask: the fields that the mask names replace those of the current task.
+// Merges an UpdateTask request into a task. The fields in the update mask replace the current ones.
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
@@ -10,7 +10,7 @@ import { isSet, maskPaths, mergeMasked } from '../request/field-mask.ts'
 import type { InputContext } from '../request/validate.ts'
 import { definitionOf, isPlain } from './task-input.ts'
 
-/** The definition after the change. Throws INVALID_ARGUMENT with every violation. */
+/** Returns the updated definition, or throws INVALID_ARGUMENT with every violation. */
 export function mergeTask(
   current: WireTask,
   options: Omit<InputContext, 'violations' | 'path'> & {
@@ -33,14 +33,15 @@ export function mergeTask(
   }
   if (current.eventCount) {
     if (named.has('payload')) v.add('task.payload', 'of a digest is its events, and can not change')
-    // Stored as they are now, they would hide those that are still to come.
+    // This task is a digest, whose visible payload is built from the events collected so far.
+    // Storing that payload would hide later events, so keep the stored one.
     merged = { ...merged, payload: decodeSpec(before.spec).payload }
   }
   v.check()
   // A field that is named but unset reverts to the queue's value, as at creation.
   const full = Object.entries(options.inherit?.(merged) ?? merged)
   const whole = { ...merged, ...Object.fromEntries(full.filter(([field]) => named.has(field))) }
-  // No update can name the retentions by state that the task inherited at its creation.
+  // Keep the per-state retention that the task inherited at creation. No update can change it.
   whole.inheritedRetentions = before.extra?.retentions ?? []
   const parsed = definitionOf(whole, { ...options, violations: v, path: 'task.' })
   v.check()
@@ -49,7 +50,7 @@ export function mergeTask(
   return isTimed ? definition : { ...definition, fireAtMs: before.fireAtMs }
 }
 
-/** A task keeps its jitter offset until the client names another window. */
+/** Restores the task's jitter offset, which must stay the same unless the update names `jitter`. */
 function withJitter(definition: TaskDefinition, jitterMs: number): TaskDefinition {
   const { extra, ...plain } = definition
   if ((extra?.jitterMs ?? 0) === jitterMs) return definition

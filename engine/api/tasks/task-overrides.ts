@@ -1,4 +1,5 @@
-// TaskOverrides: the changes to a definition for a redrive, a manual run or a backfill.
+// Validates and applies TaskOverrides, which change parts of a task's definition when a failed task
+// is redriven, or when a schedule is triggered or backfilled.
 
 import { isUtf8 } from 'node:buffer'
 import type { OperationRequest } from '#engine/catalog/operation-record'
@@ -22,7 +23,7 @@ import { checkContent, checkContentType, checkTarget, isJson } from './task-inpu
 export type Overrides = MessageOutputs['TaskOverrides']
 
 const path = 'overrides.'
-/** A DNS name with a scheme and a port. */
+/** The maximum length of a DNS name together with a scheme and a port. */
 const hostCharsMax = 270
 
 function checkOverrides(v: Violations, overrides: Overrides | null, rules: InputRules): void {
@@ -45,7 +46,9 @@ function checkHost(v: Violations, { host, target }: Overrides): void {
   v.add(`${path}host`, `must be a host without a path, such as ${examples}`)
 }
 
-/** By text, so that path and query keep their spelling. */
+/**
+ * Replaces a URL's host. It edits the text, since a URL parser would rewrite the path and query.
+ */
 function withHost(url: string, host: string): string {
   const origin = host.replace(/\/$/, '')
   return url.replace(/^([^/]*\/\/)[^/?#]*/, (_, scheme: string) =>
@@ -74,12 +77,12 @@ export async function admitOverrides(
   checkOpen(context, [destination])
 }
 
-/** The overrides as a part of an operation's details. */
+/** Encodes the overrides for storage in the details of a long-running operation. */
 export function storedOverrides(overrides: Overrides | null): { overrides?: Uint8Array } {
   return overrides === null ? {} : { overrides: apiCodec('TaskOverrides').encode(overrides) }
 }
 
-/** Undefined: the operation has no overrides. */
+/** Applies an operation's stored overrides, or returns undefined if it has none. */
 export function withStoredOverrides(
   definition: TaskDefinition,
   { details }: OperationRequest,
@@ -88,7 +91,7 @@ export function withStoredOverrides(
   return withOverrides(definition, apiCodec('TaskOverrides').decode(details['overrides']))
 }
 
-/** The overrides must have been checked. */
+/** Applies overrides that have already been validated. */
 export function withOverrides(definition: TaskDefinition, overrides: Overrides): TaskDefinition {
   const spec = decodeSpec(definition.spec)
   const { target, host } = overrides
@@ -108,7 +111,10 @@ export function withOverrides(definition: TaskDefinition, overrides: Overrides):
   }
 }
 
-/** A type that fits the new payload stays: detection would turn XML or a form into plain text. */
+/**
+ * Chooses the content type for an overridden payload. The old type is kept if it still fits,
+ * because detecting it anew would turn XML or form data into plain text.
+ */
 function typeAfter(before: string, { payload, overridePayload }: Overrides): string {
   if (!overridePayload || payload.length === 0) return before
   const wasJson = /[/+]json\s*(?:;|$)/i.test(before)
@@ -123,7 +129,7 @@ function rehosted(target: Spec['target'], host: string): Spec['target'] {
   return { webhook: { ...webhook, url: withHost(webhook.url, host) } }
 }
 
-/** The same call to another address: fields that the override leaves unset keep their values. */
+/** Applies a target override. Webhook options and headers that it leaves unset are kept. */
 function retargeted(before: Spec['target'], target: WireTarget): Spec['target'] {
   const now = checkTarget({ target }, { violations: new Violations(), path, nowMs: 0 })
   if (before.webhook && now.webhook) {
@@ -132,7 +138,7 @@ function retargeted(before: Spec['target'], target: WireTarget): Spec['target'] 
     const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value))
     const headers = withHeaders(before.webhook.headers, now.webhook.headers)
     const webhook = { ...before.webhook, ...set, url: now.webhook.url, headers }
-    // One of the two excludes the other.
+    // `signingSecret` and `unsigned` exclude each other, so setting one clears the other.
     const signs = now.webhook.signingSecret ? { unsigned: false } : {}
     const isUnsigned = now.webhook.unsigned === true ? { signingSecret: '' } : {}
     return { webhook: { ...webhook, ...signs, ...isUnsigned, ...(isGiven ? { method } : {}) } }
@@ -143,14 +149,14 @@ function retargeted(before: Spec['target'], target: WireTarget): Spec['target'] 
 
 type Headers = Readonly<Record<string, string>>
 
-/** Header names are not case sensitive. */
+/** Merges new headers over the old ones, comparing their names case-insensitively. */
 function withHeaders(before: Headers, now: Headers): Headers {
   const names = new Set(Object.keys(now).map((name) => name.toLowerCase()))
   const kept = Object.entries(before).filter(([name]) => !names.has(name.toLowerCase()))
   return { ...Object.fromEntries(kept), ...now }
 }
 
-/** The machine's copy of the handler must follow the target. */
+/** Updates `extra.handler`, the state machine's copy of the target's handler name. */
 function withHandler(definition: TaskDefinition, handler: string | undefined): TaskDefinition {
   const { extra } = definition
   if (extra?.handler === handler) return definition

@@ -1,8 +1,9 @@
-// Quotas of namespaces and queues: `max_live_tasks`, `max_tasks` and `max_payload_bytes`.
-// Schedules are exempt: an occurrence is never lost to a quota.
-// A cached count serves until nine tenths are used; after that every call counts again. Nodes that
-// admit tasks concurrently may exceed a quota together, and payloads may exceed theirs by the few
-// seconds of writes that are not on disk yet.
+// Enforces the quotas of namespaces and queues on new tasks: `max_live_tasks`, `max_tasks` and
+// `max_payload_bytes`. The runs of schedules are exempt, so that none is lost to a quota.
+//
+// Usage is cached while it is below 90% of a quota. Above that, every call asks the shards again.
+// The limits are not exact. Nodes that admit tasks concurrently may exceed a quota together, and
+// the payload count misses the last few seconds of writes, which are not on disk yet.
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -14,18 +15,18 @@ import { type RatedWrites, WriteRates } from './write-rates.ts'
 export const quotaLimits = {
   /** A count is cached this long while usage is far from the quota. */
   countAgeMaxMs: 1_000,
-  /** Far means that less than this percentage is used. */
+  /** Usage counts as far from the quota up to this percentage. */
   farPercent: 90,
-  /** Cached counts of namespaces and queues with a quota. */
+  /** The maximum number of cached counts. */
   rememberedMax: 10_000,
 } as const
 
-/** A task to be created; queue '' is `default`. */
+/** A task to be created. An empty `queue` means the queue `default`. */
 interface NewTask {
   readonly namespace: string
   readonly queue: string
   readonly payloadBytes?: number
-  /** Another task holds its dedupe key, so it adds none. */
+  /** True if another task has the same dedupe key, so that this one does not add to the count. */
   readonly isDuplicate?: boolean
 }
 
@@ -34,11 +35,11 @@ interface Counted {
   used: number
 }
 
-/** One bound that holds for some of the tasks of a call. */
+/** A quota that applies to a call, and the amount that the call `adds` to its usage. */
 interface Bound {
   readonly limit: 'max_live_tasks' | 'max_tasks' | 'max_payload_bytes'
   readonly namespace: string
-  /** '' : of the namespace. */
+  /** The queue that has the quota, or '' for a quota of the namespace. */
   readonly queue: string
   readonly max: number
   readonly adds: number
@@ -56,7 +57,7 @@ export class TaskQuotas {
     this.usage = usage
   }
 
-  /** Throws if the tasks do not fit. Calls no shard unless there is a quota. */
+  /** Throws if the tasks would exceed a quota. The shards are queried only if there is a quota. */
   async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
     const bounds = this.boundsOf(tasks)
     await this.check(bounds, call)
@@ -64,7 +65,7 @@ export class TaskQuotas {
     this.use(bounds)
   }
 
-  /** Admits the growth of a payload in an update. */
+  /** Throws if growing a payload by `payloadBytes` would exceed the namespace's quota. */
   async admitPayload(namespace: string, payloadBytes: number, call: CallContext): Promise<void> {
     if (payloadBytes <= 0) return
     const bounds = this.boundsOf([{ namespace, queue: '', payloadBytes }])
@@ -87,7 +88,7 @@ export class TaskQuotas {
     }
   }
 
-  /** Changes of existing tasks count as writes, whatever their outcome. */
+  /** Charges changes to existing tasks against the write rate, whether or not they then succeed. */
   admitChanges(namespace: string, count = 1): void {
     this.rates.take([this.rateOf(namespace, count)])
   }
@@ -167,7 +168,7 @@ export function checkQueueCount({ view }: Pick<ResourceContext, 'view'>, namespa
   checkQuota({ limit: 'max_queues', namespace, used, max })
 }
 
-/** Queues and schedules are counted exactly, at the time of the change. */
+/** Throws if the quota of queues or schedules is used up. These counts are never cached. */
 export function checkQuota(of: {
   readonly limit: 'max_queues' | 'max_schedules'
   readonly namespace: string

@@ -1,4 +1,5 @@
-// TaskService methods that read: tasks, attempts and results; waiting, counting and explaining.
+// Implements the methods of TaskService that get, wait for, count and explain tasks, and that read
+// their attempts and results.
 
 import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -28,10 +29,10 @@ import {
 } from './task-calls.ts'
 import { blockReason, explain, pauseOf, type WorkerInterests } from './task-explain.ts'
 
-/** One round of a long poll at the shard's leader; below the timeout of a call between nodes. */
+/** How long one read waits at the shard's leader. It is below the timeout of inter-node calls. */
 const waitLookMs = 2_000
 
-/** Tasks with payloads in one call between nodes. */
+/** The maximum number of tasks, with their payloads, to read from a shard in one call. */
 const readPerCallMax = 100
 
 export interface TaskReadContext extends ServiceContext {
@@ -71,7 +72,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     return { results: withinMessage(results) }
   },
 
-  /** The newest first. */
+  /** Lists a task's attempts, newest first. */
   async ListAttempts(context, request, call) {
     const v = new Violations()
     const { pageSize, pageToken } = checkPaging(v, request)
@@ -101,7 +102,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     throw new SchedulerError('TASK_NOT_COMPLETED', message, { metadata: { task: key, state } })
   },
 
-  /** A long poll: a series of reads at the shard's leader, each parked until the task changes. */
+  /** Long-polls with a series of reads, each of which waits at the shard's leader for the state. */
   async WaitTask(context, request, call) {
     const v = new Violations()
     const { key } = locateTask(context, v, request)
@@ -164,7 +165,10 @@ function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean)
   return reason === undefined ? wire : { ...wire, blockedBy: [`BLOCK_REASON_${reason}`] }
 }
 
-/** Clients refuse oversized replies, so tasks that do not fit become errors to request again. */
+/**
+ * Replaces the tasks that do not fit in the response with errors that say to request them again.
+ * Clients would reject an oversized response.
+ */
 function withinMessage(results: readonly Output<'BatchTaskResult'>[]): Output<'BatchTaskResult'>[] {
   let bytes = 0
   return results.map((result) => {

@@ -49,7 +49,7 @@ import { momentOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 import { taskWarnings } from './task-warnings.ts'
 
-/** In a call that exceeds a quota, up to this many tasks are checked for being retries. */
+/** A batch that exceeds a quota is checked for retried tasks only if it is at most this large. */
 const repetitionsLookedAt = 100
 
 interface Creations {
@@ -58,7 +58,7 @@ interface Creations {
   readonly returnTasks: boolean
 }
 
-/** The reply for one task: itself, or the holder of its dedupe key. Or else why it was refused. */
+/** The created task, the existing task with the same dedupe key, or the reason for a refusal. */
 type Result =
   | (Output<'BatchCreateTasksResult'> & { readonly deleted: boolean })
   | { readonly error: unknown }
@@ -174,8 +174,9 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
 }
 
 /**
- * Throws if a draining queue or a quota refuses the tasks. A task that already exists is exempt:
- * its request is a retry after a lost reply, and creates nothing. A duplicate needs no room.
+ * Throws if a draining queue or a quota refuses the tasks. A task that already exists is exempt,
+ * because its request is a retry after a lost response and creates nothing. A duplicate of a dedupe
+ * key does not count as a new task either.
  */
 async function admit(context: TaskContext, tasks: NewTask[], call: CallContext): Promise<void> {
   const admitAll = (references: readonly TaskReferences[]): Promise<void> => {
@@ -215,7 +216,8 @@ async function create(
         results.push({ taskId, task: null, existing, deleted: false, error: null })
         continue
       }
-      // The write returned the record under the new key, but a dedupe key's holder has another.
+      // The write returns only the record under the new task's key. If an existing task holds the
+      // dedupe key, that task has to be read separately.
       const read =
         holder === undefined
           ? undefined
@@ -241,7 +243,7 @@ function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequ
   return writeOf(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
 }
 
-/** For a task that an earlier try created and that was deleted since: the reply of that try. */
+/** Rebuilds a task as it was at creation, to answer a retry that arrives after its deletion. */
 function asCreated(key: string, definition: TaskDefinition, atMs: number): TaskRecord {
   return initialTask({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
 }

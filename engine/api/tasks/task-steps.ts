@@ -1,4 +1,5 @@
-// Bulk operations on tasks: the methods that start them, and the command of each kind.
+// Cancels, deletes, runs, redrives or relabels all tasks that match a filter. This file has the API
+// methods that start these long-running operations, and the steps that carry them out page by page.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
@@ -45,9 +46,11 @@ import { checkDifferences } from './redrive-differences.ts'
 import { cancellation } from './task-actions.ts'
 import { admitOverrides, storedOverrides, withStoredOverrides } from './task-overrides.ts'
 
-/** Records that one page scans, matching or not. */
+/** The maximum number of records that one page scans, whether or not they match. */
 const scanPerPageMax = 5_000
-/** Retries of a label update on a task that keeps changing, before it counts as failed. */
+/**
+ * How often a label update is retried on a task that keeps changing, before it counts as failed.
+ */
 const triesPerPageMax = 5
 
 export const bulkTaskMethods: Methods<'OperationService'> = {
@@ -105,7 +108,8 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     const inQueue = queueId === '' ? {} : { queues: [queueId] }
     const failed = { ...given, ...inQueue, states: ['FAILED'] } as const
     const filter = await resolveFilter(context, namespace, failed, call)
-    // A repeated request gets its operation, whatever has become of the tasks.
+    // Skip the check for a retried request. It must return its existing operation, whatever has
+    // happened to the tasks since.
     const isNew = operationOfRequest(context, options?.requestId ?? '', call) === undefined
     const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
     const warnings = redrive ? await checkDifferences(context, redrive, call) : []
@@ -116,7 +120,10 @@ function deadLetterStarter(kind: OperationKind, what: string) {
   }
 }
 
-/** Refuses a time range without bounds: the caller meant to narrow the change, and did not. */
+/**
+ * Parses a filter, and rejects a time range without bounds. The caller evidently meant to narrow
+ * the selection, and would change more tasks than intended.
+ */
 function strictFilterOf(v: Violations, wire: MessageOutputs['TaskFilter'] | null): TaskFilter {
   const filter = filterOf({ v, field: 'filter' }, wire)
   for (const name of timeFields) {
@@ -142,7 +149,10 @@ export function cancelStep(context: ShardContext): OperationStep {
   return stepOf(context, cancelCommand, (task) => task?.state === 'CANCELLED', waitersFirst)
 }
 
-/** An attempt changes the version too, so the labels themselves say whether a task is done. */
+/**
+ * Creates the step that updates labels. It compares the labels to see whether a task is done,
+ * because an attempt also changes the task's version.
+ */
 function labelsStep(context: ShardContext): OperationStep {
   return (request, cursor, options) => {
     const isDone = (task?: TaskRecord): boolean =>
@@ -166,7 +176,8 @@ function stepOf(
       if (order === undefined || page.onlyCounts) return list(page.afterId)
       const needsChange = (task: TaskRecord): boolean =>
         commandFor(task, page.request, context.clock.wallMs()) !== undefined
-      // An older node could not continue from the cursor of a later pass.
+      // Process tasks in dependency order only once all nodes support it, or if that has already
+      // begun. An older node could not resume the operation from such a cursor.
       const isOrdered = context.router.allows('familyOrder') || hasPutOff(page.afterId)
       return isOrdered
         ? listInOrder({ list, needsChange, order }, page.afterId)
@@ -207,7 +218,10 @@ async function readTasks(
   return (await router.call(shard, 'read', read, deadlineMs)).tasks
 }
 
-/** An attempt began or ended since these tasks were listed. Their labels must change regardless. */
+/**
+ * Retries the label update on tasks whose version changed after they were listed, for example
+ * because an attempt began or ended.
+ */
 async function relabel(context: ShardContext, page: BulkPage, conflicts: string[]): Promise<void> {
   let keys = conflicts
   for (let tries = 0; tries < triesPerPageMax && keys.length > 0; tries += 1) {
@@ -232,13 +246,14 @@ export const deleteCommand: CommandFor<TaskRecord> = (task) => {
 export const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
   const waits = task.state === 'PENDING' || task.state === 'RETRYING'
   if (!waits || isBlocked(task) || task.nextAttemptAtMs <= nowMs) return undefined
-  // A member may have begun to wait for others by then, and RunTask would end that wait.
+  // Check the version of a task in a group. It may start to wait for other tasks before the command
+  // is applied, and RunTask would cut that wait short.
   const expectedVersion = task.extra?.family === undefined ? 0 : task.version
   return { type: 'RunTask', key: task.key, ...unconditional, expectedVersion, atMs: nowMs }
 }
 
 export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
-  // One that has failed for the sake of others goes on when those are redriven.
+  // A task that failed because of its dependencies resumes automatically when they are redriven.
   if (task.state !== 'FAILED' || task.endReason === 'DEPENDENCY_FAILED') return undefined
   if (isKnownDone(task)) return undefined
   // The version keeps a repeated command from redriving a task that has failed again.
@@ -258,7 +273,7 @@ const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
   return { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
 }
 
-/** Undefined: the task has them already. */
+/** Computes the task's labels after the operation, or returns undefined if they do not change. */
 function newLabelsOf(spec: Spec, { details }: OperationRequest): Spec['labels'] | undefined {
   const set = (details['setLabels'] ?? {}) as Spec['labels']
   const removed = new Set((details['removeLabels'] ?? []) as readonly string[])

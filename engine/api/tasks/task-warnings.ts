@@ -1,5 +1,5 @@
-// The warnings about options of a task or a template that defeat each other. None is a refusal,
-// because released programs send them.
+// Warns about options of a task or task template that conflict with each other. These are not
+// errors, because existing programs already send such combinations.
 
 import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import type { RetryPolicy, TaskDefinition } from '#machine'
@@ -9,8 +9,9 @@ import { spanWords } from '../service/time-words.ts'
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
 
 /**
- * `named`: what the request itself sets. A queue's defaults are for tasks of all kinds, so what is
- * only inherited gives no warning. `definition` is valid, and has both.
+ * Returns the warnings for a valid task. `named` holds the options that the request itself sets,
+ * and `definition` also includes the inherited ones. Inherited options alone cause no warning,
+ * because a queue's defaults have to serve tasks of all kinds.
  */
 export function taskWarnings(
   path: string,
@@ -46,7 +47,7 @@ export function taskWarnings(
   return warnings
 }
 
-/** The retries that the maximum age leaves no time for. */
+/** Warns if the retry policy's `max_age` leaves no time for the retries that it asks for. */
 export function ageWarnings(
   path: string,
   named: Named,
@@ -74,7 +75,7 @@ export function ageWarnings(
   return isTooLong ? cut('attempt_timeout', 'leaves no time to retry a timeout within') : []
 }
 
-/** At best: each attempt fails at once, and each wait is the shortest. */
+/** Counts how many attempts fit in `maxAgeMs` if each fails at once and each wait is minimal. */
 function attemptsWithin(retry: RetryPolicy, wanted: number): number {
   const { minBackoffMs, maxBackoffMs, multiplierPercent, jitterPercent, maxAgeMs } = retry
   let [count, ageMs, waitMs] = [1, 0, minBackoffMs]
@@ -87,7 +88,7 @@ function attemptsWithin(retry: RetryPolicy, wanted: number): number {
   return count
 }
 
-/** The parts of a retry policy that are for the other kind of target. */
+/** Warns about retry options that do not apply to the task's kind of target. */
 function ofTarget(field: string, policy: WireRetryPolicy, isForWorker: boolean): Warning[] {
   const warnings: Warning[] = []
   const obeyed = 'for a worker, whose own delay is always obeyed; bound it in the handler'

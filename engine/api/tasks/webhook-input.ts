@@ -12,7 +12,7 @@ import { type InputContext, tooMany } from '../request/validate.ts'
 const noHeaders: Readonly<Record<string, string>> = {}
 const noBytes = new Uint8Array(0)
 
-/** The task's target, which is a webhook if it is no other kind. */
+/** Validates the webhook of a task that has no other kind of target, and reports a missing one. */
 export function checkWebhook(task: WireTask, { violations: v, path }: InputContext): SpecWebhook {
   const webhook = task.target?.webhook
   if (webhook === null || webhook === undefined) {
@@ -20,7 +20,7 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
     return { url: '', method: 1, headers: noHeaders }
   }
   const field = `${path}target.webhook`
-  // An update may name a part of a webhook where there was none.
+  // The URL can be missing if an update sets one webhook field on a task that had no webhook.
   const fault = urlFault(webhook.url || '')
   if (fault !== undefined) v.add(`${field}.url`, fault)
   checkOptions(v, field, webhook)
@@ -40,7 +40,7 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   return { ...plain, ...more, responseBytesMax }
 }
 
-/** The options that few webhooks set. */
+/** Returns the rarely used webhook options, or undefined if none of them is set. */
 function moreOf(webhook: WireWebhook): Partial<SpecWebhook> | undefined {
   const { signingSecret = '', credential = '', unsigned = false, templatePayload = false } = webhook
   if (!signingSecret && !credential && !unsigned && !templatePayload) return undefined
@@ -50,14 +50,18 @@ function moreOf(webhook: WireWebhook): Partial<SpecWebhook> | undefined {
 const methodNames = httpMethods.slice(1).join(', ')
 const unspecifiedMethods: readonly unknown[] = [undefined, '', 0, 'HTTP_METHOD_UNSPECIFIED']
 
-/** Index in httpMethods, POST if none was named; beyond the list: unknown. */
+/**
+ * Returns the method's index in `httpMethods`. The default is POST, and an unknown method gives an
+ * index outside the list.
+ */
 function methodOf(method: string | number | undefined): number {
   if (unspecifiedMethods.includes(method)) return 1
   if (typeof method === 'number') return method
   return httpMethods.indexOf(method?.replace('HTTP_METHOD_', '') as 'POST')
 }
 
-// Most tasks of a client go to few URLs: parsing each only once halves the cost of a check.
+// Caches valid URLs. Most tasks go to only a few URLs, and parsing each just once halves the cost
+// of validation.
 const knownUrls = new Set<string>()
 const knownUrlsMax = 10_000
 
@@ -88,12 +92,12 @@ export function checkHeaders(v: Violations, field: string, headers: SpecWebhook[
     if (!namePatterns.headerName.test(name)) {
       v.add(`${field}[${JSON.stringify(name)}]`, 'is not the name of an HTTP header')
     }
-    // Dropping it silently would surprise the receiver.
+    // Reject a reserved header, since silently dropping it would surprise the receiver.
     if (isReservedHeader(name.toLowerCase())) {
       v.add(`${field}[${JSON.stringify(name)}]`, adviceFor(name.toLowerCase()))
     }
     const value = headers[name] ?? ''
-    // Printable characters and tabs: a line break would begin another header.
+    // Allow only printable characters and tabs, since a line break would inject another header.
     if (value.length > apiLimits.headerValueCharsMax || !/^[\t\x20-\x7e\x80-\xff]*$/.test(value)) {
       v.add(
         `${field}[${JSON.stringify(name)}]`,
@@ -109,7 +113,7 @@ function adviceFor(reserved: string): string {
     : 'is set by schedd itself; leave it out, or take another name'
 }
 
-/** task-defaults.ts checks that the secret and the credential exist. */
+/** Validates the options' format. task-defaults.ts checks that the secret and credential exist. */
 function checkOptions(v: Violations, field: string, webhook: WireWebhook): void {
   const checkId = (name: string, id: string | undefined): void => {
     if (!id || namePatterns.resourceId.test(id)) return

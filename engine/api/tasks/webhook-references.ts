@@ -1,18 +1,18 @@
-// The secrets and credentials that a task's webhooks name. They are checked at creation: otherwise
-// a missing one would fail the task only when it is due, perhaps a month later.
+// Lists the secrets and credentials that a task's webhooks refer to, so that they can be checked at
+// creation. Otherwise a missing one would fail the task only when it is due, perhaps a month later.
 
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 
 export interface SecretReference {
   readonly kind: 'secret' | 'credential'
   readonly id: string
-  /** The path within the task, as a client writes it. */
+  /** The path of the referring field within the task, for error messages. */
   readonly field: string
 }
 
 const none: readonly SecretReference[] = []
 
-/** The references of the task's target and of its callbacks. */
+/** Lists the references of the task's target and of its callbacks. */
 export function secretsOf({ target, callbacks }: WireTask): readonly SecretReference[] {
   const webhook = target?.webhook
   const isPlain = !webhook?.credential && !webhook?.signingSecret
@@ -23,7 +23,10 @@ export function secretsOf({ target, callbacks }: WireTask): readonly SecretRefer
   return [secretsIn(webhook, 'target.webhook'), ...ofCallbacks].flat()
 }
 
-/** An update checks only the references it adds: the others may have been deleted since. */
+/**
+ * Lists the references that an update adds. Only these are checked, so that a secret which was
+ * deleted earlier does not block an unrelated update.
+ */
 export function addedSecrets(
   now: WireTask,
   before: object | null | undefined,

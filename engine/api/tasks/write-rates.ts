@@ -1,15 +1,17 @@
-// The rate limiter for `max_writes_per_second` of a namespace: a token bucket at each node.
-// Schedules are exempt. Each node admits an equal share, so the cluster admits less than the rate
-// if one node gets most calls. Bursts above the rate are one second's worth (at least one task per
-// node), a single larger call, and a full bucket after a node restarts.
+// Enforces a namespace's `max_writes_per_second` with a token bucket on each node. Schedules are
+// exempt. Each node admits an equal share of the rate, so the cluster admits less than the full
+// rate if one node gets most calls.
+//
+// The rate can be exceeded briefly in three ways: by a burst of one second's worth (at least one
+// task per node), by a single larger call, and after a restart, which refills a node's bucket.
 
 import type { Clock } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 
 const writeRateLimits = {
-  /** A bucket holds the tokens of this period, and at least one. */
+  /** A full bucket holds this much time's worth of tokens, and at least one token. */
   burstMs: 1_000,
-  /** Namespaces with a rate that are remembered. */
+  /** The maximum number of namespaces whose buckets are kept. */
   rememberedMax: 10_000,
 } as const
 
@@ -21,7 +23,7 @@ interface Bucket {
 /** The writes of one call in one namespace. */
 export interface RatedWrites {
   readonly namespace: string
-  /** The limit for the whole cluster. 0: none. */
+  /** The limit for the whole cluster, where 0 means unlimited. */
   readonly perSecond: number
   readonly count: number
 }
@@ -36,7 +38,10 @@ export class WriteRates {
     this.nodeCount = nodeCount
   }
 
-  /** All or nothing. A call that is larger than a full bucket leaves it in debt. */
+  /**
+   * Takes the tokens for all writes, or throws and takes none. A call that needs more than a full
+   * bucket is admitted when the bucket is full, and leaves it negative.
+   */
   take(writes: readonly RatedWrites[]): void {
     const rated = writes.filter(({ perSecond, count }) => perSecond > 0 && count > 0)
     const taken = rated.map((of) => {

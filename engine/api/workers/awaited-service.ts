@@ -1,5 +1,6 @@
-// ListAwaitedTasks: an attempt reads the results of its task's children or predecessors. Its lease
-// is its right to them, so a worker needs no role that reads other tasks.
+// Implements ListAwaitedTasks, with which a running attempt reads the results of its task's
+// children or predecessors. Holding the task's lease authorizes the call, so a worker needs no role
+// that can read other tasks.
 
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import { Violations } from '#engine/kernel/violations'
@@ -37,7 +38,8 @@ export const awaitedMethods: Methods<'WorkerService', AwaitedContext> = {
     v.check()
     const [task] = (await readShard(context, shard, { tasks: [key] }, call)).tasks
     if (task === undefined) throw notFound(key)
-    // A token is easy to guess, so a worker must not pass for the receiver of a webhook.
+    // Lease tokens are easy to guess, so a bare token is accepted only for a worker's lease.
+    // Otherwise a worker could pose as the receiver of a webhook.
     const isHeld =
       task.lease?.token === held.token && (byReceiver || task.lease.worker !== undefined)
     if (!isHeld) throw staleLease(held, task)

@@ -1,6 +1,7 @@
-// A worker connected to this node: its queues, its credits (flow control) and its leases.
-//   WORKER-1. A worker never gets more assignments than it gave credits: credits are reserved
-//       while a lease request is in flight.
+// The state of a worker process that has a stream open to this node: its queues, leases and
+// credits. Credits are the flow control: the worker sends one for each task that it can take.
+//   WORKER-1. A worker never gets more assignments than it gave credits. To ensure that, credits
+//       are reserved while a lease request to a shard is in flight.
 
 import type { GroupId } from '#base/brand'
 import type { Output } from '#engine/kernel/wire-types'
@@ -19,9 +20,12 @@ export interface WorkerInfo {
   readonly labels: Readonly<Record<string, string>>
   readonly address: string
   readonly connectedAtMs: number
-  /** It reports when a cancelled handler has ended. */
+  /** True if the worker reports when the handler of a cancelled task has stopped. */
   readonly reportsStops: boolean
-  /** It also reports when a handler has ended after its timeout (LEASE-10). */
+  /**
+   * True if the worker also reports when a timed-out handler has stopped. The next attempt can then
+   * wait for that, so that two handlers never run at once (LEASE-10).
+   */
   readonly reportsTimeouts: boolean
 }
 
@@ -29,9 +33,12 @@ export interface WorkerLease {
   readonly key: string
   readonly token: number
   readonly shard: GroupId
-  /** The worker's result is in flight, so a report that the lease has ended is no revocation. */
+  /**
+   * True while the worker's result is on its way to the shard. If the shard says in that time that
+   * the lease has ended, no revocation is sent to the worker.
+   */
   isReporting: boolean
-  /** The worker was asked to end the attempt, and keeps the lease until it reports. */
+  /** True if the worker was asked to stop the attempt. It keeps the lease until it reports. */
   isAsked: boolean
 }
 
@@ -39,7 +46,7 @@ interface WorkerStream {
   /** Sends a PollTasksResponse. */
   readonly send: (message: Output<'PollTasksResponse'>) => void
   readonly end: () => void
-  /** Backpressure: earlier messages are still buffered, so the worker gets no more tasks. */
+  /** Returns true while earlier messages are still buffered. The worker then gets no more tasks. */
   readonly isBacklogged: () => boolean
 }
 
@@ -49,17 +56,20 @@ export class ConnectedWorker {
   readonly leases = new Map<string, WorkerLease>()
   /** Shards that may have granted leases unknown to this node, because a response was lost. */
   readonly doubtful = new Set<GroupId>()
-  /** Shards that may still have leases of an earlier connection, whose handlers may have run. */
+  /**
+   * Shards whose leases could not be reconciled when the worker reconnected. An unknown lease there
+   * may be from the earlier connection, so its handler may have run.
+   */
   readonly unresumed = new Set<GroupId>()
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
-  /** Handlers that ignore the request to stop, by its last keepalive. */
+  /** The number of handlers that are ignoring a request to stop, as of the last keepalive. */
   overdueCount = 0
-  /** Monotonic. */
+  /** The monotonic time of the worker's last message. */
   heardAtMs: number
   heardWallMs: number
-  /** Credits of lease requests in flight (WORKER-1). */
+  /** The credits that are reserved for lease requests in flight (WORKER-1). */
   reservedCredits = 0
   /** Leases unknown to this node that a shard has reported once. */
   private unknownLeases = new Set<string>()
@@ -77,7 +87,7 @@ export class ConnectedWorker {
     return joinKey(this.info.namespace, this.info.workerId)
   }
 
-  /** Credits that are not reserved. */
+  /** The number of further tasks that may be leased for this worker now. */
   get room(): number {
     if (this.isDraining || this.stream.isBacklogged()) return 0
     return Math.max(0, this.credits - this.reservedCredits)
@@ -106,8 +116,9 @@ export class ConnectedWorker {
   }
 
   /**
-   * True when a shard reports an unknown lease of this worker's session for the second time: no
-   * assignment is in flight then, and the lease must be released.
+   * Records that a shard listed this lease for the worker, and returns true the second time that
+   * the lease is unknown to this node. The first time, its grant may still be on the way here.
+   * After that it is an orphan and must be released.
    */
   isOrphan(key: string, token: number): boolean {
     if (this.leases.get(key)?.token === token) return false

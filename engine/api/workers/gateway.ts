@@ -1,8 +1,12 @@
-// Worker gateway: assigns tasks from shard leaders to the workers connected to this node, renews
-// their sessions and revokes their leases. All of its state may be lost: the shards own the leases.
-//   WORKER-3. A worker trusts its leases for less time than its sessions live: they were renewed
-//       after its keepalive, and outlive the time for which it may be silent (LEADER-3).
-//   WORKER-4. A worker that is silent for that long is disconnected and no longer renewed.
+// The worker gateway leases tasks from the shard leaders and assigns them to the workers that are
+// connected to this node. It also revokes their leases and renews their sessions. A session keeps
+// all of one worker's leases on a shard alive. The shards own the leases, so the gateway's state
+// can safely be lost.
+//   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
+//       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
+//       the TTL (see session-life.ts and LEADER-3).
+//   WORKER-4. A worker that is silent for its TTL is disconnected, and its sessions are not
+//       renewed.
 
 import type { GroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
@@ -30,11 +34,12 @@ import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts
 import { notBegun, vanished } from './worker-reports.ts'
 
 /**
- * A grant older than this share of the worker's TTL is released instead of assigned: counted from
- * the grant, a session outlives the worker's trust by only a quarter (WORKER-3).
+ * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
+ * assigned. A session lasts only about a quarter longer than the TTL, so it could otherwise expire
+ * while the worker still trusts the lease (WORKER-3).
  */
 const lateShare = 0.25
-/** Interval of the check for silent workers. */
+/** The time between two checks for silent workers. */
 const checkIntervalMs = 500
 
 export interface GatewayOptions {
@@ -44,7 +49,9 @@ export interface GatewayOptions {
   readonly random: RandomInt
   readonly shardCount: () => number
   readonly tracer?: TaskTracer | undefined
-  /** Absent: workers are not told of queues that do not exist. */
+  /**
+   * The metadata for warning workers about queues that do not exist. It is optional.
+   */
   readonly view?: ResourceView
 }
 
@@ -54,7 +61,10 @@ export class WorkerGateway {
   readonly options: GatewayOptions
   readonly workers = new Map<string, ConnectedWorker>()
   readonly pollers: PollingWorkers
-  /** The shard that gave work last comes last, so that a busy one starves no other. */
+  /**
+   * The links to the shards. A shard moves to the end whenever it is asked for tasks, so that a
+   * busy shard cannot starve the others.
+   */
   private readonly links = new Map<GroupId, ShardLink>()
   private timer: Timer | undefined
   private turn = 0
@@ -93,7 +103,7 @@ export class WorkerGateway {
 
   // ---- connections
 
-  /** Replaces a connected worker of the same name. */
+  /** Registers a worker. An existing connection with the same worker id is closed. */
   add(worker: ConnectedWorker): void {
     const before = this.workers.get(worker.name)
     this.workers.set(worker.name, worker)
@@ -146,7 +156,7 @@ export class WorkerGateway {
 
   // ---- assignments
 
-  /** Called when a worker has gained credits: any shard may have tasks for it. */
+  /** Requests tasks from all shards that have some waiting. Call it when a worker gains credits. */
   hasRoom(): void {
     for (const link of [...this.links.values()]) this.dispatch(link)
   }
@@ -170,7 +180,10 @@ export class WorkerGateway {
     }
   }
 
-  /** Round robin, so that no worker is always first. */
+  /**
+   * Builds a lease request ("order") for each worker that can take tasks from the shard. The first
+   * worker rotates, so that none is always preferred.
+   */
   private ordersFor(link: ShardLink): Order[] {
     const all = [...this.workers.values()]
     const orders: Order[] = []
@@ -208,7 +221,8 @@ export class WorkerGateway {
         if (found !== undefined) this.assign(found.worker, task, { link, clockMs, lateMs })
       }
     } catch (error) {
-      // The leases may have been granted (WORKER-2).
+      // The shard may have granted the leases despite the error. Mark it, so that session renewals
+      // find and release them (WORKER-2).
       for (const { worker } of orders) worker.doubtful.add(link.group)
       throw error
     } finally {
@@ -293,7 +307,10 @@ export class WorkerGateway {
     if (!isDoubtful) worker.doubtful.delete(link.group)
   }
 
-  /** Carries the current TTL: an earlier connection of the worker may have chosen another. */
+  /**
+   * Builds a session renewal. It includes the TTL, since an earlier connection may have set
+   * another.
+   */
   private renewal({ info }: ConnectedWorker): Touch {
     const session = { id: info.sessionId, ttlMs: sessionLifeMs(info.ttlMs) }
     return { type: 'session', session }
@@ -321,7 +338,7 @@ export class WorkerGateway {
     try {
       session = await link.touch(this.renewal(worker))
     } catch (error) {
-      // The outcome is unknown; the next renewal settles it.
+      // The shard's leases are unknown for now. A later renewal reconciles them.
       worker.unresumed.add(shard)
       if (held.size === 0) return []
       throw error
@@ -356,8 +373,9 @@ export class WorkerGateway {
     lease.isAsked = reason === 'REPLACED' || (isHeld === true && worker.info.reportsStops)
     if (!lease.isAsked) worker.drop(key, token)
     if (!lease.isAsked && isHeld === true) {
-      // No report will come, and the lease would last until the attempt timeout. If this one is
-      // lost, the next renewal finds the lease.
+      // This worker does not report stopped handlers, so the lease would last until the attempt
+      // times out. Release it on the worker's behalf. If that report is lost, the next renewal
+      // finds the lease.
       worker.doubtful.add(lease.shard)
       const report = notBegun(this.options.clock.wallMs(), 'it was cancelled')
       this.report(undefined, { key, token }, report).catch(() => {})
@@ -407,7 +425,7 @@ export function assignmentOf(
   return {
     task: traceContext === undefined ? wire : { ...wire, traceContext },
     attempt: lease === undefined ? null : { ...leaseToWire(lease), cancelRequested: false },
-    // An occurrence's task id is the schedule's and its nominal time.
+    // For a schedule's run, the task id consists of the schedule's id and the scheduled time.
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),

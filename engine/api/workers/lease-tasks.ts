@@ -1,7 +1,10 @@
-// WorkerService.LeaseTasks: a stateless long poll that leases each task under its own session.
-//   WORKER-6. Session ids derive from the request id, so a retry finds the tasks leased before.
-//   WORKER-7. The leased tasks fit into one message: a worker that cannot read the response would
-//       lose an attempt of each.
+// Implements LeaseTasks, a long poll for workers that do not keep a stream open. Each task is
+// leased under its own session (the shard's record that keeps leases alive), so this node needs no
+// state.
+//   WORKER-6. Session ids are derived from the request id, so a retry finds the tasks that an
+//       earlier attempt of the request leased.
+//   WORKER-7. The leased tasks fit into one message. If the worker could not read the response,
+//       each of those tasks would lose an attempt.
 //   WORKER-8. Nothing is leased once the caller has hung up.
 
 import type { GroupId } from '#base/brand'
@@ -32,7 +35,7 @@ export const leaseTtlSpan = {
   max: apiLimits.leaseTasksTtlMsMax,
 }
 
-/** `max_tasks` of a worker that has no free slot. */
+/** A worker without a free slot sends this value as `max_tasks`. */
 const noTasks = -1
 
 interface Wanted {
@@ -59,7 +62,8 @@ export async function leaseTasks(
   const wanted = wantedOf(gateway, request, call)
   const { worker, ttlMs } = wanted
   const leased = await gateway.pollers.during(worker, ttlMs, () => poll(gateway, wanted, call))
-  // A repetition of the call may have found these leases already, and then they must stay.
+  // If the caller has disconnected, release the leases, unless the call has a request id. In that
+  // case a retry may already have received them.
   if (!wanted.hasHungUp() || wanted.isRepeatable) return leased.map(({ assignment }) => assignment)
   const report = notBegun(gateway.options.clock.wallMs(), 'its worker had hung up')
   await Promise.all(leased.map((held) => gateway.report(undefined, held, report)))
@@ -100,7 +104,7 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   checkLabels(labels, { violations: v, path: '', nowMs: 0 })
   v.check()
   const { clock, random } = gateway.options
-  // Worker ids contain no newline, so this never names the session of a stream.
+  // Worker ids contain no newline, so these session names cannot equal that of a streaming worker.
   const name =
     requestId === '' ? `${random(0, 2 ** 31)} ${random(0, 2 ** 31)}` : `request ${requestId}`
   const base = `${joinKey(namespace, workerId)}\n${name}`
@@ -128,10 +132,12 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   }
 }
 
-/** Bytes of tasks in one response; the last task may exceed it (WORKER-7). */
+/** The byte budget of one response. It leaves room for the last task to overshoot (WORKER-7). */
 const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 
-/** Leases from one shard after another, starting at a random one, until it has enough. */
+/**
+ * Leases tasks from one shard after another, starting at a random shard, until there are enough.
+ */
 async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
   const { router, random, nodeId } = gateway.options
   const shards = gateway.allShards()
@@ -219,7 +225,7 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
   return found.flat()
 }
 
-/** Resolves when work waits at some shard, or the time is over. */
+/** Resolves when any shard has matching tasks waiting, or when one poll interval has passed. */
 async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): Promise<void> {
   const { router, clock } = gateway.options
   const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))

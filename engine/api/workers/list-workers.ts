@@ -1,5 +1,5 @@
-// WorkerService.ListWorkers: the workers that are connected to any node, or poll it. A node that
-// does not answer is left out.
+// Implements ListWorkers, which lists the workers that are connected to or polling any node. The
+// workers of a node that does not respond are left out.
 
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
@@ -14,7 +14,7 @@ import { checkNamespaceOrAll } from '../service/checks.ts'
 import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 
-/** Travels between nodes, so its property names are a wire format. */
+/** A worker's status. It is sent between nodes, so its properties must not be renamed. */
 export interface ListedWorker
   extends Omit<WorkerInfo, 'sessionId' | 'ttlMs' | 'reportsStops' | 'reportsTimeouts'> {
   readonly credits: number
@@ -22,7 +22,7 @@ export interface ListedWorker
   readonly seenAtMs: number
   readonly nodeId: number
   readonly draining: boolean
-  /** Nodes of 0.5.0 leave out these two. */
+  /** Nodes of version 0.5.0 omit this field and `polls`. */
   readonly overdueCount?: number
   readonly polls?: boolean
 }

@@ -1,6 +1,8 @@
-// WorkerService.PollTasks: one worker's stream, with backpressure in both directions.
-//   WORKER-5. A keepalive is answered only by a renewal that began after it arrived. Of several
-//       waiting keepalives only the newest is answered.
+// Implements PollTasks, the bidirectional stream of one worker. The worker sends a hello, and then
+// credits (requests for tasks), reports and keepalives. The node sends assignments and responses.
+// There is backpressure in both directions.
+//   WORKER-5. A keepalive is answered only after a renewal of the worker's leases that began after
+//       the keepalive arrived. If several keepalives are waiting, only the newest is answered.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { AttemptReport } from '#engine/delivery/attempt'
@@ -22,7 +24,7 @@ import { recordLastProgress, touchOf } from './worker-progress.ts'
 import { completed, failed, notBegun, snoozed } from './worker-reports.ts'
 
 export const streamLimits = {
-  /** Unanswered reports of one worker; at this count its stream is paused. */
+  /** The node stops reading a worker's stream while this many of its reports are unanswered. */
   reportsMax: 1_000,
 } as const
 
@@ -40,7 +42,7 @@ export class PollStream {
   private reports = 0
   private isOver = false
   private renewing = false
-  /** The newest keepalive that arrived during a renewal. */
+  /** The sequence number of the newest keepalive that arrived during the current renewal. */
   private next: string | undefined
   private finish: (error?: Error) => void = () => {}
 
@@ -103,7 +105,7 @@ export class PollStream {
 
   private async greet(hello: WireHello): Promise<void> {
     const { clock } = this.gateway.options
-    // Messages that arrive before the welcome wait.
+    // Read no further messages until the welcome has been sent.
     this.call.pause()
     const nowMs = clock.monotonicMs()
     const { info, held } = checkHello(hello, this.call.getPeer(), clock.wallMs())
@@ -154,7 +156,7 @@ export class PollStream {
         this.send({ keepaliveResult: { sequence, leaseTtl } })
         done()
       },
-      // No response: the worker keeps its earlier deadline.
+      // If the renewal fails, send no response, so that the worker keeps its earlier deadline.
       done,
     )
   }

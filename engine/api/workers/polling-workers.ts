@@ -1,5 +1,6 @@
-// The workers that poll this node, for lists and explanations. Nothing is decided by it: a poll
-// needs no state here, and a worker may send its reports to another node.
+// Tracks the workers that poll this node with LeaseTasks, so that worker lists and explanations can
+// show them. No scheduling decision depends on this data. It may be incomplete, since a worker can
+// send its reports to another node.
 
 import type { Clock } from '#base/clock'
 import type { HeldTask } from '#engine/scheduler/work-calls'
@@ -7,7 +8,7 @@ import { joinKey } from '#machine'
 
 /** A worker is listed this long after its last poll or lease has ended. */
 const lingerMs = 30_000
-/** Beyond these the oldest are forgotten. */
+/** When there are more workers or leases than these limits, the oldest are forgotten. */
 const workersMax = 10_000
 const leasesMax = 100_000
 
@@ -32,7 +33,7 @@ interface Poller {
   readonly connectedAtMs: number
   seenAtMs: number
   openCount: number
-  /** Monotonic, like the next. */
+  /** The monotonic time of the worker's last call. `PolledLease.untilMs` is monotonic too. */
   heardAtMs: number
 }
 
@@ -45,14 +46,14 @@ interface PolledLease {
 export class PollingWorkers {
   private readonly clock: Clock
   private readonly pollers = new Map<string, Poller>()
-  /** By task key. */
+  /** The leases that polls have returned, keyed by task key. */
   private readonly leases = new Map<string, PolledLease>()
 
   constructor(clock: Clock) {
     this.clock = clock
   }
 
-  /** Lists the worker while `poll` runs, and with the leases that it returns. */
+  /** Runs `poll`, and records the worker as active meanwhile. It then records the new leases. */
   async during<Leased extends HeldTask>(
     worker: PollingWorker,
     ttlMs: number,

@@ -1,5 +1,9 @@
-// The worker gateway's link to one shard: at most one long poll for work, one lease request and one
-// batch of touches (renewals, progress, results) are in flight at a time.
+// Makes the calls to one shard on behalf of all workers that are connected to this node. At most
+// one long poll for work, one lease request and one batch of touches are in flight at a time.
+//
+// - An "interest" is a queue together with the handlers that a worker has for it.
+// - An "order" asks the shard to lease a number of tasks to one worker.
+// - A "touch" is a session renewal, a progress report or the result of an attempt.
 //   WORKER-2. A lease request is never retried after a lost response: the worker could get more
 //       tasks than it has credits. The next renewal finds such leases and releases them.
 
@@ -21,20 +25,20 @@ import type {
 import { logBytes, type TaskRecord } from '#machine'
 
 export const linkLimits = {
-  /** A poll waits this long for work; less than a call to another node may take. */
+  /** How long a poll waits for work. It must be below the timeout of calls between nodes. */
   pollMs: 2_000,
-  /** Tasks in one order. */
+  /** The maximum number of tasks in one order. */
   orderMax: 100,
-  /** Orders in one call. */
+  /** The maximum number of orders in one call. */
   ordersPerCallMax: 64,
-  /** Renewals, touches and results in one call each. */
+  /** The maximum number of touches in one call. */
   itemsPerCallMax: 256,
-  /** Rough bytes of results in one call. */
+  /** The approximate maximum size of the results and log lines in one call. */
   bytesPerCallMax: 1 << 20,
-  /** How long a touch is tried at the shard's leaders. */
+  /** The timeout of a batch of touches, including retries after a change of leader. */
   touchTimeoutMs: 10_000,
   leaseTimeoutMs: 5_000,
-  /** Wait after a poll that failed. */
+  /** The delay before a failed poll is retried. */
   againMs: 200,
 } as const
 
@@ -74,14 +78,17 @@ export interface ShardLinkOptions {
 export class ShardLink {
   readonly group: GroupId
   private readonly options: ShardLinkOptions
-  /** Interests with waiting work, each with the `noticeCount` at which the shard reported it. */
+  /**
+   * Maps each interest that has waiting tasks to the value of `noticeCount` when the shard last
+   * reported it. That lets `lease` recognise a notice that arrived during its call.
+   */
   private readonly waiting = new Map<string, number>()
   private noticeCount = 0
   private queue: Waiting[] = []
   private touching = false
   private scheduled = false
   private run = 0
-  /** Names of interests that the running poll asks for. */
+  /** The names of the interests that the current poll covers. */
   private polled: ReadonlySet<string> = new Set()
   isLeasing = false
 
@@ -120,7 +127,7 @@ export class ShardLink {
         return
       }
       const names = [...interests.keys()]
-      // A new interest may have work waiting already.
+      // Reset the poll's position, since a new interest may already have tasks waiting.
       if (names.some((name) => !this.polled.has(name))) after = undefined
       this.polled = new Set(names)
       try {
@@ -152,7 +159,10 @@ export class ShardLink {
     if (waiting.length > 0) this.options.onWork(this)
   }
 
-  /** Leases tasks. An interest whose order is not filled has no work until the next notice. */
+  /**
+   * Leases tasks. If an order is not filled, its interests are assumed to have no more tasks until
+   * the shard reports otherwise.
+   */
   async lease(
     orders: readonly { readonly order: WorkOrder; readonly names: readonly string[] }[],
   ): Promise<LeaseWorkAnswer> {
@@ -161,7 +171,8 @@ export class ShardLink {
     const leaseWork = { orders: orders.map(({ order }) => order) }
     const deadlineMs = clock.monotonicMs() + linkLimits.leaseTimeoutMs
     const answer = await router.call(group, 'leaseWork', leaseWork, deadlineMs)
-    // A truncated response left work behind, for which no new notice would come.
+    // A truncated response leaves tasks waiting, and the shard will not announce them again. Keep
+    // the interests marked as having work.
     if (answer.isCut) return answer
     for (const { order, names } of orders) {
       const got = answer.tasks.filter(({ lease }) => lease?.sessionId === order.sessionId).length

@@ -39,7 +39,8 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
   if (!Number.isInteger(capacity) || capacity < 1 || capacity > max) {
     v.add('hello.capacity', `must be 1 to ${max}`)
   }
-  // Running attempts, plus as many finished ones whose results no node has accepted yet.
+  // A worker may hold leases for its running attempts, and for as many finished attempts whose
+  // results no node has accepted yet.
   const heldMax = 2 * max
   if (heldLeases.length > heldMax) v.add('hello.held_leases', `has more than ${heldMax} entries`)
   checkLabels(labels, { violations: v, path: 'hello.', nowMs })
@@ -94,7 +95,10 @@ export function checkInterests(
   return { queues: [...new Set(queues)], handlers: [...new Set(handlers)] }
 }
 
-/** A warning, not a refusal: the queue may be created later, also by its first task. */
+/**
+ * Warns about queues that do not exist. That is not an error, because a queue may be created later,
+ * possibly by its first task.
+ */
 export function missingQueues(
   view: ResourceView | undefined,
   namespace: string,
@@ -114,7 +118,10 @@ export function missingQueues(
     .map((queue) => warning('queues', `queue ${queue} in namespace ${namespace}`))
 }
 
-/** The same at every node, so that a worker that connects elsewhere keeps its leases. */
+/**
+ * Derives a session id from a name. It is the same on every node, so a worker that reconnects to
+ * another node keeps its leases.
+ */
 export function sessionOf(name: string): number {
   return workerSessionsFrom + (hash53(name) % workerSessionsFrom)
 }

@@ -1,5 +1,6 @@
-// Turns a worker's report of progress and log lines into a touch of its lease. Whatever is too
-// large or malformed is cut or dropped: refusing the report would cost the worker its lease.
+// Converts a worker's progress report and log lines to an update of its lease, called a touch.
+// Oversized or malformed parts are truncated or dropped, because rejecting the report would cost
+// the worker its lease.
 
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
@@ -19,7 +20,8 @@ export function touchOf(
   const touch = { key, token, started: true, ...(byReceiver && { byReceiver }) }
   if (!report) return touch
   const [done, total] = [amountOf(report.done), amountOf(report.total)]
-  // One line beyond the bound, so that the machine sees the overflow and drops all before it too.
+  // Keep one line more than fits. The state machine then sees the overflow and drops the older
+  // stored lines too, which avoids a gap in the middle of the log.
   const lines = (report.log ?? []).slice(-limits.logLinesMax).map((line) => lineOf(line, nowMs))
   const log = newestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
   const progress = truncated(report.progress ?? '')
@@ -28,7 +30,10 @@ export function touchOf(
   return { ...touch, ...(!isOnlyLog && { progress }), output: { done, total, log } }
 }
 
-/** Call it just before the report of the outcome: both then share a log entry, in this order. */
+/**
+ * Sends an attempt's final progress. Call it right before reporting the outcome, so that both go
+ * into the same Raft log entry in this order.
+ */
 export function recordLastProgress(
   gateway: WorkerGateway,
   held: HeldTask,
@@ -36,7 +41,7 @@ export function recordLastProgress(
 ): void {
   if (!report) return
   const touch = { ...touchOf(held, report, gateway.options.clock.wallMs()), started: false }
-  // The outcome's report meets the same failure, and the worker repeats both.
+  // Errors can be ignored: the outcome's report fails with them, and the worker resends both.
   gateway
     .link(gateway.shardOf(held.key))
     .touch({ type: 'touch', touch })
@@ -60,6 +65,6 @@ function lineOf(line: MessageOutputs['LogLine'], nowMs: number): LogLine {
 function truncated(progress: string): string {
   if (Buffer.byteLength(progress) <= progressBytesMax) return progress
   const bytes = Buffer.from(progress).subarray(0, progressBytesMax)
-  // Stream mode drops a character that was cut in the middle.
+  // In stream mode, the decoder drops a multi-byte character that was cut in the middle.
   return new TextDecoder().decode(bytes, { stream: true })
 }

@@ -1,4 +1,5 @@
-// Turns a worker's results, and its silence, into the attempt reports that executors also make.
+// Converts a worker's results, or the loss of its attempt, to the AttemptReport that the shard
+// expects. Webhook and broker attempts are reported in the same form.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Violations } from '#engine/kernel/violations'
@@ -11,11 +12,11 @@ type WireCompleted = Partial<NonNullable<RequestOf<'CompleteTask'>['completed']>
 type WireFailed = Partial<NonNullable<RequestOf<'FailTask'>['failed']>>
 type WireSnoozed = Partial<NonNullable<RequestOf<'SnoozeTask'>['snoozed']>>
 
-/** Characters of an error type, for the retry rules. */
+/** The maximum length of an error type, which retry rules can match. */
 const errorTypeCharsMax = 128
-/** Bytes of a stack trace that are stored. */
+/** The maximum size of a stored stack trace. */
 const stackBytesMax = 8 * 1024
-/** How long a worker may postpone a task. */
+/** The shortest and longest time by which a worker may postpone a task. */
 const snoozeMsMin = 1_000
 const snoozeMsMax = 366 * 86_400_000
 const cutNote = 'retry_after was cut to 366 days'
@@ -27,7 +28,7 @@ function ended(nowMs: number): Omit<AttemptReport, 'outcome'> {
   return { ...empty, startedAtMs: nowMs, endedAtMs: nowMs }
 }
 
-/** The work is done, so an oversized result is truncated, never refused. */
+/** Reports a success. An oversized result is truncated, not rejected, since the work is done. */
 export function completed(report: WireCompleted, nowMs: number): AttemptReport {
   const { data = nothing, contentType = '', truncated = false } = report
   const max = apiLimits.responseBytesMax
@@ -55,7 +56,8 @@ export function failed(report: WireFailed, v: Violations, nowMs: number): Attemp
   const failure: AttemptReport = {
     ...ended(nowMs),
     outcome: permanent ? 'FAILED_PERMANENT' : 'FAILED_RETRYABLE',
-    // Refusing the report would retry the task at once.
+    // An excessive retry_after is capped and noted. Rejecting the report would make the task retry
+    // at once instead.
     error: askedMs > snoozeMsMax ? `(${cutNote}) ${text}` : text,
     response: bytes.subarray(0, stackBytesMax),
     retryAfterMs,
@@ -89,23 +91,23 @@ export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): Atte
   }
 }
 
-/** The receiver of a webhook is still working, and will report within `withinMs`. */
+/** Reports that a webhook's receiver is still working, and will report within `withinMs`. */
 export function accepted(nowMs: number, withinMs: number): AttemptReport {
   return { ...ended(nowMs), outcome: 'ACCEPTED', backoffMs: withinMs }
 }
 
-/** The handler was never called. */
+/** Reports that the attempt ended without its handler ever being called. */
 export function notBegun(nowMs: number, why: string): AttemptReport {
   return { ...ended(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
 }
 
-/** The worker reconnected without the lease: the attempt's progress is unknown. */
+/** Reports an unknown outcome, because the worker reconnected without this lease. */
 export function vanished(nowMs: number): AttemptReport {
   const error = 'the worker connected again and holds the lease no more'
   return { ...ended(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
 }
 
-/** The worker is stopping. The handler may have done a part of its work. */
+/** Reports that the worker's shutdown interrupted the handler, which may have done some work. */
 function interrupted(message: string, nowMs: number): AttemptReport {
   const error = `outcome unknown: cut off, since the worker stops${message && `: ${message}`}`
   const report = {

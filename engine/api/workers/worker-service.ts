@@ -1,5 +1,6 @@
-// The unary methods of WorkerService, for workers that cannot stream. They keep no state: each
-// lease has its own session and is found by task and token, so any node can answer.
+// Implements the unary methods of WorkerService, for workers that cannot stream and for webhook
+// receivers that report their result later. The methods are stateless. A request identifies its
+// lease by task and token, so any node can handle it.
 
 import type { GroupId } from '#base/brand'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
@@ -157,7 +158,8 @@ async function heartbeat(
   if (!renewed.isGood || touched.task?.lease?.token !== token) {
     return afterLease(context, held, touched.task)
   }
-  // A heartbeat never extends the attempt timeout. The clock of an idle shard stands still.
+  // A heartbeat never extends the attempt's timeout, so cap the TTL at the time left. The shard's
+  // clock does not advance while it is idle, so use this node's clock if that is later.
   const nowMs = Math.max(touched.clockMs, clock.wallMs())
   const leftMs = Math.max(0, lease.deadlineMs - nowMs)
   const trustMs = silenceMs(Math.min(renewed.ttlMs, leftMs))
@@ -165,7 +167,7 @@ async function heartbeat(
   return heartbeatAnswer(touched.task, token, trustMs)
 }
 
-/** The receiver of a webhook is still working, and may extend its deadline. */
+/** Handles a heartbeat from a webhook's receiver, which may extend its deadline by `ttlMs`. */
 async function receiverHeartbeat(
   context: WorkerContext,
   held: Held,
@@ -185,7 +187,7 @@ async function receiverHeartbeat(
   return heartbeatAnswer(task, token, task.lease.deadlineMs - clockMs)
 }
 
-/** The lease has ended: an answer if the task was cancelled, otherwise an error. */
+/** Answers a heartbeat for an ended lease. It throws STALE_LEASE unless the task was cancelled. */
 function afterLease(
   context: WorkerContext,
   held: Held,
