@@ -203,9 +203,9 @@ export class OperationRunner {
   /** Computes the wait that keeps the operation within `max_per_second`. */
   private paceMs({ request, operation, phase }: OperationRecord, startedMs: number): number {
     if (request.maxPerSecond === 0 || phase === 'count') return 0
-    const counted = Number(operation.succeededCount)
+    const doneCount = Number(operation.succeededCount)
     const begunMs = Number(operation.createTime?.seconds ?? 0) * 1_000
-    const earliestMs = begunMs + (counted / request.maxPerSecond) * 1_000
+    const earliestMs = begunMs + (doneCount / request.maxPerSecond) * 1_000
     const waitMs = Math.min(earliestMs - this.options.clock.wallMs(), 60_000)
     return waitMs > this.options.clock.monotonicMs() - startedMs ? waitMs : 0
   }

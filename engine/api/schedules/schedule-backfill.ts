@@ -80,7 +80,7 @@ export const backfillMethods: ScheduleMethods = {
 }
 
 /**
- * Notes for the operation's description. Backfilled runs start in quick succession, so they are
+ * Notes for the operation's description. Backfilled runs start close together, so they are
  * more likely than regular runs to trigger the overlap policy.
  */
 const consequences: Readonly<Partial<Record<Overlap, string>>> = {
