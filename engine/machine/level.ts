@@ -95,7 +95,7 @@ export function follows(state: State, rule: keyof typeof rulesSince): boolean {
 export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
   if (level > latestLevel) {
     throw new RangeError(
-      `the log goes on at feature level ${level}, this build knows up to ${latestLevel}: it was ` +
+      `the log requires feature level ${level}, this build knows up to ${latestLevel}: it was ` +
         'written by a newer schedd; upgrade this node',
     )
   }

@@ -122,7 +122,7 @@ function expandAlias(alias: string): string {
   if (expanded !== undefined) return expanded
   const known = [...aliases.keys()].join(' ').toLowerCase()
   const quoted = JSON.stringify(alias.toLowerCase())
-  throw new CronError(`does not know ${quoted}; write one of ${known}`)
+  throw new CronError(`has the unknown alias ${quoted}; write one of ${known}`)
 }
 
 /** A valid field: its text for cron-parser, and its values if the text alone determines them. */
@@ -167,7 +167,8 @@ function itemValues(field: Field, item: string): number[] {
 function rangeOf(field: Field, item: string, base: string, stepped: boolean): [number, number] {
   const max = field === dayOfWeek ? 6 : field.max
   if (base === '*') return [field.min, max]
-  if (base === '?') refuse(field, item, '"?" stands alone, and only for days', 'write "*"')
+  if (base === '?')
+    refuse(field, item, '"?" must be the whole field, and is only for days', 'write "*"')
   const ends = base.split('-')
   if (ends.length > 2) refuse(field, item, 'is not a range', 'write for example "1-5"')
   const from = valueOf(field, item, ends[0] ?? '')
@@ -186,7 +187,7 @@ function stepOf(field: Field, item: string, text: string, range: [number, number
   const [from, until] = range
   if (step <= until - from || step === 1) return step
   // The classic mistake: "*/90" in the minutes, meant as every 90 minutes, is once an hour.
-  const advice = `write "${from}", or use the field intervals for a fixed distance`
+  const advice = `write "${from}", or use the field intervals for a fixed interval`
   return refuse(field, item, `a step of ${step} leaves only ${from}`, advice)
 }
 
@@ -225,7 +226,12 @@ function checkLast(field: Field, item: string): string {
 function checkNth(field: Field, atom: string): CheckedField {
   if (field !== dayOfWeek) refuse(field, atom, '"#" is for days of the week', 'move it there')
   if (atom.includes(',')) {
-    refuse(field, atom, '"#" stands alone in its field', 'use one expression for each of them')
+    refuse(
+      field,
+      atom,
+      '"#" must be the only item in its field',
+      'use one expression for each of them',
+    )
   }
   const [day, nth, more] = atom.split('#')
   const value = valueOf(field, atom, day ?? '')
@@ -243,7 +249,7 @@ function checkHash(field: Field, atom: string): CheckedField {
   if (match === null || field === year) {
     const advice =
       field === year ? 'write the year' : 'write "H", "H(0-29)", "H/15" or "H(0-29)/10"'
-    return refuse(field, atom, '"H" stands alone in its field', advice)
+    return refuse(field, atom, '"H" must be the only item in its field', advice)
   }
   const [, inner, step] = match
   const base = inner ?? `${field.min}-${field === dayOfWeek ? 6 : field.max}`

@@ -52,7 +52,7 @@ export function parseCron(text: string, seed = ''): CronFields {
 function parseAnew(text: string, seed: string): CronFields {
   const syntax = checkCron(text)
   if (syntax.hashed && seed === '') {
-    throw new CronError('has "H", whose place comes from the schedule\'s id; there is none here')
+    throw new CronError('has "H", whose value comes from the schedule\'s id, but no id was given')
   }
   const parsed = parseFields(syntax, seed)
   const days = parsed.dayOfMonth.values

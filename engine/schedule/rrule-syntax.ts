@@ -71,9 +71,9 @@ export function parseRrule(text: string): Rrule {
     const advice = 'for the last day of months that are too short, set short_months to LAST_DAY'
     refuse(parts.has('RSCALE') ? 'RSCALE' : 'SKIP', 'is not supported', advice)
   }
-  for (const name of parts.keys()) refuse(name, 'is not known here', 'leave it out')
+  for (const name of parts.keys()) refuse(name, 'is unknown or not supported', 'leave it out')
   if (rule.count > 0 && rule.until !== undefined) {
-    refuse('COUNT', 'stands beside UNTIL', 'keep one of them')
+    refuse('COUNT', 'cannot be combined with UNTIL', 'keep one of them')
   }
   if (frequency === 'WEEKLY' && rule.monthDays.length > 0) {
     refuse('BYMONTHDAY', 'does not go with FREQ=WEEKLY', 'use FREQ=MONTHLY, or BYDAY')
@@ -96,9 +96,9 @@ function partsOf(text: string): Map<string, string> {
       refuse('DTSTART', 'is not part of a rule here', 'put it in the field start_time')
     }
     if (name === '' || value === '' || more !== undefined) {
-      refuse(part, 'is no part of a rule', 'write NAME=VALUE, joined by ";"')
+      refuse(part, 'is not a valid rule part', 'write NAME=VALUE, joined by ";"')
     }
-    if (parts.has(name)) refuse(name, 'stands twice', 'keep one of them')
+    if (parts.has(name)) refuse(name, 'appears twice', 'keep one of them')
     parts.set(name, value)
   }
   return parts
@@ -150,7 +150,7 @@ function daysOf(parts: Map<string, string>, frequency: Frequency): ByDay[] {
     const nth = Number(match[1] ?? 0)
     const most = frequency === 'MONTHLY' ? 5 : 53
     if (match[1] !== undefined && (frequency === 'DAILY' || frequency === 'WEEKLY')) {
-      refuse('BYDAY', `"${item}" counts in a month or a year`, `write ${match[2]}`)
+      refuse('BYDAY', `"${item}" needs FREQ=MONTHLY or FREQ=YEARLY`, `write ${match[2]}`)
     }
     if (match[1] !== undefined && (nth === 0 || Math.abs(nth) > most)) {
       refuse('BYDAY', `"${item}" is out of range`, `write 1 to ${most}, or -1 to -${most}`)

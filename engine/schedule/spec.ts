@@ -100,7 +100,7 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
   const rrules = parseAll('rrules', spec.rrules ?? [], parseRrule)
   const isUnanchored = spec.anchorMs === undefined && spec.startMs === undefined
   if ((spec.rrules ?? []).length > 0 && isUnanchored) {
-    report('start_time', 'is what recurrence rules are counted from; set it')
+    report('start_time', 'is missing, but recurrence rules are counted from it; set it')
   }
   spec.intervals.forEach((interval, at) =>
     checkInterval(interval, spec, `intervals[${at}]`, report),
@@ -110,7 +110,7 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
   checkTime(spec.startMs ?? 0, 'start_time', report)
   checkTime(spec.endMs ?? 0, 'end_time', report)
   if (spec.endMs !== undefined && spec.endMs < (spec.startMs ?? 0)) {
-    report('end_time', 'lies before start_time; let it be the same or later, or leave it unset')
+    report('end_time', 'is before start_time; make it the same or later, or leave it unset')
   }
   const zone = tryParse(() => zoneOf(spec.timeZone || 'UTC'), 'time_zone', report)
   if (violations.length > 0 || zone === undefined) throw new SpecError(violations)

@@ -22,7 +22,7 @@ export function unnamedTimes(rrules: readonly string[], anchor: Date): SpecViola
       .map((part) => String(part).padStart(2, '0'))
       .join(':')
     const description =
-      `runs at ${time}, since it takes what it does not name from the schedule's start or ` +
+      `runs at ${time}, since omitted minutes and seconds come from the schedule's start or ` +
       `creation; add ${unnamed.map((part) => `;${part}=0`).join('')}`
     return [{ field: `rrules[${at}]`, description }]
   })

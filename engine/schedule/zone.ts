@@ -79,7 +79,8 @@ function formatOf(name: string): Intl.DateTimeFormat {
   const advice = 'write an IANA name such as "Europe/Berlin", or "UTC"'
   // Intl also accepts an offset such as "+05:30". Reject it, because it has no DST rules or
   // history.
-  if (!/^[A-Za-z]/.test(name)) throw new ZoneError(`${JSON.stringify(name)} is no zone; ${advice}`)
+  if (!/^[A-Za-z]/.test(name))
+    throw new ZoneError(`${JSON.stringify(name)} is not a time zone name; ${advice}`)
   try {
     return new Intl.DateTimeFormat('en-US', {
       timeZone: name,

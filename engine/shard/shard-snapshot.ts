@@ -53,7 +53,7 @@ export async function installStream(
 ): Promise<void> {
   assert(isOf(meta, readStaged(store, group)), 'the staged snapshot is the announced one')
   // Record the snapshot's index first. After a crash during the install, the Raft log may end
-  // before the state's index, and this record explains why.
+  // before the state's index, and startup would otherwise report that as data loss.
   const batch = store.batch()
   batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(meta.index)))
   await store.write(batch)

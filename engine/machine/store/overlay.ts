@@ -243,7 +243,8 @@ export class Overlay<
       const change = slot.dirty as Unwritten<R, P, T>
       slot.frozen = change
       slot.dirty = undefined
-      if (change.record !== undefined || change.isStored) changes.push(change) // OVERLAY-2
+      // A record that was created and removed since the last flush needs no write (OVERLAY-2).
+      if (change.record !== undefined || change.isStored) changes.push(change)
       if (!isSameRow(change.removeDue, change.putDue)) continue
       change.removeDue = undefined
       change.putDue = undefined
