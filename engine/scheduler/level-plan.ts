@@ -2,15 +2,13 @@
 // rules the state machine follows, and raising it through the log makes all replicas switch at the
 // same entry (APPLY-2). The cluster's level stays below this build's until an upgrade is finalized.
 
-import { latestLevel, type Machine } from '#machine'
+import { latestLevel, shardsSince } from '#base/feature-levels'
+import type { Machine } from '#machine'
 import { planOf, type WorkPlan } from './work-plan.ts'
-
-/** Nodes below this level do not know the command `RaiseLevel`. */
-const raisedSince = 10
 
 export function planLevel(machine: Machine, clusterLevel?: () => number): WorkPlan | undefined {
   if (machine.level >= latestLevel || clusterLevel === undefined) return undefined
   const level = Math.min(clusterLevel(), latestLevel)
-  if (level < raisedSince || level <= machine.level) return undefined
+  if (level < shardsSince.raiseLevel || level <= machine.level) return undefined
   return planOf([{ type: 'RaiseLevel', level }])
 }

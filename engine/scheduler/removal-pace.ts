@@ -5,6 +5,7 @@
 //       times each entry removes a few. Neither limit applies once a removal is overdue by
 //       `lagMsMax`.
 
+import { rulesSince } from '#base/feature-levels'
 import type { ShardReplica } from '#engine/shard/replica'
 
 export const removalLimits = {
@@ -16,9 +17,6 @@ export const removalLimits = {
   lagMsMax: 300_000,
 } as const
 
-/** The feature level that introduced `AdvanceClock.removalsMax`. Below it the field is dropped. */
-const pacedSince = 10
-
 /**
  * Returns how many tasks may be removed by an entry that advances the shard clock to `clockMs`, or
  * undefined for no limit.
@@ -28,6 +26,7 @@ export function removalsMaxAt(
   clockMs: number,
 ): number | undefined {
   const lagMs = clockMs - machine.nextRemovalMs()
-  if (lagMs < 0 || lagMs >= removalLimits.lagMsMax || machine.level < pacedSince) return undefined
+  if (lagMs < 0 || lagMs >= removalLimits.lagMsMax) return undefined
+  if (machine.level < rulesSince.removalsArePaced) return undefined
   return isPostponed ? 0 : removalLimits.perEntryMax
 }

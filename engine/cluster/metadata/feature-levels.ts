@@ -6,6 +6,7 @@
 //   TOPOLOGY-18. The features of a version wait until the upgrade to it is finalized; until then
 //       all nodes can roll back.
 
+import { latestLevel, metadataSince, oldestLevel, shardsSince } from '#base/feature-levels'
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -13,40 +14,9 @@ import type { NodeHealth } from './journal.ts'
 import type { MetadataCommand } from './metadata-machine.ts'
 import { drainOf, invitationOf, type Topology } from './topology.ts'
 
-/** This build's level. The first new command or field after a release raises it. */
-export const commandLevel = 11
-/** The level of 0.1.0, which every node has. */
-export const oldestLevel = 6
-
-/** What shards may do from which level on. */
-const shardsSince = {
-  /** Schedules count in local days (schedule-spec.ts). */
-  localDays: 7,
-  /** A backup names the parts that another replica wrote. */
-  standInNames: 7,
-  /** Replicas write state format 2, which snapshots and backups carry on (FORMAT-1). */
-  packedState: 8,
-  /** The same for state format 3. */
-  stateFormat3: 9,
-  /** Task filters name a cause and search responses; a redrive replaces the host. */
-  failureCauses: 10,
-  /** A cancelled operation is ended by its runner, with the final counts (OPERATION-4). */
-  stoppingOperations: 10,
-  /** Leaders search and count their schedules; a filter names any part of an id. */
-  scheduleSearch: 10,
-  /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
-  owedRuns: 10,
-  /** Tasks have children, and filters name a parent. */
-  groups: 10,
-  /** Bulk operations scan a shard in several passes, in the order of its families (GROUP-10). */
-  familyOrder: 11,
-  /** A bulk cancel reaches the occurrences in a schedule's buffer (SCHEDULE-14). */
-  cancelBufferedRuns: 11,
-  /** A schedule continues in local time when its zone changes (SCHEDULE-17). */
-  localTimesAcrossZones: 11,
-  /** Requests may set all fields of this build (api/request/field-levels.ts). */
-  allFields: commandLevel,
-} as const
+/** This build's level, under the name by which a node reports it to its peers. */
+export const commandLevel = latestLevel
+export { oldestLevel }
 
 export type ShardFeature = keyof typeof shardsSince
 
@@ -63,24 +33,9 @@ export type Known =
   | 'auditedFields'
   | 'newNodeId'
 
-/** Features newer than `oldestLevel`. */
-const knownSince: Readonly<Partial<Record<Known, number>>> = {
-  backupSchedule: 7,
-  backup_storage: 7,
-  ics_url: 7,
-  channel: 7,
-  rule: 7,
-  ruleState: 7,
-  FORECAST_LATE: 8,
-  auditedFields: 9,
-  acknowledgement: 10,
-  missed_runs: 10,
-  ics_only: 10,
-  ics_except: 10,
-  connections: 10,
-  joinToken: 10,
-  newNodeId: 10,
-}
+/** A name in the table that is not `Known` would never be looked up, so the compiler refuses it. */
+type Misspelt = Record<Exclude<keyof typeof metadataSince, Known>, never>
+const knownSince: Readonly<Partial<Record<Known, number>> & Misspelt> = metadataSince
 
 export interface KnownLevels {
   readonly state: Topology

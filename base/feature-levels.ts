@@ -1,0 +1,143 @@
+// The list of feature levels, and of the behaviour that each one turns on.
+//
+// During a rolling upgrade, nodes of two versions share one log. Whatever the older ones would
+// misread waits until the cluster has reached the level that introduced it. A level that has been
+// released never changes, so new entries get `latestLevel` as a number.
+//
+// Single fields are not repeated here. They give their level as `since` where they are declared:
+// fields of the API in proto/fields.ts, and the fields and commands of a shard's log in
+// engine/shard/codec.
+
+/** This build's level. The first new command, field or rule after a release raises it. */
+export const latestLevel = 11
+/** The level of 0.1.0, which every node has. */
+export const oldestLevel = 6
+
+/**
+ * Rules of the state machine. Each holds from the log entry that raises the shard to its level, so
+ * that all replicas change at the same index. Code asks with `follows`.
+ */
+export const rulesSince = {
+  /** A worker keeps the lease of a cancelled task until its handler has stopped (LEASE-7). */
+  leasesOutlastCancels: 10,
+  /** A task backs off when a worker loses its lease for the second time in a row. */
+  lossesBackOff: 10,
+  /** The attempt record of a lost lease has an error message. */
+  lossesAreExplained: 10,
+  /** An attempt is not counted if the shutdown of its node or worker interrupts it. */
+  stopsAreFree: 10,
+  /** A task that is given back before it ever began is still bound by its start deadline. */
+  deadlinesOutlastReleases: 10,
+  /** A dedupe window ends if its task is cancelled or deleted before any attempt. */
+  unusedKeysAreFreed: 10,
+  /** The maximum age counts from the first attempt, if that was held back for long. */
+  ageBeginsAtStart: 10,
+  /** A callback's id is derived from its task and event, so a restore repeats it (CALLBACK-2). */
+  callbacksAreNamedByEvent: 10,
+  /**
+   * When a schedule's update applies to its runs, it also applies to the retries of a run in
+   * flight.
+   */
+  retriesTakeTemplate: 10,
+  /** Failures do not pause a schedule that has nothing left to start. */
+  lastRunsDoNotPause: 10,
+  /** The record of an attempt has its last progress text. */
+  attemptsKeepProgress: 10,
+  /**
+   * A task that may have run before a restore stays marked as such when its time is changed
+   * (RESTORED-2).
+   */
+  doubtsOutlastMoves: 10,
+  /** `AdvanceClock.removalsMax` limits how many finished tasks one entry removes. */
+  removalsArePaced: 10,
+  /** A lease does not expire in the entry that carries its success (LEASE-8). */
+  successesPrecedeExpiry: 11,
+  /**
+   * Retries, and not only first attempts, wait for redriven children and predecessors (GROUP-7).
+   */
+  retriesWaitAgain: 11,
+  /** A redrive does not bring forward the time of a task whose wait has failed. */
+  redrivenWaitersKeepTime: 11,
+  /** Redriving an awaited task does not revive a task whose wait has timed out. */
+  timeoutsNeedOwnRedrive: 11,
+  /** A child with predecessors keeps waiting after its parent has timed out. */
+  followersOutlastParents: 11,
+  /** Children are linked in both directions, so that a removal leaves no gap (GROUP-8). */
+  siblingsStayLinked: 11,
+  /** Children have a rank, by which bulk calls order them. */
+  childrenAreRanked: 11,
+  /** Cancelling a task's children continues while the task's own handler is still stopping. */
+  sweepsIgnoreLeases: 11,
+  /** A success fails the groups that earlier attempts left open (GROUP-9). */
+  abandonedGroupsFail: 11,
+  /** A full digest loses its jitter, and is not overtaken by the next one (COLLECT-3). */
+  fullDigestsAreDue: 11,
+  /** A redriven run counts for its schedule's overlap policy (SCHEDULE-13). */
+  redrivesTakeSlots: 11,
+  /** A cancel or a delete finds an occurrence in its schedule's buffer (SCHEDULE-14). */
+  bufferedRunsCanBeCancelled: 11,
+  /** A buffered run waits until the handlers of a cancelled one have stopped (SCHEDULE-15). */
+  stoppingRunsKeepSlots: 11,
+  /** A backfill also runs an occurrence that expired or was replaced before any attempt. */
+  backfillsRunUnattempted: 11,
+  /** Backfilled runs and the schedule's other runs do not push each other out of the buffer. */
+  backfillsKeepTheirPlaces: 11,
+  /**
+   * An update that lowers `runsMax` to the number of runs so far skips the buffered occurrences.
+   */
+  loweredMaximumEndsBuffer: 11,
+} as const
+
+/** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
+export const shardsSince = {
+  /** Schedules count in local days (schedule-spec.ts). */
+  localDays: 7,
+  /** A backup names the parts that another replica wrote. */
+  standInNames: 7,
+  /** Replicas write state format 2, which snapshots and backups carry on (FORMAT-1). */
+  packedState: 8,
+  /** The same for state format 3. */
+  stateFormat3: 9,
+  /** Replicas know the command `RaiseLevel`, which turns on the rules of `rulesSince`. */
+  raiseLevel: 10,
+  /** Task filters name a cause and search responses; a redrive replaces the host. */
+  failureCauses: 10,
+  /** A cancelled operation is ended by its runner, with the final counts (OPERATION-4). */
+  stoppingOperations: 10,
+  /** Leaders search and count their schedules; a filter names any part of an id. */
+  scheduleSearch: 10,
+  /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
+  owedRuns: 10,
+  /** Tasks have children, and filters name a parent. */
+  groups: 10,
+  /** Bulk operations scan a shard in several passes, in the order of its families (GROUP-10). */
+  familyOrder: 11,
+  /** A bulk cancel reaches the occurrences in a schedule's buffer (SCHEDULE-14). */
+  cancelBufferedRuns: 11,
+  /** A schedule continues in local time when its zone changes (SCHEDULE-17). */
+  localTimesAcrossZones: 11,
+  /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
+  allFields: latestLevel,
+} as const
+
+/**
+ * The commands, kinds of resources and records of the metadata group that are newer than
+ * `oldestLevel`. Code asks with `isKnown` or `assertKnown`.
+ */
+export const metadataSince = {
+  backupSchedule: 7,
+  backup_storage: 7,
+  ics_url: 7,
+  channel: 7,
+  rule: 7,
+  ruleState: 7,
+  FORECAST_LATE: 8,
+  auditedFields: 9,
+  acknowledgement: 10,
+  missed_runs: 10,
+  ics_only: 10,
+  ics_except: 10,
+  connections: 10,
+  joinToken: 10,
+  newNodeId: 10,
+} as const
