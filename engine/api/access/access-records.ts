@@ -1,4 +1,6 @@
-// API keys and the grants of subjects, as the metadata group stores them. Keys are stored hashed.
+// Encodes API keys and the grants of subjects for storage in the metadata group. A grant is a role
+// in a namespace, and a subject is a user named by a client certificate or a JWT. Only the hash of
+// an API key is stored.
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
@@ -12,7 +14,7 @@ export type ApiKeyMessage = MessageOutputs['ApiKey']
 export interface StoredKey {
   readonly shown: ApiKeyMessage
   readonly hash: Uint8Array
-  /** The key is derived from this and from the request that created it. */
+  /** Random bytes from which the key was derived, together with the request that created it. */
   readonly nonce: Uint8Array
 }
 
@@ -34,7 +36,10 @@ export function decodeKey(value: Uint8Array): StoredKey {
   return { shown: keyCodec.decode(shown), hash, nonce }
 }
 
-/** Removes the grants in a namespace, so that a later one of its name does not inherit them. */
+/**
+ * Returns the changes that remove every grant in a namespace, so that a new namespace with the same
+ * name does not inherit them.
+ */
 export function grantRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
   const remains = (grant: Grant): boolean => grant.namespace !== namespace
   const changes: ResourceChange[] = []

@@ -1,6 +1,8 @@
-// AccessService: API keys, and the grants of certificate and JWT subjects.
-//   ACCESS-3. No privilege escalation: a caller sees and changes a key only if it could grant all
-//       of the key's roles, and of a subject's grants only those that it could give itself.
+// Implements AccessService, which manages API keys and the grants of subjects. A grant is a role in
+// a namespace, and a subject is a user named by a client certificate or a JWT.
+//   ACCESS-3. A caller cannot escalate its privileges. It may see and change a key only if it could
+//       grant all of the key's roles. Among a subject's grants, it may see and change only those
+//       that it could give itself.
 
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -26,7 +28,7 @@ import { type ApiKeyMessage, encodeKey, hashOf, subjectCodec } from './access-re
 import { anonymous, type Callers } from './callers.ts'
 import { may } from './guard.ts'
 
-/** Grants of one key or subject. */
+/** The maximum number of grants that one key or subject can have. */
 export const grantsMax = 100
 const subjectForm = /^[\x21-\x7e]{1,256}$/
 
@@ -34,7 +36,10 @@ interface AccessContext extends ResourceContext {
   readonly callers: Callers
 }
 
-/** Without `callers` access control is off, and keys would mean nothing. */
+/**
+ * Builds the service's handlers. `callers` is undefined when access control is off. Keys would have
+ * no effect then, so every method except GetCaller is refused.
+ */
 export function accessHandlers(context: ResourceContext, callers: Callers | undefined): Handlers {
   const refuse: Handler = () => Promise.reject(new SchedulerError('NOT_CONFIGURED', notConfigured))
   const refusals = Object.keys(methods).map((name) => [`AccessService/${name}`, refuse] as const)
@@ -198,7 +203,10 @@ function checkGrants({ view }: AccessContext, v: Violations, field: string, gran
   }
 }
 
-/** A key that the caller may not manage is reported as missing (ACCESS-3). */
+/**
+ * Returns the record of an API key. A key that the caller may not manage is reported as missing, so
+ * that the caller cannot learn that it exists (ACCESS-3).
+ */
 function read(context: AccessContext, id: string, call: CallContext): ResourceRecord {
   const record = context.store.table.get('apiKey', id)
   const isTheirs =
@@ -221,7 +229,10 @@ function callerOf({ caller }: CallContext): Caller {
   throw new SchedulerError('UNAUTHENTICATED', 'show an API key, or a client certificate')
 }
 
-/** An operator may grant anything; an admin, any role but operator in its namespaces (ACCESS-3). */
+/**
+ * An operator may grant any role. An admin may grant any role except operator, in the namespaces
+ * that it administers (ACCESS-3).
+ */
 function mayGive(caller: Caller, grants: readonly Grant[]): boolean {
   if (may(caller, 'ROLE_OPERATOR', undefined)) return true
   const isOwn = ({ namespace, role }: Grant): boolean =>

@@ -1,5 +1,6 @@
-// The host allowlist of a namespace. It is checked when an attempt starts, so it holds however the
-// task was created. Addresses are checked by delivery/address-guard.ts.
+// Enforces a namespace's allowlist of webhook hosts. The list is checked when an attempt starts, so
+// it applies however the task was created. IP addresses are checked separately, by
+// delivery/address-guard.ts.
 //   ACCESS-5. No webhook is sent to a host that its namespace does not allow.
 
 import type { Clock } from '#base/clock'
@@ -14,7 +15,10 @@ const noBytes = new Uint8Array(0)
 export function withinAllowedHosts(
   executor: Executor,
   of: {
-    /** Called at the first attempt: the metadata group starts after the executor. */
+    /**
+     * Returns the resource store. It is not called until the first attempt, because the metadata
+     * group starts after the executor.
+     */
     readonly resources: () => { readonly table: ResourceReader }
     readonly clock: Clock
   },
@@ -42,13 +46,14 @@ export function withinAllowedHosts(
 
 function refusalOf({ namespace, webhook }: Attempt, view: ResourceView): string | undefined {
   if (webhook === undefined) return undefined
-  // Most namespaces allow every host, and parsing the URL is the cost of this check.
+  // Most namespaces allow every host. For them, skip parsing the URL, which is the expensive part
+  // of this check.
   if (view.namespace(namespace)?.message.allowedHosts.length === 0) return undefined
   const refusal = disallowedHost(view, namespace, URL.parse(webhook.url)?.hostname ?? '')
   return refusal && `never sent: ${refusal}`
 }
 
-/** Why the namespace may not call the host; undefined if it may. */
+/** Returns the reason why the namespace may not call the host, or undefined if it may. */
 export function disallowedHost(
   view: ResourceView,
   namespace: string,
@@ -60,7 +65,10 @@ export function disallowedHost(
   return `${host} is not allowed: ${rule} (schedctl ns update --allow-host)`
 }
 
-/** Retryable, so that an operator can add a forgotten host while the task waits. */
+/**
+ * Builds the report for a blocked attempt. The failure is retryable, so that an operator can add a
+ * forgotten host while the task waits for its retry.
+ */
 function blocked(error: string, atMs: number): AttemptReport {
   return {
     outcome: 'FAILED_RETRYABLE',

@@ -1,4 +1,5 @@
-// Authentication: identifies a caller by API key, root key, JWT or client certificate.
+// Authenticates callers by API key, root key, JWT or client certificate, and derives new API keys.
+// A `Proof` holds the credentials that came with a call.
 //   ACCESS-2. Only the hash of a key is stored, and every call looks it up, so a revocation takes
 //       effect as soon as a node applies it.
 
@@ -32,7 +33,7 @@ export interface MadeKey {
 }
 
 interface CallersContext extends Pick<ResourceContext, 'store' | 'clock'> {
-  /** Absent: JWTs are not accepted. */
+  /** The JWT verifier. If it is absent, JWTs are not accepted. */
   readonly tokens?: Tokens | undefined
 }
 
@@ -42,7 +43,7 @@ export class Callers {
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
   readonly #noted = new Map<string, number>()
 
-  /** `rootKey`: the text of its file. */
+  /** `rootKey` is the content of the root key file. */
   constructor(rootKey: string, context: CallersContext) {
     this.#root = hashOf(rootKey.trim())
     this.#options = context
@@ -53,14 +54,20 @@ export class Callers {
     return createHmac('sha256', this.#root).update('id').digest('hex').slice(0, 8)
   }
 
-  /** Verifies the proof's JWT, if it has one. Rejects with UNAUTHENTICATED for an invalid one. */
+  /**
+   * Verifies the JWT in the credentials, if there is one, and replaces it with its verified
+   * subject. Rejects with UNAUTHENTICATED if the JWT is invalid.
+   */
   settle(proof: Proof): Proof | Promise<Proof> {
     const [, text] = tokenForm.exec(proof.authorization) ?? []
     if (text === undefined || this.#options.tokens === undefined) return proof
     return this.#options.tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
   }
 
-  /** Takes the result of `settle`. Throws UNAUTHENTICATED for an unknown caller. */
+  /**
+   * Identifies the caller from credentials that have passed through `settle`. Throws
+   * UNAUTHENTICATED if the caller is unknown.
+   */
   callerOf({ authorization, certificate, token }: Proof): Caller {
     if (token !== undefined && token.untilMs <= this.#options.clock.wallMs()) {
       throw unauthenticated('this token has expired')
@@ -134,11 +141,12 @@ export class Callers {
     this.#noted.set(id, nowMs)
     const expected = this.usedMs(id) === 0 ? 'absent' : 'any'
     const change = { kind: 'apiKeyUse', key: id, expected, value: new Uint8Array(0) } as const
-    // Another node may have been faster, or the group has no leader; a later call tries again.
+    // The write fails if another node was faster or the metadata group has no leader. A later call
+    // then tries again.
     tryChange(this.#options, [change], noteTimeoutMs).catch(() => this.#noted.delete(id))
   }
 
-  /** Roughly when the key was last used; 0 if never. */
+  /** Returns the approximate time of the key's last use, or 0 if it was never used. */
   usedMs(id: string): number {
     return this.#options.store.table.get('apiKeyUse', id)?.updatedMs ?? 0
   }
@@ -157,7 +165,7 @@ function unauthenticated(message: string): SchedulerError {
 
 const letters = 'abcdefghijklmnopqrstuvwxyz234567'
 
-/** Five bits per letter, in an alphabet without look-alikes. */
+/** Encodes five bits per character, in an alphabet without characters that look alike. */
 function base32(bytes: Buffer): string {
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('')
   return (bits.match(/.{5}/g) ?? []).map((five) => letters[Number.parseInt(five, 2)]).join('')

@@ -1,5 +1,6 @@
-// Authentication and authorization middleware for the API's handlers. The audit log sits between
-// the two. callers.ts identifies callers; roles.ts has the rules.
+// Authentication and authorization middleware for the API's handlers. A call passes through
+// authentication, then the audit log, then authorization. callers.ts identifies a caller from its
+// credentials (a `Proof`), and roles.ts says which role each method needs.
 
 import type { Timer } from '#base/clock'
 import { decodeOperation, type OperationRequest } from '#engine/catalog/operation-record'
@@ -41,7 +42,7 @@ export class Guard {
     this.#options = context
   }
 
-  /** Authenticates. This is the outermost wrapper. */
+  /** Wraps the handlers with authentication. This is the outermost wrapper. */
   withCallers(handlers: Handlers): Handlers {
     return wrapEach(handlers, (path, handler) => async (request, call) => {
       if (hasReportToken(path, request)) return handler(request, call)
@@ -56,7 +57,10 @@ export class Guard {
     })
   }
 
-  /** Authorizes. This is the innermost wrapper, so that the audit log records denials too. */
+  /**
+   * Wraps the handlers with authorization. This is the innermost wrapper, so that the audit log
+   * also records denied calls.
+   */
   withRoles(handlers: Handlers): Handlers {
     return wrapEach(handlers, (path, handler) => {
       const rule = ruleOf(path)
@@ -71,9 +75,10 @@ export class Guard {
           return now
         }
         const answer = await handler(request, { ...call, assertStillMay: () => void callerNow() })
-        // Workers need the payloads of their tasks.
+        // Responses to workers are not redacted, because workers need the payloads of their tasks.
         if (rule.role === undefined || rule.role === 'ROLE_WORKER') return answer
-        // A reader may have lost its rights while it waited. A write cannot be taken back.
+        // A read is authorized again, because the caller may have lost its rights while the call
+        // was waiting. A write is not, because it has already taken effect.
         const reader = isReadOnly(path) ? callerNow() : caller
         return seesContents(reader, needs) ? answer : withoutContents(answer)
       }
@@ -97,7 +102,8 @@ export class Guard {
     const rule = ruleOf(path)
     return async (call) => {
       const settled = this.callers.settle(presented)
-      // A disconnect during this wait would never reach the handler, so it is checked here.
+      // If the client disconnects while its token is being verified, the handler would miss the
+      // event. Check for that before starting the handler.
       const proof = settled instanceof Promise ? await settled : settled
       if (call.cancelled) return
       const needs: Need[] = []
@@ -124,7 +130,10 @@ export class Guard {
     }
   }
 
-  /** Once `check` throws, the handler sees a disconnect, and the stream fails with that error. */
+  /**
+   * Runs a stream's handler and repeats `check` periodically. Once `check` throws, the handler sees
+   * a disconnect, and the stream fails with the error from `check`.
+   */
   async #whileTrusted(
     check: () => void,
     call: Parameters<StreamHandler>[0],
@@ -161,7 +170,11 @@ export class Guard {
     return [{ role, namespace: namespace === '' ? undefined : namespace }]
   }
 
-  /** An operation that was started at another node may not be applied here yet. */
+  /**
+   * Returns the request that started an operation. If the operation was started on another node,
+   * this replica may not have applied it yet, so the store is refreshed before it is reported as
+   * missing.
+   */
   async #operation(id: string, call: CallContext): Promise<OperationRequest> {
     const read = () => this.#options.store.table.get('operation', id)
     if (read() === undefined) await this.#options.store.refresh(call.timeoutMs)
@@ -178,12 +191,16 @@ function needsOf(path: string, rule: MethodRule, request: object): Need[] {
   const isOfAll = namespace === '-' || (rule.emptyIsAll === true && !namespace)
   if (rule.of === 'cluster' || isOfAll) return [{ role, namespace: undefined }]
   const needs: Need[] = [...namespacesIn(path, request)].map((each) => ({ role, namespace: each }))
-  // A tenant's own admins must not set its quotas.
+  // Changing a namespace's own settings needs an operator, because a tenant's admins must not set
+  // their own quotas.
   if (definesNamespace(path, request)) needs.push({ role: 'ROLE_OPERATOR', namespace: undefined })
   return needs
 }
 
-/** The report token of a webhook authorizes reports about that attempt. */
+/**
+ * A webhook receiver that reports on an attempt is authorized by that attempt's report token, and
+ * needs no other credentials.
+ */
 function hasReportToken(path: string, request: object): boolean {
   if (!path.startsWith('WorkerService/')) return false
   const { report } = request as { readonly report?: { readonly reportToken?: string } | null }

@@ -1,12 +1,14 @@
-// DNS rebinding protection for an admin port without authentication: checks the Host header.
-//   ACCESS-6. A web page from a foreign host name cannot use an open port. Its owner could point
-//       the name at this node, and a visitor's browser would then treat the node as same-origin.
-// Only browsers are checked: other programs cannot be lured into calling a foreign name.
+// Protects an admin port without authentication against DNS rebinding, by checking that the Host
+// header is one of this node's names.
+//   ACCESS-6. A web page from a foreign host name cannot use an unauthenticated port. The page's
+//       owner could point the name at this node, and a visitor's browser would then treat the node
+//       as same-origin. Only requests from browsers are checked, because other programs cannot be
+//       lured into calling a foreign name.
 
 import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 
-/** These have no public registry, so only the local network can assign names below them. */
+/** These domains have no public registry, so only the local network can assign names under them. */
 const privateDomains = [
   ...['localhost', 'local', 'internal', 'home.arpa', 'test'],
   ...['lan', 'home', 'corp', 'intranet', 'private'],
@@ -40,7 +42,7 @@ export class OwnNames {
     this.#names = new Set(options.names.map(plainName))
   }
 
-  /** Why the request is refused; undefined if it is not. */
+  /** Returns the reason to refuse the request, or undefined if the request is allowed. */
   async refusalOf({ headers, localAddress }: AskedHost): Promise<string | undefined> {
     if (!isOfBrowser(headers)) return undefined
     const name = plainName(hostOf(headers.host ?? ''))
@@ -61,7 +63,10 @@ export class OwnNames {
     )
   }
 
-  /** Reverse DNS is trusted: only the owner of a network can name its addresses. */
+  /**
+   * Looks up the names of an address, with a cache. Reverse DNS can be trusted, because only the
+   * owner of a network can name its addresses.
+   */
   async #namesOf(address: string): Promise<readonly string[]> {
     const nowMs = this.#options.monotonicMs()
     const known = this.#reverse.get(address)
@@ -85,7 +90,7 @@ function isOfBrowser(headers: IncomingHttpHeaders): boolean {
   return headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined
 }
 
-/** Without its port; an IPv6 address without its brackets. */
+/** Removes the port from a host, and the brackets from an IPv6 address. */
 export function hostOf(host: string): string {
   return host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')
 }

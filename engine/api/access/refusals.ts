@@ -17,7 +17,10 @@ export interface RefusedCall {
 }
 
 export class Refusals {
-  /** Counts since the start: unauthenticated callers, and callers that lack a role. */
+  /**
+   * The number of refused calls since the node started. `unknown` counts failed authentications,
+   * and `forbidden` counts callers that lacked a role.
+   */
   readonly counts = { unknown: 0, forbidden: 0 }
   readonly #clock: Clock
   readonly #warn: Warn
@@ -29,7 +32,7 @@ export class Refusals {
     this.#warn = options.warn
   }
 
-  /** Ignores errors that are not about access. */
+  /** Counts and logs a refused call. Errors that are not about access are ignored. */
   note(error: unknown, { path, peer, proof }: RefusedCall): void {
     if (!(error instanceof SchedulerError)) return
     if (error.code !== 'UNAUTHENTICATED' && error.code !== 'PERMISSION_DENIED') return
@@ -48,7 +51,7 @@ export class Refusals {
   }
 }
 
-/** The part of an API key that is not secret. */
+/** Returns the id of the presented API key, which is the part that is not secret. */
 function keyIdOf(proof: Proof | undefined): string | undefined {
   return /^Bearer +schedd_([a-z2-7]{16})_/i.exec(proof?.authorization ?? '')?.[1]
 }

@@ -5,12 +5,18 @@ import type { MessageOutputs } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
 
-/** Map fields: users choose their keys. */
+/**
+ * The names of map fields. Users choose their keys, so the keys must not be mistaken for field
+ * names.
+ */
 const maps: ReadonlySet<string> = new Set(['labels', 'setLabels', 'metadata', 'headers', 'options'])
 /** Map fields that may hold secrets. */
 const closedMaps: ReadonlySet<string> = new Set(['metadata', 'headers', 'options'])
 
-/** A nested message with an empty namespace inherits that of the enclosing message. */
+/**
+ * Returns the namespaces that a request touches. A nested message with an empty namespace inherits
+ * the namespace of the enclosing message.
+ */
 export function namespacesIn(path: string, request: object): ReadonlySet<string> {
   const found = new Set<string>()
   if (path === 'TaskService/BatchCreateTasks') {
@@ -18,7 +24,7 @@ export function namespacesIn(path: string, request: object): ReadonlySet<string>
     const { namespace, tasks } = request as MessageOutputs['BatchCreateTasksRequest']
     for (const task of tasks) found.add(task.namespace || namespace || defaultNamespace)
   } else if (path === 'ScheduleService/BatchCreateSchedules') {
-    // No part of a schedule names a namespace of its own, so the search need not visit them.
+    // The messages nested in a schedule never name a namespace, so they need not be searched.
     const { namespace, schedules } = request as MessageOutputs['BatchCreateSchedulesRequest']
     found.add(namespace || defaultNamespace)
     for (const schedule of schedules) found.add(schedule.namespace || namespace || defaultNamespace)
@@ -64,7 +70,10 @@ export function isMessage(part: unknown): part is Message {
   return typeof part === 'object' && part !== null && !(part instanceof Uint8Array)
 }
 
-/** Receivers that take no header often take a token in the query. The names of parameters stay. */
+/**
+ * Hides the values in a URL's query and keeps the parameter names. Receivers that cannot accept a
+ * token in a header often accept it in the query.
+ */
 export function withoutQueryValues(url: string): string {
   return url.replace(/\?.*/s, (query) => query.replaceAll(/([?&])([^&=]*=)?[^&]*/g, '$1$2(hidden)'))
 }

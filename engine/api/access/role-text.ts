@@ -1,4 +1,4 @@
-// The role that a method needs, in Markdown, for the manual and the OpenAPI document.
+// Describes in Markdown which role an API method needs, for the manual and the OpenAPI document.
 
 import { ruleOf } from './roles.ts'
 

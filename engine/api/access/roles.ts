@@ -4,10 +4,13 @@
 import type { MessageOutputs } from '#proto'
 import type { Grant, Role } from '../request/context.ts'
 
-/** Each role includes those before it. */
+/** The roles in ascending order. Each role includes the permissions of the roles before it. */
 const ladder: readonly Role[] = ['ROLE_VIEWER', 'ROLE_EDITOR', 'ROLE_ADMIN', 'ROLE_OPERATOR']
 
-/** Whether a grant gives a role in a namespace; undefined means cluster-wide. */
+/**
+ * Returns whether a grant gives the needed role in a namespace. An undefined namespace means that
+ * the role is needed cluster-wide.
+ */
 export function suffices(grant: Grant, needed: Role, namespace: string | undefined): boolean {
   if (grant.namespace !== '' && grant.namespace !== namespace) return false
   // The worker role neither includes nor is included in any other.
@@ -16,13 +19,16 @@ export function suffices(grant: Grant, needed: Role, namespace: string | undefin
 }
 
 export interface MethodRule {
-  /** Undefined: any authenticated caller. */
+  /** The required role, or undefined if any authenticated caller may call the method. */
   readonly role: Role | undefined
   /** The scope that the grant must cover: the request's namespaces, or the whole cluster. */
   readonly of: 'namespace' | 'cluster'
-  /** A request that names no namespace means all of them. */
+  /** If true, a request that names no namespace applies to all namespaces. */
   readonly emptyIsAll?: boolean
-  /** `-` means the namespaces that the caller may see, and the method leaves out the others. */
+  /**
+   * If true, any caller may pass `-` (all namespaces), and the method itself leaves out the
+   * namespaces that the caller may not see.
+   */
   readonly filtersAll?: boolean
 }
 
@@ -59,7 +65,7 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'TaskService/GetTaskResult': { role: 'ROLE_EDITOR', of: 'namespace' },
   'TaskService/GetTaskLog': { role: 'ROLE_EDITOR', of: 'namespace' },
   'WorkerService/ListAwaitedTasks': { role: 'ROLE_WORKER', of: 'namespace' },
-  // It asks for more if it has to write a queue.
+  // The handler requires a higher role if the declaration has to write a queue.
   'ConfigService/DeclareApplication': { role: 'ROLE_EDITOR', of: 'namespace' },
   'ConfigService/ExportResources': { role: 'ROLE_EDITOR', of: 'namespace' },
   'SecretService/ResealSecrets': { role: 'ROLE_OPERATOR', of: 'cluster' }, // released name
@@ -69,7 +75,7 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'NamespaceService/GetNamespaceUsage': { role: 'ROLE_VIEWER', of: 'namespace' },
   'ClusterService/GetNamespaceActivity': { role: 'ROLE_VIEWER', of: 'namespace' },
   'NotificationService/ListProblems': { role: 'ROLE_VIEWER', of: 'namespace', filtersAll: true },
-  // Those who can retry or delete the tasks of a problem can also say that they know of it.
+  // Editors can retry or delete the tasks behind a problem, so they may also acknowledge it.
   'NotificationService/AcknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
   'NotificationService/UnacknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
   'ClusterService/GetHistory': { role: 'ROLE_VIEWER', of: 'namespace' },
@@ -78,7 +84,7 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'ClusterService/WatchShardMap': anybody,
   // The stream checks the role once its first message names the namespace.
   'WorkerService/PollTasks': anybody,
-  // It describes the API, and nothing of the cluster.
+  // Reflection describes only the API, and reveals nothing about the cluster.
   'ServerReflection/ServerReflectionInfo': anybody,
 }
 
@@ -109,7 +115,8 @@ export function ruleOf(path: string): MethodRule {
   const known = methods[path]
   if (known !== undefined) return known
   const [service = ''] = path.split('/')
-  // AccessService authorizes by the grants concerned (ACCESS-3).
+  // AccessService does its own authorization, based on the grants that the call reads or changes
+  // (ACCESS-3).
   if (service === 'AccessService') return anybody
   const rule = services[service]
   if (rule === undefined) return { role: 'ROLE_OPERATOR', of: 'cluster' }

@@ -1,4 +1,5 @@
-// Security warnings at startup: ports without authentication or TLS, and world-readable key files.
+// Builds the security warnings that a node logs at startup, about ports without authentication or
+// TLS and about world-readable key files.
 
 import { statSync } from 'node:fs'
 import type { NodeConfig } from '#engine/kernel/config'

@@ -24,15 +24,21 @@ export interface TokenSubject {
   readonly untilMs: number
 }
 
-/** Verified tokens in the cache; the oldest is evicted first. */
+/** The maximum number of verified tokens in the cache. The oldest is evicted first. */
 export const tokensKnownMax = 10_000
 /** Tolerated clock skew between the provider and this cluster. */
 const toleranceSeconds = 30
 /** The key file is read again at most this often. */
 const rereadMs = 10_000
-/** How long a verification is cached: the provider may withdraw a key. */
+/**
+ * How long a verification is cached. It must expire, because the provider may withdraw the signing
+ * key.
+ */
 const recheckMs = 60_000
-/** Asymmetric algorithms only: a verifier must not be able to sign. */
+/**
+ * Only asymmetric algorithms are accepted, because a node that verifies tokens must not be able to
+ * sign them.
+ */
 const algorithms = [
   ...['EdDSA', 'Ed25519', 'ES256', 'ES384', 'ES512'],
   ...['PS256', 'PS384', 'PS512', 'RS256', 'RS384', 'RS512'],
@@ -53,10 +59,13 @@ export class Tokens {
   readonly #options: TokensContext
   readonly #known = new Map<string, KnownToken>()
   #keys: JWTVerifyGetKey
-  /** When the key file was last read, routinely and because a key was missing. */
+  /**
+   * The times of the last periodic read of the key file, and of the last read that was triggered by
+   * an unknown signing key.
+   */
   readonly #readMs: { regular: number; missing: number }
 
-  /** Throws a ConfigError for a file of keys that can not be used. */
+  /** Throws a ConfigError if the key file cannot be used. */
   constructor(rules: TokenRules, context: TokensContext) {
     this.#rules = rules
     this.#options = context
@@ -65,7 +74,10 @@ export class Tokens {
     this.#readMs = { regular: nowMs, missing: nowMs }
   }
 
-  /** Rejects with UNAUTHENTICATED, or with CONNECTION_FAILED if the provider is unreachable. */
+  /**
+   * Verifies a token and returns its subject. Rejects with UNAUTHENTICATED if the token is invalid,
+   * or with CONNECTION_FAILED if the provider is unreachable.
+   */
   async subjectOf(token: string): Promise<TokenSubject> {
     const checkedMs = this.#options.clock.monotonicMs()
     const known = this.#known.get(token)
@@ -86,7 +98,10 @@ export class Tokens {
     }
   }
 
-  /** The signing key may be newer than the loaded key file. */
+  /**
+   * Verifies a token. If its signing key is unknown, the key may have been added since the key file
+   * was loaded, so the file is reloaded for a second try.
+   */
   async #verifyWithReload(token: string, nowMs: number): Promise<TokenSubject> {
     try {
       return await this.#verify(token)
@@ -123,7 +138,10 @@ export class Tokens {
     return subject
   }
 
-  /** A file that is being written, or is gone, changes nothing. */
+  /**
+   * Reloads the key file unless it was read recently, and returns whether it tried. If the file is
+   * half written or missing, the old keys stay in use.
+   */
   #reread(why: 'regular' | 'missing', nowMs: number): boolean {
     if (this.#rules.keysFile === undefined || nowMs - this.#readMs[why] < rereadMs) return false
     this.#readMs[why] = nowMs

@@ -1,12 +1,16 @@
-// Whether an email address in a token may name a subject. At some providers anybody can enter
-// anybody's address, and would get its roles.
+// Decides whether the email address in a token can be trusted to identify a user. Some identity
+// providers let users enter any address, and a user would then get the roles of the address's real
+// owner.
 
 interface EmailRules {
   readonly subjectClaim: string
   readonly requireVerifiedEmail?: boolean
 }
 
-/** Why the address is not to be trusted; undefined if it is, or if it is not the subject. */
+/**
+ * Returns the reason why the address cannot be trusted. Returns undefined if it can be trusted, or
+ * if users are not identified by email.
+ */
 export function doubtAboutEmail(
   claims: Readonly<Record<string, unknown>>,
   { subjectClaim, requireVerifiedEmail = false }: EmailRules,
@@ -27,7 +31,10 @@ const proofs: Readonly<Record<string, RegExp>> = {
   xms_edov: /^(true|1)$/i,
 }
 
-/** One for each of those claims that was sent. Some providers send the flag as text. */
+/**
+ * Returns the value of each verification claim that the token contains. Some providers send the
+ * flag as a string.
+ */
 export function verdictsOnEmail(claims: Readonly<Record<string, unknown>>): boolean[] {
   return Object.entries(proofs).flatMap(([name, yes]) => {
     const proof = claims[name] ?? undefined

@@ -1,6 +1,8 @@
-// What an update changed: reads the resource before the call, and compares it with the response.
-// Does not: hide secrets (audit-trail.ts does, before anything is stored).
-// The read and the update are two steps, so without an etag another update can come between them.
+// Finds the fields that an update changed, for the audit log. It reads the resource before the call
+// and compares it with the response. The read and the update are separate steps, so without an etag
+// another update can come between them.
+//
+// Secrets are not hidden here. audit-trail.ts hides them before anything is stored.
 
 import { apiCodec, apiLimits, type JsonValue, type MessageName, snakeCase, toJson } from '#proto'
 import type { MessageOutputs } from '#proto'
@@ -10,14 +12,17 @@ import type { Handlers } from '../request/methods.ts'
 
 type Message = Readonly<Record<string, unknown>>
 
-/** Undefined: the field was, or is now, unset. */
+/** One changed field. `before` or `after` is undefined if the field was unset at that time. */
 export interface Difference {
   readonly path: readonly string[]
   readonly before: JsonValue | undefined
   readonly after: JsonValue | undefined
 }
 
-/** Given the response of a call that has succeeded, and the namespace of its audit record. */
+/**
+ * Computes the changed fields from the response of a successful call. `scope` is the namespace of
+ * the call's audit record.
+ */
 export type Differ = (answer: object, scope: string) => Difference[]
 
 interface Call {
@@ -27,7 +32,7 @@ interface Call {
   readonly context: CallContext
 }
 
-/** An update must not wait long for its audit record. */
+/** The timeout for reading the old resource. It is short because the update waits for the read. */
 const readTimeoutMs = 1_000
 
 const updated = [
@@ -43,19 +48,27 @@ const updated = [
   'NotificationRule',
 ] as const satisfies readonly MessageName[]
 
-/** They change with every update, and are not what the caller changed. */
+/**
+ * Fields that the server changes with every update. They are left out because the caller did not
+ * change them.
+ */
 const bookkeeping = /^(?:etag|version|createTime|updateTime|stats|status)$/
-/** Their keys are the user's, and keep their spelling. */
+/**
+ * The names of map fields. Users choose their keys, so the keys are not converted to snake case.
+ */
 const maps = /^(?:labels|metadata|headers|options)$/
 
-/** Undefined: the call updates nothing, or the resource cannot be read. */
+/**
+ * Reads the resource that the call is about to change, and returns a function that compares it with
+ * the response. Returns undefined if the call updates nothing or the resource cannot be read.
+ */
 export async function differOf(call: Call): Promise<Differ | undefined> {
   const method = call.path.slice(call.path.indexOf('/') + 1)
   const name = updated.find((one) => method === `Update${one}`)
   try {
     return await (name === undefined ? setters[method]?.(call) : ofUpdate(name, call))
   } catch {
-    // The update meets the same fault, and reports it.
+    // The update will run into the same error and report it.
     return undefined
   }
 }
@@ -74,11 +87,12 @@ async function ofUpdate(name: (typeof updated)[number], call: Call): Promise<Dif
   const [field = '', sent] = Object.entries(parts).find(([, part]) => isMessage(part)) ?? []
   const jsonOf = (holder: unknown): Message =>
     toJson(name, (holder as Message)[field] as never) as Message
-  // The request to get a resource names it by the fields that the resource has.
+  // The Get request identifies a resource by fields that the resource itself has, so the submitted
+  // resource can serve as that request.
   const before = jsonOf(await read(call, `Get${name}`, sent as object))
   const masked = (updateMask?.paths ?? []).map((path) => path.split('.')[0])
   const given = masked.length > 0 ? masked : Object.keys(jsonOf(parts)).map(snakeCase)
-  // An imported file is not stored; its days are.
+  // An uploaded iCalendar file is not stored, so compare the calendar fields that it fills.
   const named = given.includes('ics') ? [...given, 'days', 'annual_days', 'weekdays'] : given
   const isMeant = ({ path: [root = ''] }: Difference): boolean =>
     !bookkeeping.test(root) && (named.includes('*') || named.includes(snakeCase(root)))
@@ -87,7 +101,7 @@ async function ofUpdate(name: (typeof updated)[number], call: Call): Promise<Dif
 
 const pageSize = apiLimits.pageSizeMax
 
-/** The calls that replace something which has no method to get it. */
+/** Prepares the comparison for each method that changes something without a Get method. */
 const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefined>>> = {
   async SetKeyLimit(call) {
     const { namespace, queueId, key } = call.request
@@ -122,7 +136,8 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
     if (all.nextPageToken !== '') return undefined
     const before = all.subjects.find(({ subject }) => subject === call.request['subject'])
     return (answer, scope) => {
-      // The admins of one namespace read its records, and must not learn of roles elsewhere.
+      // A namespace's admins can read its audit records, and must not learn about the subject's
+      // roles in other namespaces.
       const jsonOf = (grants: readonly MessageOutputs['Grant'][] = []): JsonValue =>
         toJson('SubjectGrants', {
           grants: grants.filter((one) => scope === '' || one.namespace === scope),
@@ -141,7 +156,10 @@ const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefine
   },
 }
 
-/** Each path begins with its resource, such as `queues/mail`. */
+/**
+ * Lists the differences that an apply made to one resource. Each path begins with the resource's
+ * name, such as `queues/mail`.
+ */
 function applied(change: MessageOutputs['ResourceChange']): Difference[] {
   const { kind, resourceId, action, fields, error } = change
   if (error !== null || action === 'CHANGE_ACTION_NONE') return []
@@ -156,7 +174,7 @@ function applied(change: MessageOutputs['ResourceChange']): Difference[] {
   )
 }
 
-/** Down to single values and lists. */
+/** Compares two JSON values recursively. Scalars and lists are compared as a whole. */
 function compare(path: readonly string[], before: unknown, after: unknown): Difference[] {
   if (JSON.stringify(before) === JSON.stringify(after)) return []
   const whole = [{ path, before, after } as Difference]
@@ -167,12 +185,13 @@ function compare(path: readonly string[], before: unknown, after: unknown): Diff
   const names = [...new Set([...Object.keys(old), ...Object.keys(fresh)])]
   const member = (of: Message, name: string): unknown =>
     Object.hasOwn(of, name) ? of[name] : undefined
-  // An empty message can be a setting too, such as a condition of a rule.
+  // The mere presence of an empty message can be a setting, such as a condition of a notification
+  // rule.
   if (names.length === 0) return whole
   return names.flatMap((name) => compare([...path, name], member(old, name), member(fresh, name)))
 }
 
-/** As in an update mask. */
+/** Formats a path as in an update mask, with field names in snake case joined by dots. */
 export function pathText(path: readonly string[]): string {
   const isData = (at: number): boolean =>
     maps.test(path[at - 1] ?? '') || path[at]?.includes('/') === true

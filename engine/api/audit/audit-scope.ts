@@ -15,7 +15,10 @@ interface Named {
   readonly grants?: readonly Grant[]
 }
 
-/** '' means the cluster or several namespaces; undefined, that the resource is unknown here. */
+/**
+ * Returns the namespace that a call concerns. Returns '' if it concerns the cluster or several
+ * namespaces, and undefined if this node does not know the resource.
+ */
 export function scopeOf(
   path: string,
   request: object,
@@ -32,7 +35,9 @@ export function scopeOf(
   return theOne(namespacesIn(path, request))
 }
 
-/** Covers both the new and the previous grants. */
+/**
+ * Finds the namespace of a change to a key or subject, from both its new and its previous grants.
+ */
 function scopeOfGrants(request: object, table: ResourceReader | undefined): string | undefined {
   const { apiKey, apiKeyId = apiKey?.apiKeyId, subject, grants } = request as Named
   const given = apiKey?.grants ?? grants ?? []
@@ -40,7 +45,8 @@ function scopeOfGrants(request: object, table: ResourceReader | undefined): stri
   const before = subject ? table?.get('subject', subject) : undefined
   const had = [
     ...(key === undefined ? [] : decodeKey(key.value).shown.grants),
-    // New grants leave the subject's grants from other admins alone.
+    // Setting new grants does not touch those that other admins gave the subject. The subject's
+    // previous grants therefore count only when the request gives none.
     ...(before === undefined || given.length > 0 ? [] : subjectCodec.decode(before.value).grants),
   ]
   const all = new Set([...given, ...had].map(({ namespace }) => namespace))

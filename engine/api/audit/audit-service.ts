@@ -1,4 +1,4 @@
-// ListAuditEvents: filters and pages the audit log, newest first.
+// Implements ListAuditEvents, which filters and pages the audit log, newest first.
 
 import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
@@ -12,7 +12,10 @@ import { checkPaging, messagesThatFit } from '../request/paging.ts'
 type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']
 
-/** Refused calls are recorded too, with names of any length. No valid name is this long. */
+/**
+ * Truncates a name. Refused calls are recorded too, and their names can have any length. A valid
+ * name is never long enough to be cut.
+ */
 const shortened = (name: string): string => name.slice(0, apiLimits.urlCharsMax).toWellFormed()
 
 export class AuditService {
@@ -31,7 +34,8 @@ export class AuditService {
     const query = { before, limit, matches: matcherOf(request) }
     let found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
     let auditEvents = messagesThatFit('AuditEvent', found.records, toWire)
-    // Only the log knows where a shorter page ends. Each round asks for fewer records.
+    // The records do not all fit into one response. Only the audit log can compute the token of a
+    // shorter page, so query it again. The loop ends because each query asks for fewer records.
     while (auditEvents.length < found.records.length) {
       found = await this.metadata.audits({ ...query, limit: auditEvents.length }, undefined)
       auditEvents = messagesThatFit('AuditEvent', found.records, toWire)

@@ -1,6 +1,7 @@
-// Audit log middleware: records every call that changes more than tasks, whether it succeeds or
-// not. The record is written after the response, so a call neither waits for it nor fails with it;
-// if the node dies in between, the record is lost. cluster/metadata/audit-log.ts stores it.
+// Middleware that writes an audit record for every call that changes something other than tasks,
+// whether or not the call succeeds. The record is written after the response, so the call does not
+// wait for the write and does not fail with it. If the node dies in between, the record is lost.
+// cluster/metadata/audit-log.ts stores the records.
 
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
@@ -18,12 +19,12 @@ import type { Warn } from '../service/leader-job.ts'
 import { type Difference, differOf, pathText } from './audit-diff.ts'
 import { scopeOf } from './audit-scope.ts'
 
-/** Characters of a request's JSON in an audit record. */
+/** The maximum length of a request's JSON in an audit record. */
 const changeCharsMax = 8_192
 
 /** Changes to tasks are frequent, and are reported as events instead. */
 const unaudited: ReadonlySet<string> = new Set(['TaskService', 'WorkerService', 'EventService'])
-/** It leaves a record for each of its items. */
+/** This method gets one audit record for each item of its batch. */
 const batchMethod = 'BatchCreateSchedules'
 const readOnlyMethods = /^(?:Get|List|Count|Export|Explain|Wait|Compare|Verify|Test)/
 
@@ -33,9 +34,9 @@ const hidden: ReadonlySet<string> = new Set([
   ...['secret', 'token', 'password', 'clientSecret', 'privateKeyPem', 'secretAccessKey', 'key'],
 ])
 
-/** Stands for a value of a hidden field that has changed. */
+/** The placeholder that is recorded instead of the value when a hidden field has changed. */
 const hiddenValue = JSON.stringify('not recorded')
-/** Characters of one value, and of all changed fields, in an audit record. */
+/** The maximum length of one value, and of all changed fields together, in an audit record. */
 const fieldChars = { eachMax: 1_024, allMax: 8_192 } as const
 
 /** The first of these fields that a request sets identifies its resource. */
@@ -63,10 +64,16 @@ export interface AuditContext {
   readonly random: RandomInt
   /** Resolves the ids of operations, API keys and subjects to their namespaces. */
   readonly table?: () => ResourceReader
-  /** Whether records may hold previous values (TOPOLOGY-18). */
+  /**
+   * Returns whether the cluster's feature level allows records to hold the previous values of
+   * fields (TOPOLOGY-18).
+   */
   readonly keepsFields?: () => boolean
   readonly write: (record: AuditRecord) => void
-  /** Defined while the records of a batch would crowd out others. */
+  /**
+   * Returns a promise to wait for while so many records are unwritten that a batch's records would
+   * crowd out others. Otherwise returns undefined.
+   */
   readonly backlog?: () => Promise<void> | undefined
   readonly warn: Warn
 }
@@ -93,7 +100,8 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
     const { validateOnly, dryRun } = request as CommonFields
     if (validateOnly === true || dryRun === true) return await of.handler(request, call)
     const scopeNow = () => scopeOf(`${service}/${method}`, request, context.table?.())
-    // Resolved before the call: a deleted resource has no namespace any more.
+    // Find the namespace before the call, because it cannot be looked up after the resource has
+    // been deleted.
     const scope = ifKnown(scopeNow)
     const path = `${service}/${method}`
     const differ =
@@ -147,7 +155,10 @@ interface RecordedCall {
   readonly status: number
 }
 
-/** The SDK merges calls into batches, and a schedule's history must not depend on that. */
+/**
+ * Splits a successful batch into one CreateSchedule call per item. The SDK merges calls into
+ * batches, and a schedule's audit history must not depend on whether it did.
+ */
 function recordedCalls(call: RecordedCall): readonly RecordedCall[] {
   if (call.method !== batchMethod || call.status !== 0) return [call]
   const batch = call.request as MessageOutputs['BatchCreateSchedulesRequest']
@@ -159,14 +170,20 @@ function recordedCalls(call: RecordedCall): readonly RecordedCall[] {
   })
 }
 
-/** Each instance of an application repeats its declaration every minute. */
+/**
+ * Returns whether the call was a declaration that changed nothing. These are not recorded, because
+ * each instance of an application repeats its declaration every minute.
+ */
 function isIdle(method: string, answer: object): boolean {
   if (method !== 'DeclareApplication') return false
   const { changes } = answer as MessageOutputs['DeclareApplicationResponse']
   return changes.every(({ action, error }) => action === 'CHANGE_ACTION_NONE' || error !== null)
 }
 
-/** A call is made and recorded even if such a detail cannot be found out. */
+/**
+ * Returns undefined if `find` throws. A call must still run and be recorded when a detail of its
+ * audit record cannot be determined.
+ */
 function ifKnown<Detail>(find: () => Detail): Detail | undefined {
   try {
     return find()
@@ -189,7 +206,10 @@ function resourceOf(service: string, message: object): string {
   return ''
 }
 
-/** A field of the message, or of one that it contains. */
+/**
+ * Returns the value of a field of the message or of a directly nested message, or '' if none sets
+ * it.
+ */
 function namedIn(message: object, field: string): string {
   const found = [message, ...Object.values(message)].map((part: unknown) =>
     typeof part === 'object' && part !== null ? (part as Record<string, unknown>)[field] : '',
@@ -202,10 +222,14 @@ function isName(value: unknown): value is string | number {
   return (typeof value === 'string' && value !== '') || (typeof value === 'number' && value > 0)
 }
 
-/** Each kind of credential and channel has its own secret fields. */
+/**
+ * Removes the secrets that cannot be recognised by field name alone. Each kind of credential and
+ * channel has its own secret fields.
+ */
 function withoutSecrets(request: object): object {
   const { location } = request as { readonly location?: string }
-  // A mistyped location may hold a key in any form.
+  // An invalid backup location may contain an access key in any position, so none of it is
+  // recorded.
   if (location && locationProblem(location) !== undefined) {
     return { ...request, location: 'not recorded' }
   }
@@ -219,7 +243,7 @@ function changeOf(name: MessageName, request: object): string {
   const json = toJson(name, request as never)
   const text = JSON.stringify(json, redact)
   if (text.length <= changeCharsMax) return text
-  // Stays valid JSON: the field names without their values.
+  // Cutting the text would make it invalid JSON, so record only the field names.
   const fields = Object.keys(json as object).filter((field) => !hidden.has(field))
   return JSON.stringify({ truncated: true, fields })
 }
@@ -246,8 +270,9 @@ function fieldsOf(differences: readonly Difference[]): AuditedField[] {
 }
 
 /**
- * A refused request is recorded too, so the URL may be one that no parser takes: keys of AWS hold
- * slashes. Where the text up to the first slash cannot be a host, all before the last `@` goes.
+ * Removes the user names and passwords from the URLs in a text. Refused requests are recorded too,
+ * so a URL may be unparsable, for example because an AWS secret key in it contains slashes. If the
+ * part before the first slash cannot be a host, everything up to the last `@` is removed.
  */
 function withoutUserInfo(text: string): string {
   return text.replaceAll(/(\w{0,16}):\/\/(\S*)/g, (whole, scheme: string, rest: string) => {

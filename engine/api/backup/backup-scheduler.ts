@@ -1,8 +1,9 @@
-// The metadata leader's job that starts backups when they are due, records how they ended and
-// applies retention. The backups themselves are operations (backup-steps.ts).
-//   BACKUP-15. A due time gets one successful backup: the operation and the schedule's record
-//       commit together, on condition of the record's version.
-//   BACKUP-16. A due time that was missed, or whose backup failed, is made up for by one backup.
+// A background job of the metadata group's leader. It starts scheduled backups when they are due,
+// records how they ended and deletes old ones. Each backup runs as a long-running operation
+// (backup-steps.ts).
+//   BACKUP-15. Each due time gets one successful backup. The new operation and the schedule's
+//       record are committed together, and only if the record's version is unchanged.
+//   BACKUP-16. If a due time was missed or its backup failed, one backup runs later to catch up.
 
 import { drawHex } from '#base/prng'
 import {
@@ -25,19 +26,31 @@ import type { BackupDetails } from './backup-steps.ts'
 
 const roundIntervalMs = 500
 const writeTimeoutMs = 5_000
-/** After a failure. It doubles with each further one, and never exceeds the schedule's interval. */
+/**
+ * The delay after a failed backup. It doubles with each further failure, and never exceeds the
+ * schedule's interval.
+ */
 const retryDelayMsMin = 30_000
 const retryDelayMsMax = 30 * 60_000
-/** Ended operations of scheduled backups, so that a short interval does not crowd out others. */
+/**
+ * The number of finished operations of scheduled backups that are kept. Without this limit,
+ * frequent backups would crowd other operations out of the list.
+ */
 const operationsKeptMax = 20
-/** While no backup can start, as before an upgrade is finalized, the log says so this often. */
+/**
+ * The interval between warnings while no backup can start, for example before an upgrade is
+ * finalized.
+ */
 const warningIntervalMs = 60_000
 
 const kind = 'OPERATION_KIND_BACKUP'
 
 interface Context extends ResourceContext, LeaderJobContext {
   readonly openStore: OpenStore
-  /** The archive no longer continues the last successful backup (ARCHIVE-5). */
+  /**
+   * Returns whether the log archive no longer continues from the last successful backup, so that a
+   * new backup is needed as its base (ARCHIVE-5).
+   */
   readonly isChainEnded: () => boolean
 }
 
@@ -46,7 +59,10 @@ export interface BackupTimes {
   readonly offsetMs: number
 }
 
-/** The due time for which a backup should start now, if any (BACKUP-16). */
+/**
+ * Returns the due time for which a backup should start now, if any. Only the latest due time
+ * counts, so one backup catches up for all missed ones (BACKUP-16).
+ */
 export function dueTimeOf(
   schedule: Pick<BackupScheduleRecord, 'doneDueMs' | 'endedMs' | 'consecutiveFailures'>,
   { everyMs, offsetMs }: BackupTimes,
@@ -54,21 +70,26 @@ export function dueTimeOf(
 ): number | undefined {
   const { doneDueMs, endedMs, consecutiveFailures } = schedule
   const dueMs = Math.floor((nowMs - offsetMs) / everyMs) * everyMs + offsetMs
-  // Times far ahead were recorded under a wrong clock, and must not suspend the schedule.
+  // An end time far in the future was recorded with a wrong clock, and must not suspend the
+  // schedule.
   if (endedMs > nowMs + everyMs) return dueMs
   if (dueMs <= doneDueMs) return undefined
   const backoffMs = Math.min(retryDelayMsMin * 2 ** (consecutiveFailures - 1), retryDelayMsMax)
   const waitMs = consecutiveFailures === 0 ? 0 : Math.min(backoffMs, everyMs)
-  // Ids have whole seconds, so the next backup begins in a later one.
+  // A backup's id contains its start time in whole seconds, so the next backup must start in a
+  // later second.
   const nextSecondMs = (Math.floor(endedMs / 1_000) + 1) * 1_000
   return nowMs >= Math.max(endedMs + waitMs, nextSecondMs) ? dueMs : undefined
 }
 
 export class BackupScheduler {
   private readonly context: Context
-  /** A reload may change it at any time. */
+  /** Returns the current configuration, which a reload may change at any time. */
   private readonly configOf: () => BackupConfig
-  /** Retention has run here since this backup ended. A new leader runs it once more. */
+  /**
+   * The id of the last backup after which this node deleted old backups. It is not replicated, so a
+   * new leader prunes once more.
+   */
   private prunedAfterId = ''
   private nextWarningMs = 0
 
@@ -119,7 +140,10 @@ export class BackupScheduler {
     })
   }
 
-  /** BACKUP-15. */
+  /**
+   * Starts a backup operation and marks it as running in the schedule's record, in one commit. Two
+   * leaders therefore cannot both start a backup for one due time (BACKUP-15).
+   */
   private async begin(schedule: BackupScheduleRecord, location: string, dueMs: number) {
     const { context } = this
     const { scheduleId } = schedule
@@ -183,13 +207,14 @@ export class BackupScheduler {
       await pruneBackups(this.context.openStore(location), order)
     } catch (error) {
       this.context.warn('old backups were not deleted', { error: messageOf(error) })
-      // After a failed backup the cause is usually the same, and has been counted.
+      // If the backup failed too, pruning usually failed for the same reason, and that failure has
+      // already been counted.
       if (schedule.consecutiveFailures > 0) return
       await this.put({ ...schedule, failureCount: schedule.failureCount + 1 })
     }
   }
 
-  /** Newest first. */
+  /** Returns the operations of scheduled backups, newest first. */
   private scheduledOperations() {
     return this.context.store.table
       .list('operation')
@@ -199,7 +224,7 @@ export class BackupScheduler {
       .sort((a, b) => b.stored.version - a.stored.version)
   }
 
-  /** False: another leader was faster. */
+  /** Writes the schedule's record. Returns false if another leader changed it first. */
   private async put(schedule: BackupScheduleRecord): Promise<boolean> {
     return (await tryChange(this.context, [putBackupSchedule(schedule)], writeTimeoutMs)).ok
   }

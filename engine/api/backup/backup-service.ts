@@ -29,7 +29,7 @@ import { startAdminOperation } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
 import type { BackupDetails } from './backup-steps.ts'
 
-/** Backups of one page that are read at the same time. */
+/** The maximum number of backups that ListBackups reads at the same time. */
 const concurrentReadsMax = 16
 const kind = 'OPERATION_KIND_BACKUP'
 const restoredOffline =
@@ -50,7 +50,8 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     if (known !== undefined) return { operation: known, backup: null }
     const { encryptTo: recipients } = context.node.config.backup
     const encrypted = recipients.length > 0
-    // An older node would write the parts unencrypted.
+    // Refuse until all nodes support these features. An older node would write the backup's files
+    // unencrypted.
     if (encrypted || bucketOf(location)) context.store.assertKnown?.('backup_storage')
     const createdMs = context.clock.wallMs()
     const backupId = backupIdOf(createdMs, drawHex(context.random, 4))
@@ -110,7 +111,10 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
   },
 }
 
-/** Returns the location: the given one, or else the configured one. */
+/**
+ * Validates and returns the location of the request, or the configured location if the request has
+ * none.
+ */
 function checkLocation(v: Violations, { node }: ClusterContext, given: string): string {
   const location = given || (node.config.backup.location ?? '')
   const problem =
@@ -121,7 +125,10 @@ function checkLocation(v: Violations, { node }: ClusterContext, given: string): 
   return location
 }
 
-/** The nodes' S3 key may open buckets of other clusters, which are none of a viewer's business. */
+/**
+ * Only operators may list S3 locations outside the configured one. The nodes' S3 key may also give
+ * access to the buckets of other clusters, which a viewer must not see.
+ */
 function assertMayList({ node }: ClusterContext, location: string, { caller }: CallContext): void {
   const asked = bucketOf(location)
   if (asked === undefined || caller === undefined || may(caller, 'ROLE_OPERATOR', undefined)) return

@@ -1,6 +1,8 @@
-// The operations that write and verify a backup, one Raft group after another (BACKUP-2).
-//   BACKUP-12. A node that stands in for a part's first writer uses a file name of its own: the
-//       first may still be writing, and would replace the file that the manifest describes.
+// The steps of the long-running operations that write and verify a backup. A backup has one part (a
+// snapshot file) for each Raft group, and the parts are handled one after another (BACKUP-2). If
+// the node that writes a part fails, another replica's node takes over as a "stand-in".
+//   BACKUP-12. A stand-in writes to a file name of its own. The first node may still be writing,
+//       and would otherwise replace the file that the manifest describes.
 
 import type { NodeId } from '#base/brand'
 import { pause } from '#base/clock'
@@ -26,11 +28,14 @@ import type { OperationStep } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollIntervalMs, progress } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
 
-/** Each node that has a replica is asked this often for a part before the backup is given up. */
+/** How many times each node with a replica is asked to write a part before the backup fails. */
 const roundsMax = 4
 /** A part that does not grow for this long is given to another node. */
 const stalledMs = 15 * 60_000
-/** For one poll. A busy node that misses it loses its part to another. */
+/**
+ * The timeout of one progress poll. If a busy node does not answer in time, its part is given to
+ * another node.
+ */
 const pollTimeoutMs = 5_000
 const probeTimeoutMs = 10_000
 
@@ -51,19 +56,27 @@ export interface BackupDetails {
   readonly verifies: boolean
   readonly scheduleId?: string
   readonly recipients?: readonly string[]
-  /** BACKUP-12. Version 0.1.0 could not restore such a part. */
+  /**
+   * Whether stand-ins use their own file names (BACKUP-12). Version 0.1.0 cannot restore a part
+   * with such a name.
+   */
   readonly namesStandIns?: boolean
 }
 
 export interface BackupStepContext extends ClusterStepContext {
-  /** Absent: only the environment names an S3 server. */
+  /**
+   * Opens the store at a location. If it is absent, the S3 settings come only from environment
+   * variables.
+   */
   readonly openStore?: OpenStore
   readonly onCompleted?: (backupId: string, location: string) => void
 }
 
 interface Order extends BackupDetails {
   readonly store: BackupStore
-  /** For a step whose failure would waste all the parts. */
+  /**
+   * The same store with retries, for a step whose failure would waste the work on all the parts.
+   */
   readonly retryingStore: BackupStore
 }
 
@@ -78,7 +91,7 @@ export function backupStep(context: BackupStepContext): OperationStep {
       return await (verifies ? verifyNext : backUpNext)(context, { ...details, ...stores }, cursor)
     } catch (error) {
       if (error instanceof SchedulerError) throw error
-      // Errors of the store need an operator, so they fail the operation.
+      // An operator has to fix an error of the backup store, so it fails the operation.
       throw new SchedulerError('BACKUP_FAILED', messageOf(error), { cause: error })
     }
   }
@@ -100,7 +113,8 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
     const manifest = { ...begunOf(order, state), completedMs: clock.wallMs(), parts }
     await completeBackup(order.retryingStore, manifest)
     context.onCompleted?.(backupId, order.location)
-    // What a dead writer left behind only takes space: the backup is whole either way.
+    // Ignore a failed cleanup. Files that a dead writer left behind only take up space, and the
+    // backup is complete either way.
     await store.discardUnfinished(backupId).catch(() => {})
     return progress(undefined, 0)
   }
@@ -118,7 +132,10 @@ async function backUpNext(context: BackupStepContext, order: Order, text: string
   throw new SchedulerError('BACKUP_FAILED', problem ?? `shard ${parts.length} makes no progress`)
 }
 
-/** BACKUP-19. A node that has just died does not hold up the backup, but a majority must answer. */
+/**
+ * Checks with a probe file that the live nodes all see the same storage at the location
+ * (BACKUP-19). A node that has just died does not hold up the backup, but a majority must answer.
+ */
 async function assertShared(context: ClusterStepContext, { store, location, backupId }: Order) {
   const { cluster, topology, isAlive } = context
   const nodes = topology().nodes.filter(({ id }) => isAlive(id as NodeId))
@@ -146,7 +163,8 @@ async function askForPart(
   nodes: readonly number[],
 ): Promise<PartState> {
   const group = parts.length
-  // Dead nodes are passed over, so the last problem is that of a node that tried.
+  // Skip dead nodes, so that the error which is finally reported comes from a node that tried to
+  // write the part.
   const alive = nodes.filter((node) => isAlive(node as NodeId))
   const inTurn = [...nodes.slice(tries % nodes.length), ...nodes]
   const node = (inTurn.find((one) => alive.includes(one)) ?? inTurn[0]) as NodeId
@@ -166,12 +184,15 @@ function begunOf(order: Order, { clusterName, shards }: Topology): Begun {
   return { backupId, clusterName, shards, version, createdMs, scheduleId, ...encryption }
 }
 
-/** The pause that the rate limit puts after one chunk. */
+/** Returns how long the rate limit pauses the writer after one chunk. */
 function chunkTimeMs({ bytesPerSecond }: Order): number {
   return bytesPerSecond === 0 ? 0 : (chunkBytesMax * 1_000) / bytesPerSecond
 }
 
-/** The least preferred leader comes first, to spare the leader. */
+/**
+ * Returns the nodes that can write a Raft group's part. For a shard, the least preferred leader
+ * comes first, to keep the load off the leader.
+ */
 function replicasOf(state: Topology, group: number): readonly number[] {
   if (group === metadataGroupId) return state.nodes.map(({ id }) => id)
   return (state.placement[group - 1] ?? []).toReversed()

@@ -1,8 +1,10 @@
-// Replans schedules when the days of one of their calendars change: a day that becomes available
-// may precede their next time. It runs on the metadata leader and proposes the same step as a shard
-// leader would. Its state may be lost: a new leader scans all schedules with calendars once.
-//   REPLAN-1. A step applies to the schedule as it was read, or not at all (SCHEDULE-4); then the
-//       schedule is read again.
+// Replans schedules when the days of one of their calendars change, because a day that becomes
+// available may come before their planned next time. The job runs on the metadata group's leader.
+// It proposes the same step (a `StepSchedule` command, which advances a schedule) as a shard's
+// leader would. Its state is only in memory, so a new leader scans all schedules with calendars
+// once.
+//   REPLAN-1. A step is applied only if the schedule has not changed since it was read
+//       (SCHEDULE-4). Otherwise the schedule is read and planned again.
 
 import type { GroupId } from '#base/brand'
 import type { Calendar } from '#engine/catalog/calendar-record'
@@ -22,17 +24,26 @@ import { shardOf } from '#proto'
 import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
 export const calendarChangeLimits = {
-  /** Between two checks for changed calendars. */
+  /** The interval between checks for changed calendars. */
   intervalMs: 1_000,
-  /** Delay of a second scan: a node unaware of the change may have written meanwhile. */
+  /**
+   * The delay before a second scan. A node that had not yet seen the change may have planned a
+   * schedule with the old days in the meantime.
+   */
   againMs: 60_000,
-  /** Schedules in one page of a shard. They are all decoded in one turn of the event loop. */
+  /**
+   * The number of schedules that are read from a shard at once. They are all decoded in one turn of
+   * the event loop.
+   */
   pageMax: 128,
-  /** Schedules that are planned in one slice, and stepped by one entry. */
+  /**
+   * The number of schedules that are planned in one slice of background time and updated by one log
+   * entry.
+   */
   stepsMax: 32,
-  /** Candidate times examined for one schedule. */
+  /** The maximum number of candidate times that are examined for one schedule. */
   looksMax: 10_000,
-  /** Deferred schedules, such as paused ones, that one round reads again. */
+  /** The maximum number of deferred schedules, such as paused ones, that one round reads again. */
   waitingMax: 100,
   /** A shard answers within this time, or is asked again. */
   timeoutMs: 5_000,
@@ -62,7 +73,10 @@ const firstScans: Scans = { left: 2, atMs: 0 }
 
 interface Known {
   readonly calendar: Calendar
-  /** By shard, so that only a failing shard is retried. Absent: `firstScans`. */
+  /**
+   * The remaining scans of each shard, kept separately so that only a failing shard is retried. A
+   * missing entry means `firstScans`.
+   */
   readonly scans: Map<GroupId, Scans>
 }
 
@@ -72,7 +86,7 @@ export class CalendarChanges {
   private readonly options: CalendarChangesOptions
   private readonly sources: TimeSources
   private readonly known = new Map<string, Known>()
-  /** Keys of schedules that could not be stepped yet. */
+  /** The keys of the deferred schedules, which could not be replanned yet. */
   private readonly waiting = new Set<string>()
   private generation = -1
 
@@ -93,7 +107,10 @@ export class CalendarChanges {
     ]
   }
 
-  /** A shard without a leader holds up no other. */
+  /**
+   * Replans the affected schedules of every shard. A shard that fails, for example because it has
+   * no leader, does not hold up the others.
+   */
   async round(): Promise<void> {
     this.noteChanges()
     const shardCount = this.options.shardCount()
@@ -111,7 +128,11 @@ export class CalendarChanges {
     }
   }
 
-  /** Compares days, not versions: each download makes a new version, but seldom changes a day. */
+  /**
+   * Finds the calendars that have changed and resets their scans. It compares days rather than
+   * versions, because each download of a subscribed calendar creates a new version but seldom
+   * changes a day.
+   */
   private noteChanges(): void {
     const { view } = this.options
     if (view.generation === this.generation) return
@@ -190,13 +211,17 @@ export class CalendarChanges {
       const { key, paused } = schedule
       const { step } = this.planned(schedule, nowMs) ?? {}
       if (step === undefined) return []
-      // Deferred: it is planned with the current calendars when it continues.
+      // Defer a schedule that is paused or has not been planned up to the present. A later round
+      // plans it with the current calendars.
       if (paused || step.settledMs < nowMs) this.waiting.add(key)
       return paused ? [] : [{ key, step }]
     })
   }
 
-  /** A refused step is retried in a later round (REPLAN-1). */
+  /**
+   * Proposes the steps. A step is refused if its schedule has changed, and that schedule is retried
+   * in a later round (REPLAN-1).
+   */
   private async write(shard: GroupId, steps: readonly KeyedStep[]): Promise<void> {
     const items = steps.reduce((sum, { step }) => sum + step.items.length, 0)
     const write = {
@@ -209,7 +234,10 @@ export class CalendarChanges {
     for (const [at, { key }] of steps.entries()) if (!outcomes[at]?.ok) this.waiting.add(key)
   }
 
-  /** Also undefined if the spec cannot be evaluated; the shard leader reports that. */
+  /**
+   * Returns the step that replans a schedule, or undefined if none is needed. Also returns
+   * undefined if the spec cannot be evaluated, which the shard's leader reports.
+   */
   private planned(schedule: ScheduleRecord, nowMs: number): PlannedStep | undefined {
     const { looksMax } = calendarChangeLimits
     try {

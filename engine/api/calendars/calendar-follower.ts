@@ -1,6 +1,7 @@
-// Refreshes calendars from their `ics_url`, after each change and daily. It runs on the metadata
-// leader; a new leader finds the time of the last download in each calendar.
-//   ICAL-1. A file that cannot be read changes no day.
+// Keeps subscribed calendars up to date by downloading their `ics_url` daily and after each change
+// to the calendar. It runs on the metadata group's leader. Each calendar stores the time of its
+// last download, so a new leader continues where the old one stopped.
+//   ICAL-1. If the file cannot be read, the calendar keeps its days.
 //   ICAL-2. A download applies only to the calendar version that it was started for. If the
 //       calendar has changed meanwhile, the file is downloaded again.
 
@@ -19,14 +20,17 @@ import { IcalError } from './ical-events.ts'
 const dayMs = 86_400_000
 
 export const calendarFollowerLimits = {
-  /** Between two successful downloads of a file. */
+  /** The interval between successful downloads of a file. */
   intervalMs: dayMs,
-  /** After the first failure; it doubles with each further one. */
+  /** The delay after the first failure. It doubles with each further failure. */
   retryMsMin: 60_000,
   retryMsMax: 3_600_000,
-  /** Files that are read at the same time. */
+  /** The maximum number of concurrent downloads. */
   readingsMax: 8,
-  /** An unchanged file is read again after this, to extend its endless rules. */
+  /**
+   * After this time even an unchanged file is downloaded again, so that recurrence rules without an
+   * end are expanded further into the future.
+   */
   cacheAgeMsMax: 30 * dayMs,
   changeTimeoutMs: 5_000,
 } as const
@@ -40,7 +44,7 @@ interface Known {
   /** The calendar's version after this node's last write. */
   readonly version: number
   readonly failures: number
-  /** After a failure: the earliest time to retry. */
+  /** The earliest monotonic time at which a failed download is retried. */
   readonly retryMs: number
   readonly file?: { readonly validators: CacheValidators; readonly readMs: number } | undefined
 }
@@ -56,7 +60,10 @@ export class CalendarFollower {
     this.options = options
   }
 
-  /** Starts the downloads that are due. It does not wait, so a slow server delays no other. */
+  /**
+   * Starts the downloads that are due. It does not wait for them, so a slow server does not delay
+   * other calendars.
+   */
   startDownloads(): void {
     if (!this.options.leads()) return
     for (const calendar of this.followed()) {
@@ -123,7 +130,10 @@ export class CalendarFollower {
     }
   }
 
-  /** Keeps the days (ICAL-1). The same failure is recorded only once. */
+  /**
+   * Stores the error in the calendar and keeps its days (ICAL-1). A repeated error is not written
+   * again.
+   */
   private async recordFailure(
     key: string,
     calendar: Resource<Calendar>,
@@ -149,13 +159,19 @@ export class CalendarFollower {
     this.known.set(key, { version, failures, retryMs, file: known?.file })
   }
 
-  /** Undefined if a client or another leader has changed the calendar since. */
+  /**
+   * Returns this node's download state for the calendar, or undefined if a client or another leader
+   * has changed the calendar since that state was recorded.
+   */
   private knownAs(key: string, { record }: Resource<Calendar>): Known | undefined {
     const known = this.known.get(key)
     return known?.version === record?.version ? known : undefined
   }
 
-  /** Refused if the calendar has changed (ICAL-2). */
+  /**
+   * Writes the calendar. The write is refused if the calendar has changed since the download
+   * started (ICAL-2).
+   */
   private write({ record }: Resource<Calendar>, calendar: Calendar): Promise<ResourceOutcome> {
     const { namespace, calendarId: id } = calendar
     const next = { ...calendar, readPending: false }
@@ -166,7 +182,10 @@ export class CalendarFollower {
 
 const keyOf = ({ namespace, calendarId }: Calendar): string => joinKey(namespace, calendarId)
 
-/** The calendar with its own days plus the file's, or an error message. */
+/**
+ * Returns the calendar with the days that the user entered plus the days of the file, or an error
+ * message.
+ */
 function daysAfter(calendar: Calendar, download: Download, nowMs: number): Calendar | string {
   if (download.type === 'failed') return download.error
   if (download.type === 'unchanged') return calendar

@@ -1,4 +1,5 @@
-// CalendarService: named sets of days that schedules skip or keep to.
+// Implements CalendarService. A calendar is a named set of days that a schedule either skips or is
+// restricted to.
 
 import { type Clock, pause } from '#base/clock'
 import { asGiven, type Calendar, calendarChange, noFilter } from '#engine/catalog/calendar-record'
@@ -29,12 +30,18 @@ import { IcalError, isDate } from './ical-events.ts'
 
 const annualDaysMax = 366
 const dayNameCharsMax = 128
-/** A response waits this long for the download of `ics_url`, which continues afterwards. */
+/**
+ * How long a response waits for the download of `ics_url`. A slower download continues in the
+ * background.
+ */
 const fileWaitMsMax = 5_000
 const filePollMs = 50
 
 export interface CalendarContext extends ResourceContext {
-  /** The ids of the schedules that use a calendar: all of them, or just a few to name. */
+  /**
+   * Returns the ids of the schedules that use a calendar. If `isAll` is false it returns only a
+   * few, enough for an error message.
+   */
   readonly users: (
     name: QualifiedName,
     isAll: boolean,
@@ -54,14 +61,20 @@ const calendars: EditableType<Calendar, CalendarContext> = {
   check: checkCalendar,
   encode: (name, next) => calendarChange(name, 'any', next).value,
 
-  /** An older node would turn the downloaded days into the user's own, or take all events. */
+  /**
+   * Refuses subscriptions and filters until all nodes support them. An older node would treat
+   * downloaded days as entered by the user, or would ignore the filters.
+   */
   admit({ store }, _, { icsUrl, icsOnly, icsExcept }) {
     if (icsUrl !== '') store.assertKnown?.('ics_url')
     if (icsOnly.length > 0) store.assertKnown?.('ics_only')
     if (icsExcept.length > 0) store.assertKnown?.('ics_except')
   },
 
-  /** Without their calendar, schedules would run on its days and could not be updated. */
+  /**
+   * Refuses to delete a calendar that is in use. Its schedules would start to run on the days that
+   * it excludes, and could no longer be updated.
+   */
   async assertUnused(context, name, call) {
     const users = await context.users(name, false, call)
     if (users.length === 0) return
@@ -111,10 +124,13 @@ export function calendarUsers(context: ShardContext): CalendarContext['users'] {
 
 const nameOf = ({ namespace, calendarId }: Calendar) => resourceName(namespace, calendarId)
 
-/** The texts that select events belong to an upload, unless it comes with a subscription. */
+/**
+ * Returns whether the filters `ics_only` and `ics_except` apply only to an uploaded file and are
+ * not stored. With a subscription (`ics_url`) they are stored.
+ */
 const selectsUpload = ({ ics, icsUrl }: Calendar): boolean => ics !== '' && icsUrl === ''
 
-/** What the paths of an update mask stand for in the stored calendar. */
+/** Translates the paths of an update mask into the fields of the stored calendar. */
 function storedPaths(paths: readonly string[], calendar: Calendar | null): string[] {
   const unstored = calendar !== null && selectsUpload(calendar) ? ['ics_only', 'ics_except'] : []
   return paths
@@ -122,7 +138,10 @@ function storedPaths(paths: readonly string[], calendar: Calendar | null): strin
     .flatMap((path) => (path === 'ics' ? ['days', 'annual_days'] : path))
 }
 
-/** Adds the days of an uploaded iCalendar text to the calendar's own. Throws violations. */
+/**
+ * Adds the days of an uploaded iCalendar file to the calendar's other days. Throws a validation
+ * error if the file cannot be used.
+ */
 function withFile(calendar: Calendar | null, clock: Clock) {
   if (calendar !== null) checkFile(calendar)
   if (calendar === null || calendar.ics === '') return { calendar, warnings: [] }
@@ -158,7 +177,10 @@ function checkFile({ ics, icsOnly, icsExcept }: Calendar): void {
   v.check()
 }
 
-/** Adds what the last download left out, and that the calendar's dates have run out. */
+/**
+ * Adds the warnings of the last download to those of the upload, and one more if all of the
+ * calendar's dates are in the past.
+ */
 function withOwnWarnings(ofFile: readonly Warning[], calendar: Calendar, clock: Clock): Warning[] {
   const known = [...ofFile, ...calendar.readWarnings]
   const ended = calendar.days.length === 0 ? [] : noFutureDays(calendar, clock.wallMs())
@@ -198,7 +220,7 @@ function checkCalendar(v: Violations, calendar: Calendar): void {
     v.add('calendar.annual_days', `has more than ${annualDaysMax} days`)
   }
   for (const [position, day] of annualDays.entries()) {
-    // A leap year, so that the 29th of February is a day.
+    // 2024 is a leap year, so 02-29 is accepted.
     if (isDate(`2024-${day}`)) continue
     v.add(`calendar.annual_days[${position}]`, `"${day}" is not a day of the year: write MM-DD`)
   }
@@ -208,7 +230,9 @@ function checkCalendar(v: Violations, calendar: Calendar): void {
   }
 }
 
-/** Reads `webcal:` as `https:`, as calendar applications do. */
+/**
+ * Validates and normalizes `ics_url`. It treats `webcal:` as `https:`, as calendar applications do.
+ */
 function icsUrlOf(v: Violations, { icsUrl }: Calendar): string {
   const text = icsUrl.trim().replace(/^webcals?:/i, 'https:')
   const refuse = (why: string): string => {

@@ -1,6 +1,6 @@
 // Turns an iCalendar file, such as a published holiday calendar, into days.
-//   ICAL-4. An event that the user has not filtered out gives its days, or a warning or a refusal
-//       names it.
+//   ICAL-4. No event is dropped silently. Unless the user has filtered it out, an event either
+//       contributes its days or is named in a warning or an error.
 
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { Warning } from '../request/warnings.ts'
@@ -17,28 +17,49 @@ export interface DaysOfFile {
 }
 
 export interface IcalOptions {
-  /** Texts, of which an event's name, description or categories must contain one. Empty: any. */
+  /**
+   * An event is used only if its name, description or categories contain one of these strings. An
+   * empty list allows every event.
+   */
   readonly only?: readonly string[]
-  /** Texts of which they must contain none. */
+  /** An event is left out if its name, description or categories contain one of these strings. */
   readonly except?: readonly string[]
-  /** The dates that the calendar has room for. Default: all that it can have. */
+  /**
+   * The number of dates that the calendar still has room for. The default is the limit for a whole
+   * calendar.
+   */
   readonly daysMax?: number
-  /** For a file that is read regularly: annual days become dates, up to the horizon. */
+  /**
+   * Whether the file is downloaded regularly. If so, annual days are expanded into dates, up to the
+   * latest time that can be scheduled.
+   */
   readonly isSubscribed?: boolean
 }
 
 export const icalLimits = {
-  /** An event that lasts longer is no holiday, and would fill the calendar by itself. */
+  /**
+   * The maximum length of an event. A longer event is not a holiday, and would fill the calendar by
+   * itself.
+   */
   eventDaysMax: 366,
-  /** Rules of one file that need a search; plain yearly ones do not. */
+  /**
+   * The maximum number of recurrence rules in a file that have to be evaluated. Plain yearly rules
+   * do not count.
+   */
   rulesMax: 500,
 } as const
 
-/** Dates computed for one file; a date counts once for each event that covers it. */
+/**
+ * The maximum number of dates that are computed for one file. A date counts once for each event
+ * that covers it.
+ */
 const datesComputedMax = 10 * apiLimits.calendarDayCountMax
-/** Days that the rules of one file may look at: about half a second. */
+/**
+ * The maximum number of days that are examined for all recurrence rules of a file. That many take
+ * about half a second.
+ */
 const searchedDaysMax = 2_500_000
-/** Events that one warning names. */
+/** The maximum number of events that one warning lists. */
 const namedMax = 20
 
 type AllDay = IcalEvent & { readonly startMs: number }
@@ -50,13 +71,16 @@ interface Expansion {
   readonly fromMs: number
   readonly daysMax: number
   readonly isSubscribed: boolean
-  /** What is left of `searchedDaysMax`. */
+  /** The remaining part of the `searchedDaysMax` budget. */
   readonly search: { daysLeft: number }
   /** The events that replace an instance, by the UID of their series. */
   readonly overrides: ReadonlyMap<string, readonly IcalEvent[]>
 }
 
-/** Reads all-day events only. Endless rules are expanded up to the scheduling horizon. */
+/**
+ * Returns the days of the file's all-day events. Rules without an end are expanded up to the latest
+ * time that can be scheduled.
+ */
 export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {}): DaysOfFile {
   const { daysMax = apiLimits.calendarDayCountMax, isSubscribed = false } = options
   const events = eventsOf(text)
@@ -70,7 +94,8 @@ export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {
     overrides,
     search: { daysLeft: searchedDaysMax },
   }
-  // Backfills use past days, so they stay if there is room. Catching up needs only the last year.
+  // Backfills of schedules use past days, so keep them all if there is room. Otherwise keep the
+  // days since the start of last year, which is enough to catch up on missed runs.
   const recentMs = Date.UTC(new Date(nowMs).getUTCFullYear() - 1, 0, 1)
   const whole = tryExpand(taken, { ...expansion, fromMs: -Infinity })
   const found = whole ?? tryExpand(taken, { ...expansion, fromMs: recentMs })
@@ -90,16 +115,16 @@ export function daysOfIcal(text: string, nowMs: number, options: IcalOptions = {
   return { days, annualDays, warnings: all.map((remark) => ({ ...remark, field })) }
 }
 
-/** One remark if all dates have passed, else none. */
+/** Returns one warning if all of the calendar's dates have passed, and otherwise an empty list. */
 export function noFutureDays(calendar: Omit<DaysOfFile, 'warnings'>, nowMs: number): Remark[] {
   const last = calendar.days.reduce((latest, { date }) => (date > latest ? date : latest), '')
-  // Somewhere it is still yesterday.
+  // Allow one extra day, because in some time zones it is still yesterday.
   if (calendar.annualDays.length > 0 || last >= dateOf(nowMs - dayMs)) return []
   const message = `has no date in the future${last === '' ? '' : `: the last is ${last}`}`
   return [{ code: 'NO_FUTURE_DAYS', message }]
 }
 
-/** Why an event gives no days. The first that applies counts. */
+/** The reasons for leaving an event out. The first one that applies is reported. */
 const reasons: readonly (readonly [why: string, applies: (event: IcalEvent) => boolean])[] = [
   ['are cancelled', ({ isCancelled }) => isCancelled],
   ['have no start', ({ startMs }) => startMs === undefined],
@@ -107,7 +132,7 @@ const reasons: readonly (readonly [why: string, applies: (event: IcalEvent) => b
   ['are marked as working days', ({ isWorkday }) => isWorkday],
 ]
 
-/** How an event that is taken may differ from what was meant. */
+/** The cases in which an event is used, but perhaps not as its author intended. */
 const doubts: typeof reasons = [
   ['are marked all-day but have UTC times, on the nearest date', ({ isShifted }) => isShifted],
   ['end before they start, as one day', ({ endsBeforeStart }) => endsBeforeStart],
@@ -161,7 +186,10 @@ function namesOf(events: readonly IcalEvent[]): string {
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
-/** Event names by date, and the annual days. Undefined: there are too many. */
+/**
+ * Expands the events into a map from date to event name, and a list of annual days. Returns
+ * undefined if there are too many dates.
+ */
 function tryExpand(events: readonly AllDay[], expansion: Expansion) {
   const { fromMs, daysMax, isSubscribed } = expansion
   const days = new Map<string, string>()
@@ -200,7 +228,10 @@ function checkSizes(events: readonly AllDay[], searched: readonly AllDay[]): voi
   throw new IcalError(`has ${count} recurrence rules, at most ${rulesMax}: leave out events`)
 }
 
-/** A plain yearly rule has no end, and needs none: it becomes days of every year. */
+/**
+ * Returns whether the event falls on the same date every year, without exceptions or an end. Such
+ * an event becomes annual days, so its rule need not be evaluated.
+ */
 function comesEveryYear(event: AllDay, { nowMs, overrides }: Expansion): boolean {
   const { rules, added, excluded, uid, startMs } = event
   const [rule = ''] = rules
@@ -209,7 +240,7 @@ function comesEveryYear(event: AllDay, { nowMs, overrides }: Expansion): boolean
   return isPlain && startMs <= nowMs + 366 * dayMs
 }
 
-/** The first day of each instance of the event. */
+/** Returns the first day of each instance of the event. */
 function instancesOf(event: AllDay, { nowMs, fromMs, overrides, search }: Expansion): number[] {
   const { startMs, dayCount, rules, uid } = event
   const range = { fromMs: fromMs - dayCount * dayMs, untilMs: nowMs + apiLimits.horizonMs }
@@ -226,7 +257,8 @@ function instancesOf(event: AllDay, { nowMs, fromMs, overrides, search }: Expans
     for (const ms of found) starts.add(ms)
     if (starts.size > datesComputedMax) break
   }
-  // A moved or cancelled instance is an event of its own, and takes the place of the one it names.
+  // A moved or cancelled instance is a separate event in the file. It replaces the instance that
+  // its RECURRENCE-ID names.
   const others = event.replaces === undefined ? (overrides.get(uid) ?? []) : []
   const gone = [...event.excluded, ...others.flatMap(({ replaces }) => replaces ?? [])]
   for (const time of gone) starts.delete(dayOf(event, time))
@@ -237,7 +269,9 @@ function datesFrom(startMs: number, count: number): string[] {
   return Array.from({ length: count }, (_, at) => dateOf(startMs + at * dayMs))
 }
 
-/** From last year up to the horizon. */
+/**
+ * Yields the dates of the annual days, from last year up to the last year that can be scheduled.
+ */
 function* datesOfYears(annual: ReadonlyMap<string, string>, nowMs: number) {
   const last = new Date(nowMs + apiLimits.horizonMs).getUTCFullYear()
   for (let year = new Date(nowMs).getUTCFullYear() - 1; year <= last; year += 1) {

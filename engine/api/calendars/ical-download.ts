@@ -14,7 +14,7 @@ import { apiLimits, readIcalText } from '#proto'
 import { disallowedHost } from '../access/allowed-hosts.ts'
 
 export const downloadLimits = {
-  /** For everything, redirects included. */
+  /** The timeout of the whole download, including redirects. */
   timeoutMs: 15_000,
   redirectsMax: 5,
 } as const
@@ -28,7 +28,9 @@ export interface CacheValidators {
 export interface FileAt {
   readonly namespace: string
   readonly url: string
-  /** Absent: the request is unconditional. */
+  /**
+   * The validators from the previous download. If they are absent, the request is unconditional.
+   */
   readonly known?: CacheValidators | undefined
 }
 
@@ -49,7 +51,7 @@ export class IcalDownloads {
   constructor(options: {
     readonly clock: Clock
     readonly view: ResourceView
-    /** Networks that files may be in although they are private, as CIDR. */
+    /** Returns the private networks, in CIDR notation, from which files may be downloaded. */
     readonly allowNetworks: () => readonly string[]
     readonly route?: Route | undefined
   }) {
@@ -62,7 +64,7 @@ export class IcalDownloads {
     })
   }
 
-  /** Never rejects. */
+  /** Downloads a file. It never rejects, and returns errors as a `failed` result. */
   async read(file: FileAt): Promise<Download> {
     const deadline = AbortSignal.timeout(downloadLimits.timeoutMs)
     const signal = AbortSignal.any([deadline, this.end.signal])

@@ -1,5 +1,5 @@
-// Reads the events of an iCalendar file (RFC 5545), and which days each one covers by itself.
-// Does not: repeat or select events (ical-days.ts).
+// Parses the events of an iCalendar file (RFC 5545) and computes the days that each event's first
+// instance covers. ical-days.ts filters the events and expands their recurrences.
 
 import ICAL from 'ical.js'
 
@@ -18,21 +18,26 @@ export interface IcalTime {
 export interface IcalEvent {
   readonly uid: string
   readonly name: string
-  /** Its name, description and categories, in lower case. */
+  /**
+   * The event's name, description and categories in lower case, which filters are matched against.
+   */
   readonly text: string
-  /** The start of the instance that it replaces (RECURRENCE-ID). */
+  /** The start of the instance of a series that this event replaces (RECURRENCE-ID). */
   readonly replaces: IcalTime | undefined
-  /** Undefined: it has no start. */
+  /** The midnight of the event's first day, or undefined if the event has no start. */
   readonly startMs: number | undefined
-  /** 0: it has a time of day. */
+  /** The number of whole days that the event covers, or 0 if it is not an all-day event. */
   readonly dayCount: number
-  /** It is marked as all-day, but its midnights are written in UTC. */
+  /** True if the event is marked as all-day, but its local midnights are written as UTC times. */
   readonly isShifted: boolean
   readonly endsBeforeStart: boolean
   readonly isCancelled: boolean
-  /** Apple marks the days that make up for a holiday, as in China. */
+  /**
+   * True if Apple's calendar marks the day as a working day that makes up for a holiday, as in
+   * China.
+   */
   readonly isWorkday: boolean
-  /** Google's mark for days such as Valentine's Day. */
+  /** True if Google's calendar marks the day as an observance, such as Valentine's Day. */
   readonly isObservance: boolean
   readonly rules: readonly string[]
   readonly hasExclusionRule: boolean
@@ -43,7 +48,10 @@ export interface IcalEvent {
 export const dayMs = 86_400_000
 const minuteMs = 60_000
 const nameCharsMax = 128
-/** A local midnight at 10:15 UTC or later is the next day's: offsets run from -10:00 to +13:45. */
+/**
+ * The largest UTC offset that is assumed. Offsets are taken to run from -10:00 to +13:45, so a
+ * local midnight written as 10:15 UTC or later belongs to the next day.
+ */
 const offsetMsMax = (13 * 60 + 45) * minuteMs
 
 export function eventsOf(text: string): IcalEvent[] {
@@ -55,7 +63,7 @@ export function eventsOf(text: string): IcalEvent[] {
     throw new IcalError(`is no iCalendar text: ${why}`, { cause: error })
   }
   if (parsed.length === 0) return []
-  // Several calendars in one text come as a list, and so does an event below END:VCALENDAR.
+  // The parser returns a list if the text has several calendars, or an event after END:VCALENDAR.
   const tops = (Array.isArray(parsed[0]) ? parsed : [parsed]) as unknown[][]
   return tops
     .map((top) => new ICAL.Component(top))
@@ -63,7 +71,7 @@ export function eventsOf(text: string): IcalEvent[] {
     .map(eventOf)
 }
 
-/** The midnight of the day that a time of the event means. */
+/** Returns the midnight that starts the day to which one of the event's times belongs. */
 export function dayOf({ isShifted }: Pick<IcalEvent, 'isShifted'>, time: IcalTime): number {
   return midnightOf(isShifted && time.isUtc ? time.ms + offsetMsMax : time.ms)
 }
@@ -79,7 +87,10 @@ export function isDate(text: string): boolean {
   return !Number.isNaN(time.getTime()) && time.toISOString().startsWith(text)
 }
 
-/** Removes what editors add. It unfolds first, because a space before a fold is content. */
+/**
+ * Splits the text into lines, without the byte order mark and trailing spaces that text editors
+ * add. Folded lines are joined before trimming, because a space before a fold is content.
+ */
 function cleanLines(text: string): string[] {
   return text
     .replace(/^\uFEFF/, '')
@@ -92,8 +103,9 @@ function cleanLines(text: string): string[] {
 const timeProperty = /^(?:DTSTART|DTEND|DURATION|RECURRENCE-ID|RDATE|EXDATE|RRULE|EXRULE)[;:]/i
 
 /**
- * ical.js cuts dates by position without checking them: it reads 2033-01-03 as 1 December 2032.
- * It leaves the text of a property alone if it knows neither the name nor the type.
+ * Renames the time properties to `X-RAW-…`, so that this file can parse them itself. ical.js slices
+ * dates by position without checking them, and reads 2033-01-03 as 1 December 2032. It leaves a
+ * property's text alone if it knows neither its name nor its type.
  */
 function withRawTimes(lines: readonly string[]): string {
   const raw = (line: string): string => `X-RAW-${line.replace(/;VALUE=[\w"-]+/i, '')}`
@@ -101,7 +113,7 @@ function withRawTimes(lines: readonly string[]): string {
 }
 
 function eventOf(event: ICAL.Component): IcalEvent {
-  // From the parsed form, because decoding a value by its declared type may throw.
+  // Read the raw jCal values, because decoding a value by its declared type may throw.
   const all = (property: string): string[] =>
     event.getAllProperties(property).flatMap(({ jCal }) => jCal.slice(3).map(String))
   const first = (property: string): string => all(property)[0] ?? ''
@@ -134,7 +146,10 @@ function eventOf(event: ICAL.Component): IcalEvent {
   }
 }
 
-/** A date, a time, or the start of a period. Dashes and colons are not standard, but are clear. */
+/**
+ * Parses a date, a time or the start of a period. Dashes and colons are not standard, but they are
+ * unambiguous and are accepted.
+ */
 function timeOf(text: string): IcalTime | undefined {
   const form = /^(\d{4})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d):?(\d\d)?)?(Z?)(?:\/.+)?$/i
   const [, year, month, day, hour, minute = '00', second = '00', zone] =

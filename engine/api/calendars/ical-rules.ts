@@ -1,5 +1,5 @@
-// The instances of an iCalendar event that recurs. Rules are evaluated by engine/schedule, which
-// bounds their search.
+// Computes the instances of a recurring iCalendar event. The rules are evaluated by
+// engine/schedule, which bounds the search.
 
 import { compileSpec, SpecError } from '#engine/schedule/index'
 import { apiLimits } from '#proto'
@@ -8,7 +8,7 @@ import { dayMs, IcalError, midnightOf } from './ical-events.ts'
 export interface Series {
   readonly name: string
   readonly startMs: number
-  /** In upper case. */
+  /** The RRULE, in upper case. */
   readonly rule: string
 }
 
@@ -22,7 +22,10 @@ export function isPlainYearly({ rule, startMs }: Series): boolean {
   return isPlain && parts.includes('FREQ=YEARLY')
 }
 
-/** The days on which instances start in [fromMs, untilMs]; at most one more than a calendar has. */
+/**
+ * Returns the days in [fromMs, untilMs] on which an instance starts. It stops at one more day than
+ * a calendar can hold, so that the caller can detect the overflow.
+ */
 export function startsOf(series: Series, range: { fromMs: number; untilMs: number }): number[] {
   const { name } = series
   const rule = series.rule.replace(/RSCALE=GREGORIAN;|;RSCALE=GREGORIAN$/, '')
@@ -59,27 +62,32 @@ export function startsOf(series: Series, range: { fromMs: number; untilMs: numbe
 }
 
 /**
- * About how many days the evaluator has looked at to find `starts`. A rule that seldom matches
- * takes 15 ms, so the rules of a file share a budget.
+ * Estimates how many days the evaluator examined to find `starts`. A rule that seldom matches takes
+ * 15 ms, so the rules of a file share a budget.
  */
 export function searchedDays(series: Series, starts: readonly number[], untilMs: number): number {
   const { rule, startMs } = series
   const count = Number(/COUNT=(\d+)/.exec(rule)?.[1] ?? 0)
   const until = /UNTIL=(\d{4})/.exec(rule)?.[1]
   const endMs = until === undefined ? untilMs : Math.min(untilMs, Date.UTC(Number(until) + 1, 0))
-  // COUNT is counted to its end, or to the evaluator's last year.
+  // A rule with COUNT is evaluated up to its last instance, or else up to the last year that the
+  // evaluator supports.
   const countedMs = starts.length >= count ? (starts.at(-1) ?? 0) : Date.UTC(2200, 0)
   const days = Math.max(0, (count > 0 ? countedMs : endMs) - Math.max(0, startMs)) / dayMs
   const isOneMonth = rule.includes('FREQ=YEARLY') && /BYMONTH=\d+(?:;|$)/.test(rule)
   return isOneMonth ? days / 12 : days
 }
 
-/** Longer steps could leave out days that still matter. */
+/**
+ * The longest period by which a start before 1970 is moved forward. A longer one could skip days
+ * that still matter.
+ */
 const stepYearsMax = 48
 
 /**
- * The evaluator knows no time before 1970, so an earlier start moves forward by whole periods of
- * the rule. Undefined: that would change the rule's meaning.
+ * Returns the time from which to evaluate the rule. The evaluator does not support times before
+ * 1970, so an earlier start is moved forward by whole periods of the rule. Returns undefined if
+ * that would change the rule's meaning.
  */
 function anchorOf({ rule, startMs }: Series): number | undefined {
   if (startMs >= 0) return startMs
