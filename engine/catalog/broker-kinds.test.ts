@@ -29,7 +29,7 @@ test('an invalid address is explained', () => {
     ['RABBITMQ', 'amqps://mq', false, /tls is false/],
     ['RABBITMQ', 'redis://mq', false, /write host:port or amqp:/],
     ['RABBITMQ', 'amqp://guest:guest@mq', false, /name a credential/],
-    ['RABBITMQ', 'amqp://mq/vhost', false, /belongs into options/],
+    ['RABBITMQ', 'amqp://mq/vhost', false, /put other settings in options/],
     ['REDIS', 'a b', false, /is not host:port/],
     ['REDIS', '', false, /is not host:port/],
   ]

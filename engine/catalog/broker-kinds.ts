@@ -80,7 +80,7 @@ export function parseAddress(kind: BrokerKind, text: string, tls: boolean): Brok
   const scheme = match?.[1]?.toLowerCase() ?? expected
   if (scheme !== expected) {
     const isOther = scheme === plain.scheme || scheme === secure.scheme
-    if (isOther) return `begins with ${scheme}//, but tls is ${tls}; let both say the same`
+    if (isOther) return `begins with ${scheme}//, but tls is ${tls}; change one to match the other`
     return `begins with ${scheme}//; write host:port or ${expected}//host:port`
   }
   const hostAndPort = match?.[2] ?? text
@@ -91,7 +91,7 @@ export function parseAddress(kind: BrokerKind, text: string, tls: boolean): Brok
     return 'must not contain a user name or password; name a credential'
   }
   if (url.search !== '' || url.hash !== '' || url.pathname !== '/') {
-    return 'must end after the port; what else there is to say belongs into options'
+    return 'must end after the port; put other settings in options'
   }
   const impliedPort = /:0*80\/?$/.test(hostAndPort) ? 80 : defaultPort
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')

@@ -130,7 +130,7 @@ export const backupSchema = z
       .min(1)
       .max(10_000)
       .default(7)
-      .describe('The scheduled backups of this many of the newest due times are kept.'),
+      .describe('Scheduled backups from this many of the most recent intervals are kept.'),
     keepDays: z
       .int()
       .min(0)
@@ -155,7 +155,7 @@ export const backupSchema = z
   })
   .refine(({ every, continuous }) => every !== undefined || !continuous, {
     path: ['every'],
-    error: 'is missing; the archive of backup.continuous continues scheduled backups',
+    error: 'is missing; backup.continuous needs scheduled backups to build on',
   })
   .prefault({})
   .describe('Backups; the same on all nodes.')

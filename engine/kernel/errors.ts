@@ -159,7 +159,7 @@ export async function afterWrite<T>(rest: Promise<T>): Promise<T> {
     if (!(cause instanceof SchedulerError) || cause.tryAgain !== 'yes') throw cause
     const message =
       `the change was accepted, and could not be read back: ${cause.message}; repeat it with the ` +
-      'same request_id, or look'
+      'same request_id, or read the resource to check'
     throw new SchedulerError('OUTCOME_UNKNOWN', message, { metadata: cause.metadata, cause })
   }
 }

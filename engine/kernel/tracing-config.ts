@@ -96,7 +96,10 @@ function samplingOf(
   if (root === 'always_on') return { followsParent, sampleRatio: 1 }
   if (root === 'always_off') return { followsParent, sampleRatio: 0 }
   if (root !== 'traceidratio') {
-    return 'OTEL_TRACES_SAMPLER must be always_on, always_off or traceidratio, or parentbased_ one'
+    return (
+      'OTEL_TRACES_SAMPLER must be always_on, always_off or traceidratio, ' +
+      'optionally prefixed with parentbased_'
+    )
   }
   const sampleRatio = Number(read('TRACES_SAMPLER_ARG') ?? config.sampleRatio)
   if (sampleRatio >= 0 && sampleRatio <= 1) return { followsParent, sampleRatio }

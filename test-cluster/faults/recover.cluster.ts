@@ -71,7 +71,7 @@ test('a minority goes on alone, and the old majority is refused', {
   for (const id of [1, 2]) {
     const old = cluster.process(id)
     assert.equal(await within(60_000, `old node ${id} ends`, old.ended()), unusableExit)
-    assert.match(old.lastLines(), /never takes this one back/)
+    assert.match(old.lastLines(), /never accept it again/)
     renameSync(dataOf(id), `${dataOf(id)}.old`)
   }
   const anew = Promise.all([1, 2].map((id) => cluster.restart(id)))

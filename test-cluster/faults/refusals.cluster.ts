@@ -256,7 +256,7 @@ test('damage where nobody else has a copy: refused, with what to do', async (t) 
   for (let starts = 0; starts < 2; starts += 1) {
     const { code, error } = await refusalOf(victim)
     assert.equal(code, 78)
-    assert.match(error, /log .*(?:holds nothing|ends at|was lost).*one replica of each shard/)
+    assert.match(error, /log .*(?:is missing|ends at|was lost).*one replica of each shard/)
   }
   rmSync(folder, { recursive: true })
   renameSync(`${folder}.away`, folder)

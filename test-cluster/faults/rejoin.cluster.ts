@@ -86,7 +86,7 @@ test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4
   // By any node that answers before it starts, or after.
   const told = Promise.any([node.event('refused'), node.event('fatal')])
   const end = await within(30_000, 'the old disk is told', told)
-  assert.match(String(end['error']), /another data directory stands for node 3 now/)
+  assert.match(String(end['error']), /data directory of node 3 has been retired/)
   assert.equal(await within(20_000, 'the end of node 3', node.ended()), 78)
 
   rmSync(data, { recursive: true })

@@ -31,8 +31,8 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'part-ends-early',
     rule: 'BACKUP-3',
     file: 'engine/cluster/backup/part-file.ts',
-    find: "if (bytesRead !== 0) throw flaw(path, 'something follows its end')",
-    replace: "if (bytesRead < 0) throw flaw(path, 'something follows its end')",
+    find: "if (bytesRead !== 0) throw flaw(path, 'it has extra bytes after its end')",
+    replace: "if (bytesRead < 0) throw flaw(path, 'it has extra bytes after its end')",
     effect: 'bytes behind the end of a part are never looked at',
   },
   {
@@ -257,7 +257,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'lost-group-accepted',
     rule: 'PITFALL-13',
     file: 'engine/cluster/membership/restore-group.ts',
-    find: 'throw new DataLossError(`the log holds nothing of group ${group}, which was here`)',
+    find: 'throw new DataLossError(`the log of the local replica of Raft group ${group} is missing`)',
     replace: `return {
       hardState: { term: 0 as Term, vote: 0, commit: durable.index },
       snapshot: durable,

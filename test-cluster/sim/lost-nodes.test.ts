@@ -113,7 +113,7 @@ test('a minority goes on alone, and the old majority is refused', async () => {
   assert.equal(sim.recordOf('default/kept')?.state, 'PENDING')
 
   for (const old of [first, second]) {
-    assert.match(await refusalOf(sim, old), /never takes this one back/)
+    assert.match(await refusalOf(sim, old), /never accept it again/)
     old.end('killed')
     sim.raftLog.wiped(old.id)
     old.disk.wipe()
@@ -161,7 +161,7 @@ test('a majority that was lost before its first check-in is refused too', async 
     refusals.push(...sim.violations.splice(0))
   }
   assert.equal(refusals.length, 2)
-  for (const refusal of refusals) assert.match(refusal, /never takes this one back/)
+  for (const refusal of refusals) assert.match(refusal, /never accept it again/)
 })
 
 test('two are left of five: each shard goes on from whoever knows the most of it', async () => {

@@ -44,7 +44,7 @@ const base64Form = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}
 export function parseSigningKey(text: string): SigningKey {
   if (text.startsWith(secretPrefixes.HMAC_SHA256)) return hmacKey(text)
   if (text.startsWith(secretPrefixes.ED25519)) return ed25519Key(text)
-  throw new SigningKeyError('is no secret: it begins with whsec_ or whsk_, and base64 follows')
+  throw new SigningKeyError('must begin with whsec_ or whsk_, followed by base64')
 }
 
 /** Generates a new secret in its text form. */
@@ -74,7 +74,7 @@ export function drawBytes(random: RandomInt, count: number): Buffer {
 
 function decoded(text: string, prefix: string): Buffer {
   const base64 = text.slice(prefix.length)
-  if (!base64Form.test(base64)) throw new SigningKeyError(`has no base64 behind ${prefix}`)
+  if (!base64Form.test(base64)) throw new SigningKeyError(`must have valid base64 after ${prefix}`)
   return Buffer.from(base64, 'base64')
 }
 
@@ -116,7 +116,7 @@ function privateKeyOf(text: string): KeyObject {
   const key = keyOfSeed(bytes.subarray(0, seedBytes))
   const rest = bytes.subarray(seedBytes)
   if (rest.length > 0 && !publicBytes(key).equals(rest)) {
-    throw new SigningKeyError('is no pair: its public half does not belong to the private one')
+    throw new SigningKeyError('is not a key pair: its public key does not match its private key')
   }
   return key
 }

@@ -133,7 +133,7 @@ export function decodeSegment(file: Buffer, path: string): Segment {
     throw flaw(path, 'it fails its checksum')
   }
   if (!file.subarray(0, magic.length).equals(magic)) {
-    throw flaw(path, 'it is no segment that this build reads')
+    throw flaw(path, 'it is not an archive segment that this version can read')
   }
   const bodyAt = headerAt + file.readUInt32BE(magic.length)
   const headerBytes = file.subarray(headerAt, bodyAt)

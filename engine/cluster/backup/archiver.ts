@@ -194,7 +194,7 @@ export class Archiver {
     const bytes = this.excess()
     if (bytes === undefined) return
     for (const { handle } of replicas()) this.giveUp(handle, handle.appliedMeta()?.index)
-    warn('the archive is too far behind: this node keeps its log for it no longer', { bytes })
+    warn('the archive is too far behind: this node discards unarchived log entries', { bytes })
   }
 
   /** Returns the size of the log kept for the archive if it exceeds a limit, and else undefined. */

@@ -135,7 +135,7 @@ export async function verifyPart(
 ): Promise<void> {
   const place = { store, backupId, file: fileOf(part) }
   const path = pathOf(store, backupId, place.file)
-  if (!isPartName(place.file)) throw flaw(path, 'no part has such a name')
+  if (!isPartName(place.file)) throw flaw(path, 'its name is not that of a backup file')
   if (part.encrypted !== undefined && identities === undefined && take === undefined) {
     if ((await digestOf(place)).sha256 === part.encrypted.sha256) return
     throw flaw(path, 'its SHA-256 is not the one in the manifest')
@@ -199,7 +199,7 @@ async function readChecked(store: BackupStore, id: string, name: string) {
   try {
     parsed = { ...(JSON.parse(bytes.toString()) as object) }
   } catch (error) {
-    throw new BackupDamageError(`${path} is damaged: it is no JSON`, { cause: error })
+    throw new BackupDamageError(`${path} is damaged: it is not valid JSON`, { cause: error })
   }
   const { crc, ...body } = parsed
   if (crc !== crc32(JSON.stringify(body))) throw flaw(path, 'it fails its checksum')

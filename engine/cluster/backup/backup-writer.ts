@@ -80,7 +80,7 @@ export class BackupWriter {
     if (job === undefined) {
       const underWay = [...this.jobs.values()].filter(({ endedMs }) => endedMs === 0)
       if (underWay.length >= backupJobsMax) {
-        throw overloaded('backupJobsMax', `node ${this.self} writes other backups`, 1_000)
+        throw overloaded('backupJobsMax', `node ${this.self} is busy with other backups`, 1_000)
       }
       job = { bytes: 0, askedMs: 0, endedMs: 0 }
       this.jobs.set(path, job)
@@ -127,7 +127,8 @@ export class BackupWriter {
     }
     // After a failover, the new coordinator may not know that the backup was completed. It must not
     // overwrite a part that the manifest lists.
-    if ((await readManifest(store, backupId)) !== undefined) throw new Error('it is complete')
+    if ((await readManifest(store, backupId)) !== undefined)
+      throw new Error('the backup is already complete')
     await this.awaitReadIndex(source.handle)
     const cut = await source.cutSnapshot()
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)

@@ -49,7 +49,9 @@ export class DirectoryStore implements BackupStore {
     return this.call(async () => {
       const found = await stat(this.location).catch(() => undefined)
       if (!found?.isDirectory()) {
-        throw new Error(`${this.location} is no directory here; make or mount it first`)
+        throw new Error(
+          `${this.location} is not a directory on this node; create or mount it first`,
+        )
       }
       await mkdir(join(this.location, backupId)).catch(ignoring('EEXIST'))
       await syncFolder(this.location)

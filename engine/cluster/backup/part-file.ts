@@ -69,7 +69,7 @@ export async function writePart(place: PartPlace, content: PartContent): Promise
       bytes += lengthBytes + chunk.length
       await content.wrote(bytes)
     }
-    if (reader.end === undefined) throw flaw(path, 'it breaks off')
+    if (reader.end === undefined) throw flaw(path, 'it is truncated')
   }
   const isEncrypted = recipients.length > 0
   const digest = new FileDigest()
@@ -98,13 +98,13 @@ export async function readPart(place: PartPlace, reading: PartReading = {}): Pro
   await using file = new PartFileReader(identities ? decrypted(stored, identities, path) : stored)
   const readExactly = async (length: number): Promise<Buffer> => {
     const read = await file.read(length)
-    if (read.length < length) throw flaw(path, 'it breaks off')
+    if (read.length < length) throw flaw(path, 'it is truncated')
     return read
   }
   const reader = new RangeReader()
   let bytes = headBytes
   const head = await readExactly(headBytes)
-  if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is no part of a backup')
+  if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is not a backup file')
   if (head[magic.length] !== version) {
     throw flaw(path, `it has version ${head[magic.length]}, this build reads ${version}`)
   }
@@ -116,7 +116,7 @@ export async function readPart(place: PartPlace, reading: PartReading = {}): Pro
     await take?.(rows)
   }
   const bytesRead = (await file.read(1)).length
-  if (bytesRead !== 0) throw flaw(path, 'something follows its end')
+  if (bytesRead !== 0) throw flaw(path, 'it has extra bytes after its end')
   return summaryOf(reader, bytes, path)
 }
 
@@ -182,7 +182,7 @@ function accepted(reader: RangeReader, chunk: Buffer, path: string): readonly Ro
 }
 
 function summaryOf({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
-  if (header === undefined || end === undefined) throw flaw(path, 'it breaks off')
+  if (header === undefined || end === undefined) throw flaw(path, 'it is truncated')
   const { group, index, term } = header
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }
 }

@@ -36,7 +36,7 @@ test('a peer is remembered at its first word, and nobody else in its place', asy
     answers.map((answer) => answer === undefined),
     [true, false],
   )
-  assert.match(answers[1] ?? '', /node 2 was here with other data/)
+  assert.match(answers[1] ?? '', /node 2 is known with another data directory/)
   // After a restart of this node the memory is the same: it is on disk.
   const later = new PeerIncarnations(store, neverFails)
   assert.match((await later.admit(node(2), 12)) ?? '', /other data/)
@@ -112,7 +112,7 @@ test('one peer that knows it otherwise is enough to keep it out', async (t) => {
   for (let start = 0; start < 2; start += 1) {
     await assert.rejects(admitted(), (error: unknown) => {
       assert.ok(error instanceof DataLossError)
-      assert.match(error.message, /^node 3 refuses node 1: other data\. .*nobody else has what/)
+      assert.match(error.message, /^node 3 refuses node 1: other data\. .*no other node has its/)
       return true
     })
   }
@@ -180,7 +180,7 @@ test('a data directory that was replaced is told so, and does not start (TOPOLOG
   const { admitted } = await refused(t, {
     readmit: async () => ({ admission: 'replaced', index: 5, numbers: [] }),
   })
-  await assert.rejects(admitted(), /another data directory stands for node 1 now/)
+  await assert.rejects(admitted(), /data directory of node 1 has been retired/)
 })
 
 test('an admitted incarnation overrides the stored one, also after a restart', async (t) => {

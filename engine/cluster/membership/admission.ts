@@ -54,7 +54,7 @@ export class PeerIncarnations {
       this.known.set(peer, remembered)
     }
     if ((await remembered) === incarnation) return undefined
-    return `node ${peer} was here with other data: its directory is empty now, or another one's`
+    return `node ${peer} is known with another data directory; its current one is empty or wrong`
   }
 
   private async remember(peer: NodeId, incarnation: number): Promise<number> {
@@ -93,7 +93,7 @@ export interface AdmissionOptions {
 }
 
 const onlyHere =
-  'It does not start, since nobody else has what it held: with one replica of a shard nothing ' +
+  'It does not start, since no other node has its data: with one replica of a shard nothing ' +
   'can be rebuilt. Give it its old data directory back (docs/operate/recovery.md, ' +
   '"A node that lost its data")'
 
@@ -110,7 +110,8 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   // A joining node must be admitted by the metadata group. Store that fact, since the join token
   // may be gone from the configuration after a crash.
   if (options.joins === true) await writeValues(store, { refused: 1 })
-  let refusal = readValue(store, 'refused') && `node ${self} is not of the first nodes`
+  let refusal =
+    readValue(store, 'refused') && `node ${self} is not an original member of the cluster`
   for (let asked = 0; ; asked += 1) {
     const logsNow = asked % (logEveryMs / askEveryMs) === 8
     if (refusal === undefined) {

@@ -101,7 +101,11 @@ export class MembershipDriver {
 }
 
 function describe(step: MembershipStep & { readonly type: 'change' }): string {
-  const words = { addVoter: 'votes', addLearner: 'learns', remove: 'leaves' } as const
+  const words = {
+    addVoter: 'becomes a voter',
+    addLearner: 'becomes a learner',
+    remove: 'leaves',
+  } as const
   return step.change.changes
     .map(({ node, action }) => `node ${nodeOf(node)} (member ${node}) ${words[action]}`)
     .join(', ')

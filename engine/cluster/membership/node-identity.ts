@@ -76,6 +76,6 @@ export function assertRestored(store: StateStore): void {
   if (backupId === undefined) return
   throw new Error(
     `the restoration of backup ${backupId} into this data directory did not ` +
-      'come to its end: delete the data directory and restore it again',
+      'finish: delete the data directory and restore it again',
   )
 }

@@ -43,15 +43,15 @@ function tombstoneError(self: NodeId, tombstone: RemovalTombstone): Error {
   if (tombstone === 'replaced') return replacedError(self)
   return new RemovedError(
     `node ${self} was removed from the cluster, and its id is never given again: delete its data ` +
-      'directory. For a new node on this machine, "schedctl node add"',
+      'directory. For a new node on this machine, run "schedctl node add"',
   )
 }
 
 export function replacedError(self: NodeId): DataLossError {
   return new DataLossError(
-    `another data directory stands for node ${self} now, or will: the cluster went on when this ` +
-      'one was gone, and never takes this one back. It does no harm, and can be deleted; start ' +
-      'the node with the other one, or with an empty one ' +
+    `this data directory of node ${self} has been retired: the cluster continued without it, ` +
+      'and will never accept it again. It does no harm, and can be deleted; start the node ' +
+      'with the directory that replaced it, or with an empty one ' +
       '(docs/operate/recovery.md, "A node that lost its data")',
     { isFinal: true },
   )

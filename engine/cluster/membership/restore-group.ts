@@ -25,7 +25,7 @@ export class DataLossError extends Error {
 }
 
 const remedy =
-  'Nobody else has what it held: with one replica of each shard nothing can be rebuilt. Give the ' +
+  'No other node has its data: with one replica of each shard nothing can be rebuilt. Give the ' +
   'node its files back as they were when it stopped (docs/operate/recovery.md, ' +
   '"A node with damaged data")'
 
@@ -76,7 +76,7 @@ export interface RestoreOptions {
 export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options
   if (recovered === undefined) {
-    throw new DataLossError(`the log holds nothing of group ${group}, which was here`)
+    throw new DataLossError(`the log of the local replica of Raft group ${group} is missing`)
   }
   const snapshot =
     recovered.snapshot.index === 0

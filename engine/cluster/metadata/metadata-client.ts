@@ -131,7 +131,7 @@ function errorOf(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): Schedu
     case 'unknown':
       return new SchedulerError(
         'OUTCOME_UNKNOWN',
-        'the metadata group did not confirm the change in time; it may still happen: look ' +
+        'the metadata group did not confirm the change in time; it may still happen: check ' +
           'before you repeat it, or repeat it with the same request_id',
       )
   }

@@ -111,7 +111,7 @@ export function applyTopology(
 function unknownCommand(command: never, index: number): Error {
   const { type } = command as { readonly type: string }
   return new Error(
-    `entry ${index} of the metadata, ${type}, is of a newer version of schedd: start that here`,
+    `entry ${index} of the metadata, ${type}, needs a newer version of schedd: upgrade this node`,
   )
 }
 

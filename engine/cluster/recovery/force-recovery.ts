@@ -82,7 +82,7 @@ async function goOn(
   const { store, log } = files
   if (recovered === undefined) {
     throw new DataLossError(
-      `group ${group} is to go on from this node, whose log has nothing of it`,
+      `Raft group ${group} cannot be recovered from this node, which has no log for it`,
     )
   }
   const { machine, close } = await openMachine(files, { group, membership })

@@ -123,8 +123,8 @@ export class NodeCertificate {
     if (endsMs - nowMs > warnBeforeMs || nowMs - this.#warnedMs < dayMs) return
     this.#warnedMs = nowMs
     const ends = new Date(endsMs).toISOString()
-    const remedy = this.#issuer ? 'mend the files of its CA' : 'replace its files'
-    this.#warn(`the certificate of this node ends at ${ends}: ${remedy}`, { ends })
+    const remedy = this.#issuer ? 'fix the files of its CA' : 'replace its files'
+    this.#warn(`the certificate of this node expires at ${ends}: ${remedy}`, { ends })
   }
 }
 

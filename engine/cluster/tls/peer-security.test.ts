@@ -254,7 +254,7 @@ test('one that ends soon is warned of', async (t) => {
   const files = makeNodeCertificate(directory, soon)
   const all = { ...files, authorityFile: join(directory, 'authority.pem') }
   const { warnings } = open(t, { ...all, peers: 'required', clients: 'required' }, 1)
-  assert.match(warnings.join(), /the certificate of this node ends at 20/)
+  assert.match(warnings.join(), /the certificate of this node expires at 20/)
 })
 
 test('a name written into another one is none', () => {

@@ -92,7 +92,7 @@ test('a damaged frame ends its stream, and nothing behind it is taken', async (t
   assert.throws(() => reader.push(bytes), /damaged/)
   assert.deepEqual(got, [JSON.stringify(hello), 'first'])
   const endless = Buffer.alloc(8, 255)
-  assert.throws(() => new PieceReader(() => {}).push(endless), /bytes is none/)
+  assert.throws(() => new PieceReader(() => {}).push(endless), /bytes is too large/)
 })
 
 test('a refused sender is disconnected and its frames are ignored', async (t) => {

@@ -175,14 +175,14 @@ export class PieceReader {
     this.#needed = headBytes
     while (bytes.length - from >= headBytes) {
       const length = bytes.readUInt32BE(from)
-      if (length > pieceBytesMax) throw new Error(`a piece of ${length} bytes is none`)
+      if (length > pieceBytesMax) throw new Error(`a frame of ${length} bytes is too large`)
       const until = from + headBytes + length
       if (until > bytes.length) {
         this.#needed = until - from
         break
       }
       const piece = bytes.subarray(from + headBytes, until)
-      if (crc32(piece) !== bytes.readUInt32BE(from + 4)) throw new Error('a piece is damaged')
+      if (crc32(piece) !== bytes.readUInt32BE(from + 4)) throw new Error('a frame is damaged')
       from = until
       this.#take(piece)
     }
