@@ -42,7 +42,7 @@ export function plainUrl(url: string): string {
 
 export class DisabledTargets {
   private readonly options: {
-    /** It is a function because the metadata group starts after this object is created. */
+    /** Returns the store lazily, since the metadata group starts after this object is created. */
     readonly store: () => ResourceStore
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void

@@ -36,7 +36,7 @@ export interface LeaderSchedulerOptions {
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
   /**
-   * Returns whether all nodes support runs that a schedule owes and starts later (SCHEDULE-12). The
+   * Returns whether all nodes support queuing a schedule's piled-up runs (SCHEDULE-12). The
    * default is true.
    */
   readonly allowsOwedRuns?: () => boolean

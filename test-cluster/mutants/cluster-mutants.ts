@@ -257,7 +257,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'lost-group-accepted',
     rule: 'PITFALL-13',
     file: 'engine/cluster/membership/restore-group.ts',
-    find: 'throw new DataLossError(`the log of the local replica of Raft group ${group} is missing`)',
+    find: 'throw new DataLossError(`the local log of Raft group ${group} is missing`)',
     replace: `return {
       hardState: { term: 0 as Term, vote: 0, commit: durable.index },
       snapshot: durable,

@@ -84,7 +84,7 @@ test('a log that lacks what the state has applied was lost in part', async (t) =
 
 test('a group of which the log knows nothing was lost', async (t) => {
   const store = await temporaryStore(t)
-  const lost = { name: 'DataLossError', message: /replica of Raft group 1 is missing/ }
+  const lost = { name: 'DataLossError', message: /log of Raft group 1 is missing/ }
   await assert.rejects(restored(store), lost)
   await assert.rejects(restored(await storeWithInstall(t, 7)), lost)
 })

@@ -76,7 +76,7 @@ export interface RestoreOptions {
 export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options
   if (recovered === undefined) {
-    throw new DataLossError(`the log of the local replica of Raft group ${group} is missing`)
+    throw new DataLossError(`the local log of Raft group ${group} is missing`)
   }
   const snapshot =
     recovered.snapshot.index === 0
