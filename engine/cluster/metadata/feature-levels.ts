@@ -1,4 +1,6 @@
-// Feature levels for rolling upgrades: which build understands which commands.
+// Decides which features may be used during a rolling upgrade. Each build supports a feature level,
+// and each newer command, field or behaviour needs a minimum level. A level is "in force" once
+// every node supports it and the upgrade has been finalized.
 //   TOPOLOGY-13. A command is proposed only after every node has reported a level that includes it:
 //       an older node would stop at it or misinterpret it.
 //   TOPOLOGY-17. Likewise, a shard's command or field is left out or refused below the level that
@@ -40,14 +42,14 @@ const knownSince: Readonly<Partial<Record<Known, number>> & Misspelt> = metadata
 export interface KnownLevels {
   readonly state: Topology
   readonly health: Pick<NodeHealth, 'levels'>
-  /** The level in the node's last ping answer to this process, if any. */
+  /** Returns the level in the node's last ping response to this process, if any. */
   readonly heard: (node: number) => number | undefined
   readonly isAlive: (node: number) => boolean
   /** Features above this level wait for finalization (TOPOLOGY-18). */
   readonly finalized: number
 }
 
-/** The highest level that is in force. */
+/** Returns the highest level that is in force. */
 export function clusterLevelOf(known: KnownLevels): number {
   let level = commandLevel
   while (level > oldestLevel && !isInForce(known, level)) level -= 1
@@ -67,19 +69,20 @@ function isHeldBack({ finalized }: KnownLevels, level: number): boolean {
   return level > finalized
 }
 
-/** Nodes that may receive an entry proposed now, ascending. */
+/** Returns the nodes that may receive an entry that is proposed now, in ascending order. */
 export function receivingNodes({
   state,
   isAlive,
 }: Pick<KnownLevels, 'state' | 'isAlive'>): number[] {
   const mayMeetIt = (node: number): boolean =>
-    // An invited node starts from the existing state; a dead node being removed receives nothing.
+    // A node that has not joined yet starts from the existing state. A dead node that is being
+    // removed receives nothing.
     invitationOf(state, node) === undefined &&
     (isAlive(node) || drainOf(state, node)?.leaves !== true)
   return state.nodes.map(({ id }) => id).filter(mayMeetIt)
 }
 
-/** Nodes that might receive a feature of this level without supporting it, ascending. */
+/** Returns the nodes that might receive a feature of this level without supporting it. */
 export function nodesBelow(known: KnownLevels, level: number): number[] {
   const { health, heard } = known
   if (level === 0) return []
