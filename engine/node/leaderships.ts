@@ -6,6 +6,7 @@
 //       drain overrides this.
 //   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
 //       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
+//       The overload therefore counts until this node has worked off its own backlog.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -23,10 +24,10 @@ const overloadRestMs = windowMs + restMsMin
 /** Entries that a node may lag behind and still be given the leadership. */
 const lagEntriesMax = 100
 
-/** A group with a replica here. */
+/** A Raft group that has a replica on this node. */
 export interface Replica {
   readonly handle: GroupHandle
-  /** The nodes that have it, the preferred leader first; empty: none is preferred. */
+  /** The nodes that hold a replica, preferred leader first. Empty means no preference. */
   readonly nodes: readonly NodeId[]
 }
 
@@ -41,8 +42,10 @@ export interface LeadershipsOptions {
   readonly isFit: (peer: NodeId) => boolean
   /** An operator wants this node to lead nothing. */
   readonly isDrained: () => boolean
-  /** Whether the node is in a peak and its event loop lags. */
-  readonly isOverloaded?: () => boolean
+  /** Whether the node's event loop lags. */
+  readonly isLagging?: () => boolean
+  /** Whether the node is in a peak, or its followers still have a backlog from one. */
+  readonly hasPeakWork?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -83,7 +86,7 @@ export class Leaderships {
       {
         name: 'balance leaders',
         everyMs: balanceIntervalMs,
-        run: () => void balanceLeaders(self, this.settled(), isFit),
+        run: () => void balanceLeaders(self, this.listMovable(), isFit),
       },
     ]
   }
@@ -91,16 +94,19 @@ export class Leaderships {
   private shed(): void {
     const { self, replicas, isFit } = this.options
     const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
-    giveWay(self, isUrgent ? replicas() : this.settled(), isFit)
+    giveWay(self, isUrgent ? replicas() : this.listMovable(), isFit)
   }
 
   private noteLoad(): void {
-    const { isOverloaded, clock } = this.options
-    if (isOverloaded?.() === true) this.overloadedUntilMs = clock.monotonicMs() + overloadRestMs
+    const { isLagging, hasPeakWork, clock } = this.options
+    if (hasPeakWork?.() !== true) return
+    const nowMs = clock.monotonicMs()
+    const wasOverloaded = nowMs < this.overloadedUntilMs
+    if (wasOverloaded || isLagging?.() === true) this.overloadedUntilMs = nowMs + overloadRestMs
   }
 
   /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
-  private settled(): readonly Replica[] {
+  private listMovable(): readonly Replica[] {
     if (this.options.clock.monotonicMs() < this.overloadedUntilMs) return []
     return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
@@ -122,7 +128,7 @@ export class Leaderships {
     this.isClockWrong = isWrong
     const { aheadMs } = this.options.clockHealth
     const message = isWrong
-      ? `this clock is ${apart(aheadMs)} those of a majority of nodes: leaderships go to nodes ` +
+      ? `this clock is ${formatOffset(aheadMs)} those of a majority of nodes: leaderships go to nodes ` +
         'whose clocks agree; look at what sets the time here'
       : 'this clock agrees with the others again: leaderships are taken'
     this.options.warn(message, { isClockWrong: isWrong, aheadMs })
@@ -134,13 +140,13 @@ export class Leaderships {
     if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
     if (this.isClockWrong) {
       const { aheadMs } = this.options.clockHealth
-      warnings.push(`its clock is ${apart(aheadMs)} the others: it gives its leaderships away`)
+      warnings.push(`its clock is ${formatOffset(aheadMs)} the others: it gives its leaderships away`)
     }
     return warnings
   }
 }
 
-const apart = (aheadMs: number): string =>
+const formatOffset = (aheadMs: number): string =>
   `${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 /**

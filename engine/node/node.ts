@@ -253,9 +253,10 @@ export class SchedNode implements NodeParts {
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
       isDrained: () => this.isDrained(),
-      isOverloaded: () =>
-        this.background.postpones('move leaderships') &&
-        this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
+      isLagging: () => this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
+      hasPeakWork: () =>
+        this.background.postpones('move leaderships') ||
+        this.shards.handles().some((handle) => handle.hasBacklog),
       warn: this.warn,
     })
   }

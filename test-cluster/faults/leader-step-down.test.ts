@@ -240,7 +240,8 @@ test(
       replicas,
       isFit: (node) => node === others[1],
       isDrained: () => false,
-      isOverloaded: () => true,
+      isLagging: () => true,
+      hasPeakWork: () => true,
       warn: () => {},
     })
     const tick = createTicker(clock, leaderships.backgroundJobs())
@@ -261,3 +262,36 @@ test(
     await until(() => trio.leader?.id === others[1])
   },
 )
+
+test('NODE-8: an overloaded leader stays until the work of the peak is done', limits, async (t) => {
+  const { trio, leader, others, replicas } = await start(t)
+  const clock = new StandingClock()
+  const load = { isLagging: true, hasPeakWork: true }
+  const leaderships = new Leaderships({
+    self: leader.id,
+    clock,
+    slowWriteMs: 100,
+    clockHealth: { isWrong: () => false, aheadMs: 0 },
+    replicas: () => replicas(others[0]),
+    isFit: () => true,
+    isDrained: () => false,
+    isLagging: () => load.isLagging,
+    hasPeakWork: () => load.hasPeakWork,
+    warn: () => {},
+  })
+  const tick = createTicker(clock, leaderships.backgroundJobs())
+  const passMinute = () => {
+    for (let second = 0; second < 60; second += 1) {
+      clock.pass(1_000)
+      tick()
+    }
+  }
+  tick()
+  load.isLagging = false
+  passMinute()
+  for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
+  assert.equal(leader.core.role, 'leader')
+  load.hasPeakWork = false
+  passMinute()
+  await until(() => trio.leader?.id === others[0])
+})

@@ -119,8 +119,16 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'overloaded-leader-gives-way',
     rule: 'NODE-8',
     file: 'engine/node/leaderships.ts',
-    find: 'isOverloaded?.() === true',
+    find: 'isLagging?.() === true',
     replace: 'false',
     effect: 'shards move from node to node in a peak, and calls time out',
+  },
+  {
+    id: 'overload-forgotten-before-catching-up',
+    rule: 'NODE-8',
+    file: 'engine/node/leaderships.ts',
+    find: 'wasOverloaded || ',
+    replace: '',
+    effect: 'after a peak, shards move to nodes with a backlog, and calls wait for seconds',
   },
 ]
