@@ -5,11 +5,17 @@ import type { Exposure } from '#engine/kernel/exposures'
 
 export interface NodeAccess {
   readonly id: number
-  /** Where clients and browsers reach it. */
+  /** The addresses at which clients and browsers reach the node. */
   readonly addresses: readonly string[]
-  /** '' if access control is off; undefined if the node did not answer. */
+  /**
+   * The fingerprint of the node's root key. It is '' if access control is off, and undefined if the
+   * node did not answer.
+   */
   readonly rootKeyId: string | undefined
-  /** Undefined if the node did not answer, or is of version 0.5.0 or older. */
+  /**
+   * The security risks that the node reports about itself. Undefined if it did not answer or runs
+   * version 0.5.0 or older.
+   */
   readonly exposures?: readonly Exposure[] | undefined
 }
 

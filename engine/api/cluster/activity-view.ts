@@ -1,7 +1,10 @@
-// The activity of the cluster or of a namespace in the last hour: sums each shard's counts
-// (shard/activity.ts) from the replica with the longest history. All replicas count the entries
-// that they apply, so a chart does not change after a failover. A follower applies them late in a
-// peak, so every step that the leader has seen whole is taken from the leader.
+// Builds the last hour's activity chart for the cluster or a namespace. Every replica counts the
+// entries that it applies in fixed time steps (shard/activity.ts). This file sums the shards'
+// counts, each from the replica with the longest history, so a chart does not change after a
+// failover.
+//
+// Under peak load followers apply entries late, which shifts their counts. Every step that the
+// leader has counted completely is therefore taken from the leader.
 
 import { defined } from '#base/assert'
 import type { ActivityAnswer } from '#engine/cluster/node-calls'
@@ -24,7 +27,8 @@ export async function activityOf(
   sinceMs: number,
 ): Promise<Output<'GetActivityResponse'>> {
   const { now, replicas } = await chooseReplicas(node, sinceMs, 'countsSinceMs')
-  // No replica has counts from before this step, as in a young cluster.
+  // Start at the first step for which any replica has counts. In a new cluster that is less than an
+  // hour ago.
   const from = Math.min(now, ...replicas.map(({ firstStep }) => firstStep))
   const { answers } = await readSteps(replicas, (id, groups) =>
     node.cluster.tryCall(id, 'activity', { groups, from }),
@@ -38,7 +42,8 @@ export async function namespaceActivityOf(
   sinceMs: number,
 ): Promise<Output<'GetNamespaceActivityResponse'>> {
   const { now, replicas } = await chooseReplicas(node, sinceMs, 'namespaceCountsSinceMs')
-  // Shards drop old steps at different times, and a sum over some would look like a lull.
+  // Start at the first step that every shard still has. Shards drop old steps at different times,
+  // and a sum over only some shards would look like a dip in activity.
   const latest = Math.max(...replicas.map(({ firstStep }) => firstStep))
   const from = replicas.length === 0 ? now : Math.min(now, latest)
   const { answers, answeredCount } = await readSteps(replicas, (id, groups) =>
@@ -56,7 +61,10 @@ interface Replica {
   readonly leader?: Replica | undefined
 }
 
-/** Chooses a replica per shard. Among those that cover the range, the leader is preferred. */
+/**
+ * Chooses for each shard the replica whose counts go back furthest. Among replicas that cover the
+ * whole range, the leader is preferred.
+ */
 async function chooseReplicas(
   node: ApiNode,
   sinceMs: number,
@@ -84,7 +92,10 @@ async function chooseReplicas(
   return { now, replicas }
 }
 
-/** Reads each step of each shard from one replica, and counts the shards that were read whole. */
+/**
+ * Reads each step of each shard from exactly one replica, and counts the shards for which every
+ * read succeeded.
+ */
 async function readSteps(
   replicas: readonly Replica[],
   ask: (id: number, groups: number[]) => Promise<ActivityAnswer | undefined>,

@@ -1,4 +1,4 @@
-// The interface that the API needs of its node. engine/node implements it.
+// The interface through which the API uses the node that it runs on. engine/node implements it.
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -73,7 +73,10 @@ export function findNode({ topology }: ApiNode, id: number): ClusterNode {
   return found
 }
 
-/** Whether a node can take replicas: it is alive, has joined and is not drained. */
+/**
+ * Returns a predicate that says whether a node is fit to take replicas: it is alive, has joined and
+ * is not drained.
+ */
 export const fitnessOf = (node: ApiNode): IsFit => isFitIn(node.topology, (id) => node.isAlive(id))
 
 export const unfit = (why: string): SchedulerError => new SchedulerError('REPLICA_UNFIT', why)

@@ -1,5 +1,6 @@
-// The metadata leader's job behind `cluster.autoRebalance`: it starts a rebalance when a shard
-// lacks a replica that some node could take, or when a node without replicas could have some.
+// Implements `cluster.autoRebalance` as a background job of the metadata group's leader. It starts
+// a rebalance when a shard lacks a replica that some node could take, or when a node without
+// replicas could be given some.
 
 import type { NodeId } from '#base/brand'
 import { type IsFit, nextMove, replacementFor } from '#engine/cluster/metadata/rebalance'
@@ -12,7 +13,10 @@ import { createLeaderJob, type LeaderJobContext } from '../service/leader-job.ts
 
 const roundIntervalMs = 1_000
 const writeTimeoutMs = 5_000
-/** As many as replacement fills at once. */
+/**
+ * The number of shards that move at once. It is the same as when the replicas of a dead node are
+ * replaced.
+ */
 const maxParallel = 4
 const kind = 'OPERATION_KIND_MOVE_REPLICAS'
 
@@ -41,7 +45,10 @@ async function rebalanceIfNeeded(context: Context): Promise<void> {
   await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
 }
 
-/** A mere imbalance is none: it may be an operator's own placement. */
+/**
+ * Returns whether a missing replica could be added, or an empty node could take a replica. An
+ * uneven placement alone does not count, because an operator may have chosen it.
+ */
 export function hasRoomToGrow(state: Topology, isFit: IsFit): boolean {
   const canFill = state.placement.some(
     ({ length }, position) =>

@@ -1,9 +1,13 @@
-// Warns if a restore would lose more than the configuration promises.
+// Builds the cluster status's warnings about backups. They appear when a restore would lose more
+// data than the backup settings lead an operator to expect.
 
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
 
-/** As in the alert ScheddArchiveBehind. */
+/**
+ * How far the continuous backup may fall behind. The alert ScheddArchiveBehind uses the same
+ * threshold.
+ */
 const archiveAgeMsMax = 60_000
 
 export function backupHealth(
@@ -12,7 +16,8 @@ export function backupHealth(
   nowMs: number,
 ): string[] {
   const nodes = [...reports].flatMap(([id, { backup }]) => (backup ? [{ ...backup, id }] : []))
-  // The record of a schedule outlives its setting.
+  // The schedule's record remains after scheduled backups are turned off, so check the nodes'
+  // settings first.
   if (!nodes.some(({ isScheduled }) => isScheduled)) return []
   const { consecutiveFailures = 0, succeededMs = 0 } = schedule ?? {}
   const warnings: string[] = []
@@ -20,14 +25,16 @@ export function backupHealth(
     const failed = `the last scheduled backup failed (${consecutiveFailures} in a row)`
     warnings.push(`${failed}: find it with "schedctl op list -A", and "op get ID" says why`)
   }
-  // A node that has just started, or is cut off, knows less than the others.
+  // Use the newest time that any node reports. A node that has just started or is partitioned
+  // reports an outdated one.
   const archived = nodes.flatMap(({ archivedMs }) => archivedMs ?? [])
   const ageMs = nowMs - Math.max(succeededMs, ...archived)
   if (archived.length > 0 && succeededMs > 0 && ageMs > archiveAgeMsMax) {
     const behind = `the continuous backup is ${Math.floor(ageMs / 60_000)} min behind`
     warnings.push(`${behind}: the logs of the nodes say why`)
   }
-  // Only the metadata leader's setting counts for the schedule, and any node may become that.
+  // All nodes need the same settings. The schedule follows those of the metadata group's leader,
+  // and any node may become that leader.
   for (const { id, isScheduled, archivedMs } of nodes) {
     if (isScheduled && (archivedMs !== undefined || archived.length === 0)) continue
     const lacks = `node ${id} lacks backup.${isScheduled ? 'continuous' : 'every'}`

@@ -1,4 +1,5 @@
-// ClusterService: the status of nodes and shards, leadership transfer, and draining nodes.
+// The methods of ClusterService that report the status of nodes and shards, transfer leaderships
+// and drain nodes.
 
 import { type GroupId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
@@ -57,7 +58,8 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
 
   GetNamespaceActivity({ node, view }, request) {
     const namespace = validated((v) => checkNamespace(v, 'namespace', request.namespace))
-    // A deleted namespace of the same name was another tenant's.
+    // Hide activity from before the namespace was created. It belongs to a deleted namespace with
+    // the same name, and so to another tenant.
     const createdAtMs = view.namespace(namespace)?.record?.createdMs ?? 0
     const sinceMs = Math.max(createdAtMs, timestampMs(request.since) ?? 0)
     return namespaceActivityOf(node, namespace, sinceMs)
@@ -147,7 +149,8 @@ async function transfer(node: ApiNode, shard: ShardView, target: number, call: C
   if (replica.role !== 'REPLICA_ROLE_FOLLOWER') throw refusal('its replica does not vote yet')
   if (!replica.alive) throw refusal('it does not answer')
   if (drainOf(node.topology, target) !== undefined) throw refusal('it is drained')
-  // Otherwise the leadership would soon return to the previously preferred node.
+  // Make the target the shard's preferred leader first. Otherwise the leadership would soon return
+  // to the previously preferred node.
   const preference = { type: 'PreferLeader', group: shardId, node: target } as const
   if (shardId !== metadataGroupId) await node.resources.propose(preference, call.timeoutMs)
   const answer = await node.cluster.call(leader, 'transfer', { group: shardId, target })
@@ -160,7 +163,9 @@ async function transfer(node: ApiNode, shard: ShardView, target: number, call: C
   )
 }
 
-/** The preferred leader if it can lead; otherwise the most up-to-date follower. */
+/**
+ * Returns the shard's preferred leader if it can lead, and otherwise the most up-to-date follower.
+ */
 function bestTarget(node: ApiNode, { shardId, leaderNodeId, replicas }: ShardView): number {
   const isFit = (id: number) => node.isAlive(id) && drainOf(node.topology, id) === undefined
   const preferred = node.topology.placement[shardId - 1]?.[0]
@@ -182,7 +187,7 @@ function isUnhealthy({ available, wellPlaced, replicas }: ShardView): boolean {
   return !available || !wellPlaced || replicas.some(({ alive }) => !alive)
 }
 
-/** Where the leaders are, as far as this node knows. */
+/** Builds the map of shards to their leaders and replicas, as far as this node knows them. */
 export function shardMap(node: ApiNode): UnversionedMap {
   const state = node.topology
   const routes = state.placement.map((nodes, position) => {

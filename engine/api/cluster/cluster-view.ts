@@ -1,5 +1,6 @@
-// Cluster status and health, assembled from the status reports of all nodes. A leader is trusted
-// about its group and a node about itself; heartbeats fill in the rest.
+// Assembles the cluster's status and health from the status reports of all nodes. Facts about a
+// Raft group come from its leader, and facts about a node come from that node. Heartbeats supply
+// the rest.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { backupScheduleOf } from '#engine/catalog/backup-schedule'
@@ -31,7 +32,10 @@ import type { ApiNode } from './api-node.ts'
 import { backupHealth } from './backup-health.ts'
 import { placementWarnings } from './machine-rule.ts'
 
-/** A clock that is off by more than this is worth a warning: leases and due times still hold. */
+/**
+ * A larger clock offset produces a warning. It is not an error, because leases and due times still
+ * hold.
+ */
 const clockWarningMs = 200
 
 type NodeView = Output<'Node'>
@@ -40,13 +44,13 @@ export type ReplicaView = Output<'Replica'>
 
 export interface ClusterView {
   readonly nodes: readonly NodeView[]
-  /** By group id: the metadata group, then the shards. */
+  /** The Raft groups, indexed by id. The metadata group comes first, followed by the shards. */
   readonly groups: readonly ShardView[]
   readonly health: 'CLUSTER_HEALTH_OK' | 'CLUSTER_HEALTH_DEGRADED' | 'CLUSTER_HEALTH_UNAVAILABLE'
   readonly warnings: readonly string[]
   /** The subset of `warnings` about access control. */
   readonly accessWarnings: readonly string[]
-  /** And that about backups. */
+  /** The subset of `warnings` about backups. */
   readonly backupWarnings: readonly string[]
 }
 
@@ -82,7 +86,7 @@ export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
 
 export type NodeReports = ReadonlyMap<number, NodeReport>
 
-/** The reports of the nodes that answer in time. By default all live nodes are asked. */
+/** Returns the reports of the nodes that answer in time. By default all live nodes are asked. */
 export async function collectReports(node: ApiNode, ids?: readonly number[]): Promise<NodeReports> {
   ids ??= node.topology.nodes.map(({ id }) => id).filter((id) => node.isAlive(id))
   const answers = await Promise.all(ids.map((id) => node.cluster.tryCall(id, 'status', {})))
@@ -149,7 +153,10 @@ function nodeState(state: Topology, node: number, leads: boolean): NodeView['sta
 
 // ---------------------------------------------------------------------------------------- shards
 
-/** The leader's view of the group; without a leader, that of the replica with the newest term. */
+/**
+ * Describes a Raft group from its leader's report. If there is no leader, the replica with the
+ * highest term is used.
+ */
 function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardView {
   const state = node.topology
   const ofGroup = [...reports].flatMap(([id, { groups }]) =>
@@ -185,7 +192,7 @@ function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardVi
   }
 }
 
-/** The desired and the actual members of a group, each node once. */
+/** Lists the desired and the actual members of a Raft group, with one entry per node. */
 function replicaViews(
   node: ApiNode,
   reports: NodeReports,
@@ -255,14 +262,17 @@ function healthOf(node: ApiNode, shards: readonly ShardView[]): ClusterView['hea
   return areAlive && isWhole ? 'CLUSTER_HEALTH_OK' : 'CLUSTER_HEALTH_DEGRADED'
 }
 
-/** Replicas that should vote and do not, or do not answer. */
+/** Counts the replicas that should vote, but are not voters yet or do not answer. */
 function missingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
   const wanted = wantedIn(node.topology, shardId as GroupId).voters.length
   const voting = replicas.filter((replica) => isVoter(replica) && replica.alive)
   return Math.max(0, wanted - voting.length)
 }
 
-/** Replicas that the placement assigns to no node. A single-node cluster lacks none. */
+/**
+ * Counts the replicas that the replication factor calls for but that are assigned to no node. It is
+ * always 0 in a single-node cluster.
+ */
 function unplacedCount({ topology: state }: ApiNode, { shardId }: ShardView): number {
   const placed = state.placement[shardId - 1]
   if (placed === undefined || state.nodes.length === 1) return 0
@@ -304,7 +314,10 @@ function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardV
   return warnings
 }
 
-/** Announces the replacement of an absent node's replicas (cluster/metadata/replacer.ts). */
+/**
+ * Returns the text which says that an unreachable node's replicas will be rebuilt elsewhere
+ * (cluster/metadata/replacer.ts), or '' if they will not.
+ */
 function replacementNotice({ config, topology: state }: ApiNode, node: number): string {
   const { replaceAfterMs } = config.cluster
   const isHeld = state.placement.some((nodes) => nodes.includes(node))
@@ -313,12 +326,18 @@ function replacementNotice({ config, topology: state }: ApiNode, node: number): 
   return `; after ${span} its replicas go to nodes that can take them (cluster.replaceAfterMs)`
 }
 
-/** Microsecond precision: fast disks and networks take less than a millisecond. */
+/**
+ * Converts to a duration with microsecond precision, because fast disks and networks take less than
+ * a millisecond.
+ */
 function fineDuration(ms: number | undefined): Duration__Output | null {
   return ms === undefined ? null : toDuration(Math.ceil(ms * 1_000) / 1_000)
 }
 
-/** A protobuf duration below zero has both parts below zero. */
+/**
+ * Converts to a duration that may be negative. Protobuf requires the seconds and the nanos to have
+ * the same sign.
+ */
 function signedDuration(ms: number): Duration__Output {
   const whole = Math.round(ms)
   const seconds = Math.trunc(whole / 1_000)

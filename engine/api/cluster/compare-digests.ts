@@ -1,5 +1,6 @@
-// Consistency check of a shard: compares its replicas' digests at an index that all have applied. A
-// replica that differs is damaged; docs/operate/recovery.md describes the repair.
+// Checks a shard's consistency by comparing its replicas' state hashes (`digest` in the API) at a
+// log index that all have applied. A replica whose hash differs is damaged, and
+// docs/operate/recovery.md describes the repair.
 
 import type { DigestAnswer } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'
@@ -34,7 +35,10 @@ export async function compareDigests(
   return { equal: digests.size === 1, index: String(index), replicas: compared }
 }
 
-/** The newest index for which every replica still has a digest; 0 if there is none. */
+/**
+ * Returns the highest log index for which every replica still has a state hash, or 0 if there is
+ * none.
+ */
 export function commonIndex(all: readonly DigestAnswer[]): number {
   const [first, ...others] = all
   if (first === undefined) return 0

@@ -1,5 +1,6 @@
-// The operation that waits until a drained node has transferred all its leaderships
-// (engine/node/leaderships.ts). Its cursor is the number that were left at the last poll.
+// The long-running operation that waits until a drained node has transferred all its leaderships
+// (engine/node/leaderships.ts). The operation's cursor is the number of leaderships that the node
+// still had at the last poll.
 
 import type { NodeId } from '#base/brand'
 import { drainOf } from '#engine/cluster/metadata/topology'
@@ -13,12 +14,13 @@ export function drainNodeStep(context: Omit<ClusterStepContext, 'propose'>): Ope
     // The node was undrained meanwhile.
     if (drainOf(topology(), node) === undefined) return progress(undefined)
     const report = await cluster.tryCall(node, 'status', {})
-    // A busy node may still lead; a dead one loses its leaderships soon.
+    // A live node that did not answer may still lead, so poll again. A dead node will soon lose its
+    // leaderships, and counts as having none.
     if (report === undefined && isAlive(node)) return await pollAgain(clock, cursor)
     const left = report?.groups.filter(({ leads }) => leads).length ?? 0
     const succeeded = cursor === '' ? 0 : Math.max(0, Number(cursor) - left)
-    // Needs two polls in a row: a peer unaware of the drain may have transferred a leadership to
-    // it.
+    // Finish only after two consecutive polls found no leadership. A peer that did not know about
+    // the drain yet may have just transferred one to this node.
     if (left === 0 && cursor === '0') return progress(undefined, succeeded)
     return await pollAgain(clock, String(left), succeeded)
   }

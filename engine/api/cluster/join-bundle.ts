@@ -1,4 +1,5 @@
-// What a joining machine is given: the cluster's keys, and the settings that all nodes share.
+// Builds the bundle that a machine receives when it joins the cluster: the cluster's keys, and the
+// settings that all nodes share.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -12,11 +13,14 @@ export interface JoinBundle {
   readonly cluster: { readonly name: string } & Section
   /** The client addresses of all nodes. */
   readonly endpoints: readonly string[]
-  /** Contents by file name. */
+  /** The contents of the key files, by file name. */
   readonly files: Readonly<Record<string, string>>
-  /** By section, those that differ from their defaults. */
+  /** The shared settings that differ from their defaults, by section. */
   readonly settings: Readonly<Record<string, Section>>
-  /** Other settings that the answering node has. They may name files of its machine. */
+  /**
+   * The names of the answering node's other non-default settings. They are not copied, because they
+   * may refer to files on its machine.
+   */
   readonly notCopied: readonly string[]
 }
 
@@ -30,7 +34,7 @@ export const keyFileNames = {
 export const oldSecretsKeyForm = /^secrets-old-\d+\.key$/
 
 const copied: readonly string[] = ['timing', 'raft', 'tasks', 'webhook', 'metrics', 'log']
-/** The joining machine writes these itself. */
+/** Matches the settings that the joining machine writes itself. */
 const written = /^(node|cluster|secrets)\.|^tls\.(authority|names)|^access\.rootKeyFile/
 
 export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle {
@@ -46,7 +50,7 @@ export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle
     path === undefined ? [] : [[name, environment.readKeyFile(path)] as const],
   )
   const changed = changedSettings(config)
-  // That one is only for the time of a move to new addresses.
+  // `addressesFrom` is not copied, because it is set only while a cluster moves to new addresses.
   const { addressesFrom: _, ...shared } = changed.get('cluster') ?? {}
   const { clusterName: name, shards, replicationFactor, nodes } = topology
   return {

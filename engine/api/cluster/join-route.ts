@@ -1,8 +1,10 @@
-// `/join` on the admin port: GET shows the CA's certificate, POST trades a join token for the
-// cluster's keys and settings. cli/setup/redeem.ts is the client.
+// Serves `/join` on the admin port. GET returns the CA's certificate, and POST exchanges a join
+// token for the cluster's keys and settings. cli/setup/redeem.ts is the client. With the token it
+// sends a "claim", a secret that it has stored on disk so that it can repeat the request after a
+// crash.
 //   TLS-4. The keys leave a node only over TLS, and only after the metadata group has committed
-//       that this token belongs to this claim. No other claim gets them with it.
-// The claim is a secret that the joining machine has stored, so it can ask again after a crash.
+//       that the token belongs to this claim. A request with the same token and another claim is
+//       refused.
 
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -21,7 +23,7 @@ import { bundleOf, type JoinBundle } from './join-bundle.ts'
 
 export const joinPath = '/join'
 export const claimHeader = 'schedd-claim'
-/** No token is valid for longer. */
+/** The longest time for which a join token can be valid. */
 export const joinTokenMsMax: number = dayMs
 const claimCharsMin = 32
 const timeoutMs = 10_000
@@ -65,13 +67,17 @@ async function answer(
   return bundleOf(node)
 }
 
-/** TLS-4. */
+/**
+ * Records in the metadata group that the token belongs to this claim, so that only one machine can
+ * use it (TLS-4). Throws if the token has expired or belongs to another claim.
+ */
 async function spend(node: ApiNode, { id, untilMs }: JoinToken, claim: Buffer): Promise<void> {
   const { resources: store, quorumBoundedClock: clock } = node
   const nowMs = clock.wallMs()
   if (nowMs >= untilMs) throw refusal(`the token has expired; ${another}`)
   await store.refresh(timeoutMs)
-  // A record outlives its token by far, in case of a clock that is set back.
+  // Delete the record of a used token only long after the token has expired. Otherwise a clock that
+  // is set back would make the token usable again.
   const outdated = store.table
     .list('joinToken')
     .filter(({ key, createdMs }) => key !== id && nowMs - createdMs > 7 * joinTokenMsMax)

@@ -1,5 +1,6 @@
-// What the API says about machines: it refuses a move that gives one a second replica of a shard
-// (TOPOLOGY-19), and warns while the loss of one would stop the cluster or lose data.
+// Checks the placement of replicas on machines, each of which may run several nodes. It refuses a
+// move that would give a machine a second replica of a shard (TOPOLOGY-19), and warns if losing one
+// machine would stop the cluster or lose data.
 
 import { mayHold } from '#engine/cluster/metadata/placement'
 import {
@@ -12,7 +13,10 @@ import {
 } from '#engine/cluster/metadata/topology'
 import { unfit } from './api-node.ts'
 
-/** `from` is 0 if the replica is only added. */
+/**
+ * Throws if the move would put two replicas of the shard on one machine. `from` is 0 if a replica
+ * is added rather than moved.
+ */
 export function assertMayHold(
   state: Topology,
   { group, from, to }: Readonly<Record<'group' | 'from' | 'to', number>>,

@@ -41,7 +41,10 @@ export const maintenanceMethods: Methods<'ClusterService', ClusterContext> = {
   },
 }
 
-/** The node that the request names, or all that have a replica. */
+/**
+ * Validates the request and returns the node that it names, or else all nodes with a replica of the
+ * shard.
+ */
 async function nodesOf(node: ApiNode, request: RequestOf<'CompactShard'>): Promise<number[]> {
   const { shardId, nodeId } = request
   const v = new Violations()

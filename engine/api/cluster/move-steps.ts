@@ -1,7 +1,7 @@
-// The operations that move replicas, rebalance the cluster and remove nodes. Each step reads the
-// current topology and proposes one change, so an operation can resume anywhere, and a proposal
-// that loses a race is simply planned again. Group leaders carry out the membership changes
-// (cluster/membership/membership-driver.ts).
+// The long-running operations that move replicas, rebalance the cluster and remove nodes. Each step
+// reads the current topology and proposes one change. An operation can therefore resume on any
+// node, and a proposal that loses a race is simply planned again. The leaders of the Raft groups
+// carry out the membership changes (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
 import { isAsWanted, reportedGroupStatus } from '#engine/cluster/metadata/group-status'
@@ -54,7 +54,7 @@ async function moveOne(
   const { group, from, to } = move
   const before = state.placement[group - 1] ?? []
   if ((from === 0 || before.includes(from)) && !before.includes(to)) {
-    // Another move may have come between the request and this step.
+    // Check again, because another replica may have moved since the request was validated.
     assertMayHold(state, move)
     const nodes = moved(state, { ...move, reason: '' })
     await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
@@ -65,7 +65,7 @@ async function moveOne(
   return cursor === '' ? { ...ended, unchanged: 1 } : { ...ended, succeeded: 1 }
 }
 
-/** Shards whose leaders do not report the desired membership yet. */
+/** Returns the shards whose leaders do not report the desired membership yet. */
 async function unsettled(context: ClusterStepContext, state: Topology): Promise<readonly number[]> {
   const { cluster, isAlive } = context
   const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
@@ -99,7 +99,8 @@ async function rebalance(
   }
   const preference = nextPreference(state, isFit)
   if (preference === undefined) {
-    // The metadata leader may not have heard from a node that has just joined.
+    // Poll a few more times before finishing. The metadata group's leader may not have had a
+    // heartbeat yet from a node that has just joined.
     const polls = cursor.startsWith(idle) ? Number(cursor.slice(idle.length)) : 0
     if (polls >= idlePolls) return ended
     return await pollAgain(context.clock, `${idle}${polls + 1}`)
@@ -122,7 +123,8 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
       const why = `node ${node} is not to leave any more: it was undrained`
       throw new SchedulerError('RESOURCE_BUSY', why)
     }
-    // One replica at a time: each move costs the other nodes disk and network bandwidth.
+    // Move one replica at a time, because each move costs the other nodes disk and network
+    // bandwidth.
     const isMoving = state.leaving?.some(({ group }) => isLeaving(state, { group, node })) === true
     if (isMoving) return await proceed(context)
     const group = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
@@ -139,8 +141,8 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
 }
 
 /**
- * The shard's placement without a leaving node, with a replacement if there is one. Undefined while
- * a candidate still has to discard an earlier replica of the shard.
+ * Returns the shard's placement without the leaving node, and with a replacement if there is one.
+ * Returns undefined while a candidate still has to delete an earlier replica of the shard.
  */
 function without(
   { topology, isAlive }: ClusterStepContext,

@@ -24,7 +24,7 @@ import {
 import { groupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
 import { checkNode, merged } from './node-input.ts'
 
-/** An invited node has to join within this time. */
+/** A node that was added with AddNode has to start and join within this time. */
 export const invitationMs = 3_600_000
 const tokenBytes = 24
 
@@ -37,7 +37,8 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
     const untilMs = clock.wallMs() + invitationMs
     const wanted = request.node?.nodeId ?? 0
     const isNewId = wanted === 0 && isKnown(node.metadata.levels, 'newNodeId')
-    // Machines that join at the same time choose the same id: the later ones take the next.
+    // Concurrent requests choose the same free id. Those that lose the race retry with the next
+    // one.
     for (;;) {
       const added = checkNode(v, request.node, wanted || nextId(node.topology))
       v.check()
@@ -46,7 +47,7 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
       const outcome = await changeTopology(node, isNewId ? { ...command, isNewId } : command, call)
       if (outcome !== 'refused') return { node: await viewNode(node, added.id), joinToken }
       assertOwnAddresses(node.topology, added)
-      // The same addresses under the same id: an earlier try of this request.
+      // If a node with this id and these addresses exists, an earlier try of this request added it.
       const isRepeated = node.topology.nodes.some((other) => sharesAddress(other, added))
       if (wanted === 0 && !isRepeated && nextId(node.topology) > added.id) continue
       const remedy = 'leave node_id out for the next free one'
@@ -113,9 +114,12 @@ async function assertRemovable(node: ApiNode, id: number, force: boolean): Promi
   }
 }
 
-/** Enough nodes may still be too few machines (TOPOLOGY-19). */
+/**
+ * Throws unless every replica of the node can move to another node. Counting nodes is not enough,
+ * because a machine may hold only one replica of a shard (TOPOLOGY-19).
+ */
 function assertHasSuccessors(node: ApiNode, from: number): void {
-  // Replicas that are leaving will be gone in time.
+  // Ignore the replicas that are being removed, since their nodes will become available.
   const state = { ...node.topology, leaving: [] }
   for (const [position, nodes] of state.placement.entries()) {
     const group = position + 1

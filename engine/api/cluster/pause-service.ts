@@ -1,5 +1,6 @@
-// Pauses and resumes all dispatches of the cluster. PauseCluster answers once the nodes have passed
-// their pause barrier (node/pause-barrier.ts); catalog/holds.ts holds the tasks back.
+// Pauses and resumes all dispatching in the cluster. PauseCluster responds once the nodes have
+// confirmed that they start no more attempts (node/pause-barrier.ts). catalog/holds.ts is what
+// holds the tasks back.
 
 import {
   type ClusterPause,
@@ -45,7 +46,7 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
   },
 }
 
-/** `next` returns null if nothing has to change. */
+/** Writes the pause record that `next` returns. `next` returns null if nothing has to change. */
 async function put(context: ResourceContext, write: WriteCall, next: () => ClusterPause | null) {
   try {
     await change(context, write, () => {
@@ -63,7 +64,8 @@ async function put(context: ResourceContext, write: WriteCall, next: () => Clust
 }
 
 /**
- * Two rounds: after the first no leader grants a lease, after the second no executor starts one.
+ * Asks every node to confirm the pause, and returns the nodes that did not. It takes two rounds.
+ * After the first no leader grants a lease, and after the second no executor starts an attempt.
  */
 async function unconfirmedNodes(node: PauseNode, timeoutMs: number): Promise<number[]> {
   const state = node.topology

@@ -10,7 +10,7 @@ import {
 import type { Topology } from '#engine/cluster/metadata/topology'
 import type { Output } from '#engine/kernel/wire-types'
 
-/** Replicas first, then leaderships. */
+/** Returns the planned moves of replicas, followed by the planned moves of leaderships. */
 export function plannedMoves(
   start: Topology,
   options: { readonly moves: 'all' | 'count' | 'leaders'; readonly isFit: IsFit },

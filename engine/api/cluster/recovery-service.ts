@@ -1,5 +1,6 @@
-// RecoverCluster: forced recovery after the permanent loss of a quorum. Previews the data loss, and
-// sends the recovery orders that the nodes carry out when they restart (cluster/recovery).
+// Implements RecoverCluster, the forced recovery after a majority has been lost for good. It
+// previews the data loss and sends each surviving node an order that says which replicas to keep
+// and which to discard. The nodes carry out their orders when they restart (cluster/recovery).
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
@@ -40,7 +41,10 @@ export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
   },
 }
 
-/** Throws if a node that is named as lost answers, or if any other node does not. */
+/**
+ * Collects the status reports of the surviving nodes. Throws if a node that is named as lost
+ * answers, or if any other node does not.
+ */
 async function survivorReports(node: ApiNode, lost: readonly number[]): Promise<NodeReports> {
   const alive = lost.filter((id) => node.isAlive(id))
   if (alive.length > 0) {
@@ -79,8 +83,8 @@ async function order(
     if (keep.length + leave.length === 0) continue
     orders.set(id as NodeId, { keep, leave: leave as GroupId[], lost })
   }
-  // Every node stores its order before the first restarts, so that no node discards a replica while
-  // the surviving one could not be instructed.
+  // Every node stores its order before any node restarts. Otherwise one node could discard its
+  // replica although the node with the replica to keep never received its order.
   try {
     for (const [id, one] of orders) await node.cluster.call(id, 'recover', { order: one })
   } catch (error) {

@@ -25,9 +25,9 @@ import { isVoter, viewCluster, viewShard } from './cluster-view.ts'
 import { assertMayHold } from './machine-rule.ts'
 import { plannedMoves } from './planned-moves.ts'
 
-/** Shards whose replicas change at the same time, at most. */
+/** The maximum number of shards whose replicas change at the same time. */
 const parallelMax = 16
-/** Between two polls for the removal of a replica. */
+/** The interval at which RemoveReplica checks whether the replica is gone. */
 const pollMs = 100
 /** The part of a call's time reserved for its response, which queries every node again. */
 const responseReserveMs = 2_500
@@ -42,7 +42,10 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
 
   MoveReplica: (context, request, call) => placeReplica(context, request, request.fromNodeId, call),
 
-  /** Answers when the replica has left its group or the time is up; the shard shows which. */
+  /**
+   * Responds when the replica has left its Raft group or the call's time is nearly up. The returned
+   * shard shows whether the replica is still there.
+   */
   async RemoveReplica({ node }, { shardId: group, nodeId: from, requestId }, call) {
     const untilMs = node.clock.monotonicMs() + call.timeoutMs - responseReserveMs
     checkShardRequest(node, group, requestId)
@@ -130,7 +133,10 @@ async function placeReplica(
   return await startAdminOperation(context, { kind, details, what }, { requestId }, call)
 }
 
-/** Refuses up front a removal that the group's leader would defer forever (TOPOLOGY-5). */
+/**
+ * Refuses a removal that would leave the shard without a live majority. The shard's leader would
+ * postpone such a removal forever (TOPOLOGY-5).
+ */
 async function assertCanLose(node: ApiNode, group: number, from: number): Promise<void> {
   const { replicas, available } = await viewShard(node, group)
   const others = replicas.filter(isVoter).filter(({ nodeId }) => nodeId !== from)

@@ -11,7 +11,7 @@ const unansweredMax = 100
 
 export interface ScrubDetails {
   readonly nodes: readonly number[]
-  /** Identifies this scrub at the nodes. */
+  /** The id by which the nodes recognise this scrub when they are polled. */
   readonly job: string
 }
 

@@ -1,7 +1,10 @@
-// Versions and streams the shard map, by which clients route to leaders.
-// A version is a time on this node's clock plus the node's id. A map includes every change noticed
-// before its time, so a client that names its version gets a map only after a later change. Another
-// node's version proves nothing, since that node may know less: it always gets the map.
+// Versions and streams the shard map, which clients use to send their calls directly to the shards'
+// leaders.
+//
+// A version combines a time on this node's clock with the node's id. A map includes every change
+// that the node noticed before that time, so a client that sends its version gets a map only after
+// a later change. A client with a version from another node always gets the map, because that
+// node's knowledge may have been out of date.
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { type Clock, pause } from '#base/clock'
@@ -9,11 +12,14 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { MessageOutputs } from '#proto'
 import { tooManyStreams } from '../service/errors.ts'
 
-/** Streams of the map that one node serves at the same time. */
+/** The maximum number of WatchShardMap streams that one node serves at the same time. */
 export const mapWatchersMax = 1_024
-/** A change is noticed within this. */
+/** The interval at which the map is checked for changes while there are streams. */
 const pollIntervalMs = 100
-/** Values reserved for the node id in a version; the rest of 53 bits lasts this century. */
+/**
+ * A version is `time * nodeSlots + node id`. The remaining bits of a 53-bit integer hold any time
+ * in this century.
+ */
 const nodeSlots = 1 << 11
 
 type WatchRequest = MessageOutputs['WatchShardMapRequest']
@@ -67,7 +73,7 @@ export class ShardMaps {
     this.latest = Math.max(this.latest, this.changedAt, nowMs)
   }
 
-  /** As of the last refresh. */
+  /** Returns the map as of the last refresh, or undefined if it has not changed since `version`. */
   private newerThan(version: number) {
     const own = this.options.self % nodeSlots
     const time = version % nodeSlots === own ? Math.floor(version / nodeSlots) : 0
@@ -118,7 +124,8 @@ export class ShardMaps {
     while (this.streams.size > 0) {
       await pause(this.options.clock, pollIntervalMs)
       this.refresh()
-      // GetShardMap may have noticed the change first, so times are compared.
+      // Compare the times of change, because a GetShardMap call may already have refreshed the map
+      // since the last poll.
       if (this.changedAt === notifiedAt) continue
       notifiedAt = this.changedAt
       for (const stream of this.streams) stream.notify()

@@ -14,7 +14,7 @@ import { change } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import type { ApiNode } from './api-node.ts'
 
-/** Characters of a version that is asked for. */
+/** The maximum length of the requested version. */
 const versionCharsMax = 64
 const versionForm = /^\d+(?:\.\d+){2}\S*$/
 
@@ -42,7 +42,8 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
     v.check()
     await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
       const before = context.inForce()
-      // Builds between two releases have the version of the one before.
+      // Compare the feature level too, because a development build has the version number of the
+      // previous release.
       if (before.version === requested && before.level >= ownVersion.level) return []
       const next = agreed(context.running(), requested)
       const isNewer = before.level < next.level || isOlder(before.version, next.version)
@@ -52,7 +53,10 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
   },
 }
 
-/** The version that all nodes support. Throws if one is unreachable or older than requested. */
+/**
+ * Returns the version that all nodes support. Throws if a node is unreachable or older than the
+ * requested version.
+ */
 function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
   const silent = nodes.filter(({ runs }) => runs === undefined).map(({ node }) => node)
   if (silent.length > 0) {
@@ -90,7 +94,7 @@ export function versionsOf(node: ApiNode): Versions {
   }
 }
 
-/** The last known version of each node that might have to apply a new command. */
+/** Returns the last known version of each node that might have to apply a new command. */
 function runningIn(node: ApiNode): Running[] {
   return node.metadata.members.map((id) => {
     if (id === node.self) return { node: id, runs: ownVersion }

@@ -1,8 +1,10 @@
-// ConfigService.DeclareApplication: keeps the queues and schedules of an application as its code
-// declares them. It stores nothing but two labels on each resource, so any node can answer.
-//   RESOURCE-8. While workers of two revisions of an application are listed, its resources are only
-//       added to. No order of revisions is needed, so a rollback is a deploy like any other, and a
-//       mistake made while a node was silent is mended by the next call.
+// Implements ConfigService.DeclareApplication, which keeps an application's queues and schedules as
+// its code declares them. A revision is one deployed version of that code. The only stored state is
+// two labels on each resource, so any node can serve the call.
+//   RESOURCE-8. While workers of two revisions of an application are connected, resources are only
+//       created, and are not updated or deleted. Revisions therefore need no order, and a rollback
+//       is a deploy like any other. If a wrong change is made because a node did not report its
+//       workers, the next call corrects it.
 
 import { compareText } from '#base/order'
 import { defaultQueue } from '#engine/kernel/default-names'
@@ -31,9 +33,9 @@ type Context = QueueContext & { readonly applier: ConfigApply }
 
 const applicationLabel = 'schedd/application'
 const revisionLabel = 'schedd/revision'
-/** A hash of the declaration that the resource was last written from. */
+/** The label that holds a hash of the declaration from which the resource was last written. */
 const declaredLabel = 'schedd/declared'
-/** Its value for a queue that was declared by its id alone. */
+/** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
 const bare = 'id'
 const namePattern = /^[A-Za-z0-9_.-]{1,63}$/
 const workersNamedMax = 10
@@ -45,7 +47,7 @@ interface Application {
 }
 
 interface Write extends GivenResource {
-  /** Of the resource when it was found to differ; '': there was none. */
+  /** The resource's etag at the time of the comparison, or '' if the resource did not exist. */
   readonly seenEtag: string
 }
 
@@ -70,7 +72,8 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
         labels[applicationLabel] === application.name && labels[revisionLabel] !== request.revision,
     )
     const { missing, changed, foreign, undeclared } = compare(declared, existing, application.name)
-    // Another application may have found the queue there, and so relies on it.
+    // Keep a queue that any worker still polls. Another application may use it without having
+    // created it.
     const unused = undeclared.filter(
       ({ kind, id }) => kind.field !== 'queue' || !here.some(({ queues }) => queues.includes(id)),
     )
@@ -114,7 +117,10 @@ function declaredOf(
   return given
 }
 
-/** All queues of the namespace, and the schedules whose ids begin with the application's name. */
+/**
+ * Returns all queues of the namespace, and the schedules whose ids begin with the application's
+ * name.
+ */
 async function existingOf(
   context: Context,
   { namespace, name }: Application,
@@ -123,7 +129,8 @@ async function existingOf(
   const prefix = `${name}:`
   const ofShards = await onEveryShard(context, call, async (shard, deadlineMs) => {
     const found: Existing[] = []
-    // By key, so that the schedules of a million customers beside them cost nothing.
+    // Scan only the ids with this prefix. The namespace may hold millions of other schedules, which
+    // are then never read.
     const page = { kind: 'schedule', namespace, filter: {}, stale: false } as const
     const bounds = { scanMax: schedulesPerRead, limit: schedulesPerRead }
     for (let afterId = prefix; ; ) {
@@ -144,7 +151,7 @@ async function existingOf(
     const etag = record === undefined ? '' : etagOf(record.version)
     return { kind: kinds.queue, id: message.queueId, etag, labels: message.labels }
   })
-  // Schedules first, since they must be gone before their queues.
+  // Schedules come first, because they must be deleted before their queues.
   return [...ofShards.flat(), ...queues]
 }
 
@@ -172,7 +179,8 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
     if (found === undefined || (found.etag === '' && !isBare)) missing.push(stamped)
     else if (owner === name && found.labels[declaredLabel] !== digest) changed.push(stamped)
     else if (owner === name || isBare) continue
-    // Whose settings a shared queue has must not depend on which application started first.
+    // Take over a queue that another application declared without settings. Otherwise a shared
+    // queue's settings would depend on which application started first.
     else if (found.labels[declaredLabel] === bare) changed.push(stamped)
     else foreign.push(ofAnother(given, name, owner))
   }
@@ -183,7 +191,10 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
   return { missing, changed, foreign, undeclared }
 }
 
-/** The order of a map's entries is up to the client. */
+/**
+ * A `JSON.stringify` replacer that sorts keys. Clients send map entries in any order, and the hash
+ * must not depend on it.
+ */
 function sortedKeys(_key: string, value: unknown): unknown {
   if (!isMessage(value) || Array.isArray(value)) return value
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)))
@@ -218,7 +229,8 @@ async function carryOut(
   }
   const { applier } = context
   const seen = new Map(given.map(({ path, seenEtag }) => [path, seenEtag]))
-  // What was written meanwhile may be somebody else's by now. The next call looks at it again.
+  // Skip resources that have changed since the comparison, because they may now belong to someone
+  // else. The next call compares them again.
   const plans = (await applier.check(given, namespace, call)).filter(
     ({ given: { path }, before }) => textOf(before, 'etag') === seen.get(path),
   )

@@ -1,5 +1,6 @@
-// Declarative apply in two passes: first on a copy of the resources, so that the services
-// themselves validate everything, then in the cluster, conditional on the etags of the first pass.
+// Applies a list of desired resources in two passes. The first runs against an in-memory copy of
+// the resources, so that the ordinary services validate everything. The second writes to the
+// cluster, on condition that the etags from the first pass are unchanged.
 //   RESOURCE-5. Nothing changes if any resource is invalid. A concurrent change between the passes
 //       is not overwritten; if it produced the desired state, that counts as success.
 
@@ -42,7 +43,10 @@ export class ConfigApply {
     this.real = context.handlersOn(context.store)
   }
 
-  /** A page of resources. The implicit default queue and namespace have no etag. */
+  /**
+   * Lists one page of resources. The default queue and namespace have no etag while they exist only
+   * implicitly.
+   */
   async page(
     kind: ConfigKind,
     paging: { readonly namespace: string; readonly pageSize: number; readonly pageToken: string },
@@ -56,7 +60,10 @@ export class ConfigApply {
     return { found, next }
   }
 
-  /** The first pass. Throws INVALID_ARGUMENT with the violations of all resources. */
+  /**
+   * Runs the first pass and returns the plans. Throws INVALID_ARGUMENT with the violations of all
+   * resources.
+   */
   async check(given: GivenResource[], namespace: string, call: CallContext): Promise<Plan[]> {
     const copy = { ...(await this.copy(call)), namespace, call }
     const plans = new Map<GivenResource, Plan>()
@@ -80,7 +87,7 @@ export class ConfigApply {
     return given.flatMap((one) => plans.get(one) ?? [])
   }
 
-  /** The second pass. Returns the error, if any, of each plan and then of each deletion. */
+  /** Runs the second pass. Returns the error, if any, of each plan and then of each deletion. */
   async carryOut(
     what: {
       readonly plans: readonly Plan[]
@@ -105,7 +112,8 @@ export class ConfigApply {
     })
     const isWhole = errors.size === 0
     for (const one of deletions) {
-      // The resource that failed may be this one's replacement.
+      // Delete nothing after a failed write, because the resource that failed may be the
+      // replacement for this one.
       if (!isWhole) {
         errors.set(one, statusOf(stays))
         continue
@@ -138,7 +146,7 @@ export class ConfigApply {
     await applySteps(scope, given, { steps, etag: textOf(now, 'etag'), requestId })
   }
 
-  /** A scratch copy of the current resources: changes to it never reach the cluster. */
+  /** Makes a scratch copy of the current resources. Changes to it never reach the cluster. */
   private async copy(call: CallContext) {
     const { store, clock } = this.context
     await store.refresh(call.timeoutMs)
@@ -150,7 +158,10 @@ export class ConfigApply {
     return { handlers, table, nowMs: clock.wallMs() }
   }
 
-  /** After a lost race the other writer may have produced the desired state. */
+  /**
+   * Returns whether the resource is already in the desired state, which the winner of a race may
+   * have produced.
+   */
   private async isAsDesired(
     given: GivenResource,
     namespace: string,
@@ -167,10 +178,13 @@ export class ConfigApply {
   }
 }
 
-/** Resources applied concurrently, so that they share disk writes. */
+/** The number of resources that are applied concurrently, so that they share disk writes. */
 const atOnceMax = 32
 
-/** Kind after kind, since they use each other. */
+/**
+ * Runs `act` on each resource. One kind is finished before the next begins, because later kinds
+ * refer to earlier ones.
+ */
 async function eachByKind(
   given: readonly GivenResource[],
   act: (one: GivenResource) => Promise<void>,
@@ -184,7 +198,7 @@ async function eachByKind(
   }
 }
 
-/** The violations of one resource, with their field paths in the request. */
+/** Converts one resource's error into violations whose field paths refer to the whole request. */
 function violationsOf(error: SchedulerError, { kind, path }: GivenResource) {
   const at = `${kind.field}.`
   if (error.violations.length === 0) return [{ field: path, description: error.message }]

@@ -16,7 +16,7 @@ export interface GivenResource {
   readonly id: string
   readonly message: Message
   readonly keys: readonly KeyMessage[]
-  /** Such as `resources[3].queue`. */
+  /** The resource's field path in the request, such as `resources[3].queue`. */
   readonly path: string
 }
 
@@ -24,7 +24,7 @@ export interface ApplyScope {
   readonly handlers: Handlers
   readonly namespace: string
   readonly call: CallContext
-  /** Wall clock. */
+  /** The current wall-clock time. */
   readonly nowMs: number
 }
 
@@ -34,7 +34,10 @@ export const isMissing = (error: unknown): boolean =>
 export const isOf = (error: unknown, codes: readonly string[]): boolean =>
   error instanceof SchedulerError && codes.includes(error.code)
 
-/** The request passes through the codec, which fills in every default. */
+/**
+ * Calls a method of the resource's service. The request is encoded and decoded first, which fills
+ * in every default.
+ */
 export async function invoke(
   { handlers, call }: Pick<ApplyScope, 'handlers' | 'call'>,
   kind: ConfigKind,
@@ -69,7 +72,7 @@ interface Upsert {
   readonly etag: string
   readonly requestId: string
   readonly validateOnly?: boolean
-  /** The schedule is to be COMPLETED. */
+  /** Whether the schedule is written in the state COMPLETED. */
   readonly isOver: boolean
 }
 
@@ -92,7 +95,10 @@ export async function upsert(
   return { made: answer[kind.field] as Message, warnings: warningsOf(answer).map(warningText) }
 }
 
-/** A paused schedule is created paused, so that no run can start in between. */
+/**
+ * Sets a schedule's initial state. A schedule that should be paused is created paused, so that no
+ * run can start between its creation and the pause.
+ */
 function asMade(message: Message, isOver: boolean, nowMs: number): Message {
   const pause = wantedPause(message, nowMs)
   const reason = pause === undefined ? message['initialPauseReason'] : pause.reason || 'paused'
@@ -108,7 +114,8 @@ export async function applySteps(
 ): Promise<void> {
   let { etag } = to
   for (const { method, takesEtag, change, request: fields } of to.steps) {
-    // Not by position: a retry has fewer steps, and would take the ids of those already done.
+    // Derive the request id from the changed field, not from the step's position. A retry has fewer
+    // steps, which would reuse the ids of steps that are already done and be skipped as duplicates.
     const requestId = to.requestId ? `${to.requestId}-${hash53(change.path).toString(36)}` : ''
     const named = { namespace: scope.namespace, [kind.idField]: id, requestId }
     const request = { ...fields, ...named, ...(takesEtag ? { etag } : {}) }

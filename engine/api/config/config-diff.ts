@@ -6,7 +6,10 @@ import { withoutSecrets } from './config-secrets.ts'
 
 type FieldChange = MessageOutputs['FieldChange']
 
-/** `before` is undefined for a new resource. Maps are compared as a whole. */
+/**
+ * Returns the fields that differ. `before` is undefined for a new resource. Maps are compared as a
+ * whole.
+ */
 export function differences(
   kind: ConfigKind,
   before: Message | undefined,
@@ -35,7 +38,7 @@ function compare(
     return
   }
   if (textOf(before) === textOf(after)) return
-  // Differences are printed, and stay in the logs of deployments.
+  // Redact secrets, because the diff is printed and ends up in deployment logs.
   const [oldValue, newValue] = [before, after].map((value) =>
     textOf(withoutSecrets({ [name]: value })[name]),
   ) as [string, string]

@@ -1,6 +1,9 @@
-// ExportResources. A page holds one kind, and its token is `kind:` followed by the token of that
-// kind's list. A queue whose keys do not fit into a page is repeated on the next ones with the rest
-// of them; the token then begins with `queue.CURSOR:`.
+// Implements ExportResources. A page holds resources of one kind, and its token is `kind:` followed
+// by the page token of that kind's List method.
+//
+// A queue is exported with the settings of its fairness keys. If they do not fit into one page, the
+// queue is repeated on the following pages with the remaining keys, and the token begins with
+// `queue.CURSOR:`.
 
 import { type KeyMessage, recordKey } from '#engine/catalog/key-record'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
@@ -38,7 +41,8 @@ export async function exportResources(
 ): Promise<Output<'ExportResourcesResponse'>> {
   const { kinds, selector, afterKey, ...paging } = checkRequest(request)
   const [kind, following] = kinds
-  // During an upgrade there are no rules, and the next page may be asked of a node that knows none.
+  // Skip the page of notification rules if there are none. During an upgrade no rules exist yet,
+  // and the next page might be requested from an older node that does not know this kind.
   if (following?.field === 'rule') await refresh(context, call)
   const isSkipped = following?.field === 'rule' && context.store.table.countOf('rule') === 0
   const nextKind = isSkipped ? undefined : following
@@ -46,7 +50,8 @@ export async function exportResources(
   const isWanted = (message: Message): boolean =>
     (kind.field !== 'namespace' || message['namespace'] === paging.namespace) &&
     labelsMatch(selector, labelsOf(message))
-  // Keys make a queue larger than it is in its list. Each round asks for fewer resources.
+  // An exported queue includes its keys, so a listed page may no longer fit into a response. Each
+  // iteration then asks for fewer resources.
   for (;;) {
     const page = await context.applier.page(kind, paging, call)
     const found = page.found.filter(isWanted).flatMap((one) => exported(context, kind, one))
@@ -70,13 +75,19 @@ export async function exportResources(
   }
 }
 
-/** Definitions are put together by the schema's names, so the codec gives them their type. */
+/**
+ * Definitions are untyped objects with the schema's field names. A round trip through the codec
+ * turns them into typed messages.
+ */
 function toWire(resource: Message): Output<'Resource'> {
   const codec = apiCodec('Resource')
   return codec.decode(codec.encode(resource))
 }
 
-/** `kinds` begins with the kind of this page. */
+/**
+ * Validates the request and parses its page token. The returned `kinds` begin with the kind of this
+ * page.
+ */
 function checkRequest(request: Request) {
   const v = new Violations()
   const namespace = checkNamespace(v, 'namespace', request.namespace)
@@ -96,7 +107,10 @@ function checkRequest(request: Request) {
   return { kinds: kinds.slice(first), selector, afterKey, namespace, pageSize, pageToken }
 }
 
-/** Nothing for an implicit default, unless it is a queue whose keys have settings. */
+/**
+ * Returns the resource in its exported form. An implicit default resource is left out, unless it is
+ * a queue whose keys have settings.
+ */
 function exported(context: Context, kind: ConfigKind, message: Message): Exported[] {
   const isStored = textOf(message, 'etag') !== ''
   const held = heldStateOf(kind, message)
@@ -107,12 +121,15 @@ function exported(context: Context, kind: ConfigKind, message: Message): Exporte
   return isStored || keys.length > 0 ? [{ queue: definition, keys }] : []
 }
 
-/** A queue with those of its keys after the cursor that fit; a new cursor if more are left. */
+/**
+ * Returns the queue with as many of its keys after the cursor as fit, and a new cursor if keys
+ * remain.
+ */
 function keySliceOf(resource: Exported, afterKey: string): { resource: Exported; cursor?: string } {
   if (resource.keys === undefined) return { resource }
   const queueId = textOf(resource['queue'] as Message, 'queueId')
   const nameOf = (key: string): string => recordKey({ namespace: '', queueId, key })
-  // The queue of the cursor may be gone.
+  // Ignore a cursor that belongs to another queue, which happens if that queue has been deleted.
   const isContinued = afterKey.startsWith(nameOf(''))
   const left = resource.keys.filter(({ key }) => !isContinued || nameOf(key) > afterKey)
   const keys = messagesThatFit('Key', left, (key) => key)

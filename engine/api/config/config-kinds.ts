@@ -9,7 +9,7 @@ export type Message = Readonly<Record<string, unknown>>
 
 export interface ConfigKind {
   readonly name: KindName
-  /** The field of the message `Resource`. */
+  /** The field of the message `Resource` that holds this kind. */
   readonly field: 'queue' | 'schedule' | 'calendar' | 'connection' | 'namespace' | 'rule'
   readonly message:
     | 'Queue'
@@ -30,7 +30,7 @@ export interface Deletion {
   readonly etag: string
 }
 
-/** In the order in which they are exported. */
+/** All kinds, in the order in which they are exported. */
 export const configKinds: readonly ConfigKind[] = [
   kindOf('Queue'),
   kindOf('Schedule'),
@@ -52,7 +52,7 @@ function kindOf(message: ConfigKind['message']): ConfigKind {
   return { name, field, message, service: `${message}Service`, idField: `${field}Id` }
 }
 
-/** Dependencies come first. */
+/** The order in which kinds are created. Each comes after the kinds that it depends on. */
 export const creationOrder = [
   'namespace',
   'calendar',
@@ -65,13 +65,16 @@ export const creationOrder = [
 /** Users choose the keys of these fields. */
 export const mapFields: ReadonlySet<string> = new Set(['labels', 'metadata', 'headers', 'options'])
 
-/** A string field, or '' if it is not set. */
+/** Returns the value of a string field, or '' if it is not set. */
 export function textOf(message: Message | undefined, field: string): string {
   const value = message?.[field]
   return typeof value === 'string' ? value : ''
 }
 
-/** The user-defined fields: neither the server's fields nor the namespace. */
+/**
+ * Returns the user-defined fields of a resource, without its namespace and the fields that the
+ * server sets.
+ */
 export function definitionOf(kind: ConfigKind, message: Message): Message {
   const definition: Record<string, unknown> = { [kind.idField]: message[kind.idField] }
   for (const field of changeableFields(kind.message)) definition[field] = message[field]

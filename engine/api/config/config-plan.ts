@@ -1,4 +1,5 @@
-// Plans the changes that bring one resource to its desired state, by a dry run on a copy.
+// Plans the changes that bring one resource to its desired state, by a dry run against an in-memory
+// copy of the cluster's resources.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -17,9 +18,9 @@ export interface Plan {
   readonly action: 'NONE' | 'CREATE' | 'UPDATE'
   /** The existing resource, if any. */
   readonly before: Message | undefined
-  /** The definition differs, not only pauses, drains or key limits. */
+  /** True if the definition itself differs, and not only pauses, drains or key limits. */
   readonly redefines: boolean
-  /** The schedule is, or becomes, COMPLETED. */
+  /** True if the resource is a schedule that is, or becomes, COMPLETED. */
   readonly isOver: boolean
   readonly fields: readonly MessageOutputs['FieldChange'][]
   readonly warnings: readonly string[]
@@ -46,7 +47,7 @@ export async function planOf(
     isNew: before === undefined,
     etag: '',
     requestId: '',
-    // Schedules are in the shards: the copy has none.
+    // Schedules are stored in the shards and are not part of the copy, so they are only validated.
     validateOnly: kind.field === 'schedule',
     isOver: kind.field === 'schedule',
   })
@@ -57,14 +58,15 @@ export async function planOf(
   ]
   if (kind.field === 'rule') warnings.push(...(made['warnings'] as readonly string[]))
   if (isOver && !isGivenOver && before === undefined) {
-    // A file may be applied again long after a one-off time in it has passed.
+    // This is a warning rather than an error, because a file may be applied again long after a
+    // one-off time in it has passed.
     warnings.unshift(hasNoTimes)
     return { given, action: 'NONE', before, redefines: false, isOver, fields: [], warnings }
   }
   const wasOver = textOf(before, 'state') === completed
   const fields = differences(kind, before, made)
   if (isOver && !isGivenOver && !wasOver && fields.length > 0) {
-    // Otherwise a running schedule would stop silently.
+    // Refuse the change, because it would silently stop an active schedule.
     throw invalid(
       'schedule.spec',
       'has no time in the future: it runs now, and would never run again',
@@ -101,7 +103,10 @@ function checkEtag({ kind, id, message, path }: GivenResource, etag: string): vo
   )
 }
 
-/** An interval anchored at completion always has a next time, even if it is not known yet. */
+/**
+ * Returns whether the schedule has no future runs. An interval that counts from the previous run's
+ * completion always has one, even if its time is not known yet.
+ */
 function hasNoTime(draft: Message): boolean {
   const { spec, nextTimes } = draft as unknown as MessageOutputs['Schedule']
   const follows = spec?.intervals.some(({ anchor }) => anchor === 'INTERVAL_ANCHOR_COMPLETION')
@@ -119,7 +124,10 @@ function completionOf(before: Message | undefined): MessageOutputs['FieldChange'
 
 const references = { credential: 'credential', signingSecret: 'secret' } as const
 
-/** Warns of secrets and credentials that a definition names: no export can bring them along. */
+/**
+ * Returns a warning for each secret or credential that a definition names but that does not exist.
+ * Exports never include them, so they have to be created separately.
+ */
 function missingReferences(table: ResourceReader, namespace: string, part: Message): string[] {
   return Object.entries(part).flatMap(([field, value]) => {
     if (mapFields.has(field)) return []

@@ -6,7 +6,7 @@ import { snakeCase } from '#proto'
 import { isMessage } from '../access/request-scope.ts'
 import type { Message } from './config-kinds.ts'
 
-/** Stands for the value that the cluster has. */
+/** Replaces a secret in an export. When the export is applied, it means "keep the stored value". */
 export const secretPlaceholder = '<secret>'
 
 const isSecretName = (name: string): boolean =>
@@ -19,8 +19,9 @@ export function withoutSecrets<Part>(part: Part): Part {
 }
 
 /**
- * Replaces each placeholder by its value in `before`, or adds a violation. A value follows its
- * receiver to wherever that now appears in the definition, and never goes to another receiver.
+ * Replaces each placeholder with the value from the stored definition `before`, or adds a violation
+ * if there is none. Values are matched by their receiver (the URL or broker destination), which may
+ * have moved within the definition. A secret is never given to a different receiver.
  */
 export function withSecrets(
   message: Message,
@@ -44,7 +45,7 @@ export function withSecrets(
   })
 }
 
-/** A part with headers: a webhook request or a broker message. */
+/** A part of a definition that has headers: a webhook request or a broker message. */
 interface Carrier {
   readonly position: string
   readonly part: Message
@@ -60,7 +61,10 @@ function carriersIn(part: unknown, path: readonly string[] = []): Carrier[] {
 const at = (part: unknown, steps: readonly string[]): unknown =>
   steps.reduce<unknown>((inner, step) => (inner as Message | undefined)?.[step], part)
 
-/** The value for the same address, or for the same position if only the URL path has changed. */
+/**
+ * Finds the stored header value for the same address, or for the same position in the definition if
+ * only the URL's path has changed.
+ */
 function secretOf(
   known: readonly Carrier[],
   wanted: { readonly name: string; readonly position: string; readonly to: unknown },
@@ -77,7 +81,7 @@ function secretOf(
   return typeof value === 'string' ? value : undefined
 }
 
-/** The address of a webhook, or the connection and destination of a message. */
+/** Returns the URL of a webhook, or the connection and destination of a broker message. */
 function addressOf(part: unknown): string {
   const { url, headers: _, ...others } = part as Message
   return typeof url === 'string' ? url : JSON.stringify(others)

@@ -1,5 +1,5 @@
-// ConfigService: configuration as code. Exports resources (config-export.ts), and applies and
-// prunes them declaratively (config-apply.ts).
+// Implements ConfigService, which supports configuration as code. It exports resources
+// (config-export.ts), and applies and prunes them declaratively (config-apply.ts).
 
 import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -19,7 +19,7 @@ type ApplyRequest = MessageOutputs['ApplyResourcesRequest']
 type Change = MessageOutputs['ResourceChange']
 
 export const configLimits = {
-  /** Resources in one call. */
+  /** The maximum number of resources in one call. */
   resourcesMax: 1_000,
   /** The default of `max_deletions`. */
   deletionsDefault: 10,
@@ -63,7 +63,10 @@ export const configMethods: Methods<'ConfigService', Context> = {
   },
 }
 
-/** The resources that match the selector but are not in the request, of the kinds it declares. */
+/**
+ * Finds the resources to prune. They match the selector and have a kind that the request declares,
+ * but are not in the request.
+ */
 async function pruned(
   applier: ConfigApply,
   given: readonly GivenResource[],
@@ -75,7 +78,8 @@ async function pruned(
   call: CallContext,
 ): Promise<Deletion[]> {
   const found: Deletion[] = []
-  // Dependents first. Namespaces are deleted by name only, and the other kinds have no labels.
+  // Resources are deleted before those that they depend on. Namespaces can only be deleted by name,
+  // and the other kinds have no labels to select by.
   for (const field of ['rule', 'schedule', 'queue']) {
     const kind = configKinds.find((each) => each.field === field)
     if (kind === undefined || !of.kinds.has(kind.name)) continue

@@ -1,6 +1,7 @@
-// Exports and plans the runtime state of queues and schedules: pauses, drains and key limits.
-//   RESOURCE-7. A pause, drain or key that a file does not mention stays as it is: an operator may
-//       have set it for a reason that the file does not know.
+// Exports the runtime state of queues and schedules, and plans the calls that apply it. That state
+// consists of pauses, drains and the limits of a queue's fairness keys.
+//   RESOURCE-7. A pause, drain or key that the applied file does not mention is left unchanged. An
+//       operator may have set it for a reason that the file's author does not know.
 
 import {
   type KeyMessage,
@@ -27,7 +28,7 @@ export interface StateStep {
   readonly method: string
   readonly request: Message
   readonly change: FieldChange
-  /** False for calls about keys. */
+  /** Whether the call takes the resource's etag. Calls about keys do not. */
   readonly takesEtag: boolean
 }
 
@@ -37,7 +38,7 @@ const blankPause: PauseInfo = { reason: '', pausedBy: '', pauseTime: null, until
 
 // ------------------------------------------------------------------------------------------ export
 
-/** The state fields that an export adds to a definition; none for a running resource. */
+/** Returns the state fields that an export adds to a definition. A running resource has none. */
 export function heldStateOf(kind: ConfigKind, message: Message): Message {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return {}
   const state = textOf(message, 'state')
@@ -52,7 +53,7 @@ export function heldStateOf(kind: ConfigKind, message: Message): Message {
   }
 }
 
-/** Keys of a queue that have a limit, a weight or a pause of their own. */
+/** Returns the keys of a queue that have a limit, a weight or a pause of their own. */
 export function heldKeysOf(table: ResourceReader, queue: KeyScope, nowMs: number): KeyMessage[] {
   return recordedKeys(table, queue).flatMap((key) => {
     const { message } = keyRecordOf(table, { ...queue, key })
@@ -64,14 +65,20 @@ export function heldKeysOf(table: ResourceReader, queue: KeyScope, nowMs: number
   })
 }
 
-/** The actor and time of a pause are the cluster's history, not part of the definition. */
+/**
+ * Removes who paused the resource and when. These describe the cluster's history and are not part
+ * of the definition.
+ */
 function portable({ reason, until }: PauseInfo): PauseInfo {
   return { reason, pausedBy: '', pauseTime: null, until }
 }
 
 // ------------------------------------------------------------------------------------------- apply
 
-/** Undefined if no pause is given, or it has expired. */
+/**
+ * Returns the pause that the message asks for, or undefined if it has none or the pause has
+ * expired.
+ */
 export function wantedPause(message: Message, nowMs: number): PauseInfo | undefined {
   const state = textOf(message, 'state')
   const pause = infoIn(message, 'pause')
@@ -84,7 +91,7 @@ function unlessExpired(pause: PauseInfo | undefined, nowMs: number): PauseInfo |
   return (timestampMs(pause?.until) ?? Infinity) <= nowMs ? undefined : pause
 }
 
-/** The calls that turn the current state into the given one. */
+/** Returns the calls that turn the current state into the given one. */
 export function stepsTo(kind: ConfigKind, given: Held, now: Held, nowMs: number): StateStep[] {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return []
   // A completed schedule cannot be paused.

@@ -1,5 +1,6 @@
-// The OpenID Connect relying party: the authorization code flow with PKCE, state and nonce.
-// Does not: keep anything between two requests, so each step may reach another node.
+// The OpenID Connect client for the dashboard's single sign-on. It uses the authorization code flow
+// with PKCE, state and nonce. It keeps no state of a sign-in between requests, so each step may
+// reach a different node.
 
 import * as oidc from 'openid-client'
 import { z } from 'zod'
@@ -16,11 +17,11 @@ export type UserSession = Extract<Session, { type: 'user' }>
 
 type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
 
-/** For each request to the provider; a person waits for it. */
+/** The timeout of each request to the provider. A person is waiting for the result. */
 const timeoutSeconds = 10
-/** A renewal whose answer names no lifetime holds this long. */
+/** The lifetime of a renewed token if the provider's response does not state one. */
 const lifetimeSecondsDefault = 300
-/** OAuth errors that say "not now" rather than "no". */
+/** The OAuth errors that report a temporary failure rather than a refusal. */
 const passingErrors: ReadonlySet<string> = new Set(['server_error', 'temporarily_unavailable'])
 
 interface ProviderContext {
@@ -42,7 +43,10 @@ export class IdentityProvider {
     this.#clientSecret = file === undefined ? undefined : readClientSecret(file, readFile)
   }
 
-  /** Where to send the browser, and what to check when it comes back. */
+  /**
+   * Starts a sign-in. Returns the URL to send the browser to, and the values to check when it comes
+   * back.
+   */
   async begin(redirectUri: string): Promise<{ readonly url: string; readonly visit: Visit }> {
     const [state, nonce] = [oidc.randomState(), oidc.randomNonce()]
     const codeVerifier = oidc.randomPKCECodeVerifier()
@@ -58,7 +62,10 @@ export class IdentityProvider {
     return { url: url.href, visit: { redirectUri, state, nonce, codeVerifier } }
   }
 
-  /** `query`: what the provider appended to the redirect URI. */
+  /**
+   * Completes a sign-in. `query` is the query string that the provider appended to the redirect
+   * URI.
+   */
   async finish(visit: Visit, query: string): Promise<UserSession> {
     const configuration = await this.#configuration()
     const cameBackTo = Object.assign(new URL(visit.redirectUri), { search: query })
@@ -77,7 +84,10 @@ export class IdentityProvider {
     return { type: 'user', subject, sub: inToken.sub, untilMs, refreshToken: tokens.refresh_token }
   }
 
-  /** Asks the provider whether the person is still welcome. */
+  /**
+   * Renews the session with its refresh token, which lets the provider confirm that the user still
+   * has access.
+   */
   async renew(session: UserSession): Promise<UserSession> {
     if (session.refreshToken === undefined) throw refused('its token has expired')
     const configuration = await this.#configuration()
@@ -129,14 +139,20 @@ export class IdentityProvider {
     return subject
   }
 
-  /** From the lifetime, not from `exp`: the provider's clock may differ from the cluster's. */
+  /**
+   * Computes the expiry from the token's lifetime rather than from `exp` itself, because the
+   * provider's clock may differ from the cluster's.
+   */
   #expiryMsOf(tokens: Tokens): number {
     const claims = tokens.claims()
     const seconds = claims === undefined ? tokens.expires_in : claims.exp - claims.iat
     return this.#clock.wallMs() + (seconds ?? lifetimeSecondsDefault) * 1_000
   }
 
-  /** Discovered at the first use, so that a node starts while the provider is down. */
+  /**
+   * Returns the provider's configuration. It is discovered at first use, so that a node can start
+   * while the provider is down.
+   */
   #configuration(): Promise<oidc.Configuration> {
     this.#discovered ??= this.#discover().catch((error: unknown) => {
       this.#discovered = undefined
@@ -152,7 +168,7 @@ export class IdentityProvider {
     const issuer = new URL(this.#rules.issuer)
     const secret = this.#clientSecret
     const login = secret === undefined ? oidc.None() : loginWith(secret, clientAuthentication)
-    // The configuration admits plain HTTP on loopback only.
+    // This is safe because the node's configuration accepts a plain HTTP issuer only on loopback.
     const plain = issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : []
     const options = {
       timeout: timeoutSeconds,
@@ -176,13 +192,17 @@ function loginWith(secret: string, method: ProviderRules['clientAuthentication']
     if (method === undefined ? isPostOnly : method === 'client_secret_post') {
       return oidc.ClientSecretPost(secret)(server, client, body, headers)
     }
-    // The library's Basic also encodes - _ . and ~, which Google and others do not decode.
+    // Build the Basic header by hand. The library also percent-encodes - _ . and ~, which Google
+    // and other providers do not decode.
     const pair = `${encodeURIComponent(client.client_id)}:${encodeURIComponent(secret)}`
     headers.set('authorization', `Basic ${btoa(pair)}`)
   }
 }
 
-/** The shapes of the library's errors that no retry mends. */
+/**
+ * These schemas recognise the library's errors that come from a wrong configuration, which a retry
+ * cannot fix.
+ */
 const otherIssuer = z.object({
   cause: z.object({ attribute: z.literal('issuer'), body: z.object({ issuer: z.string() }) }),
 })
@@ -194,7 +214,10 @@ const otherAlgorithm = z.object({
   }),
 })
 
-/** A refusal ends a session; an outage must not. */
+/**
+ * Rethrows an error of the library as a SchedulerError. It distinguishes refusals from outages,
+ * because a refusal ends the user's session and an outage must not.
+ */
 function translate(error: unknown): never {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
     const reason = error.error_description ?? error.error
@@ -211,7 +234,7 @@ function translate(error: unknown): never {
         'the keys that it publishes; choose RS256 for this client there',
     )
   }
-  // The library's checks of state, nonce, issuer and signature.
+  // These codes mean that the library's check of the state, nonce, issuer or signature failed.
   const isInvalid =
     error instanceof oidc.ClientError &&
     /INVALID_RESPONSE|JWT|JSON_ATTRIBUTE/.test(error.code ?? '')
@@ -221,7 +244,9 @@ function translate(error: unknown): never {
 const isBusy = (error: Error): boolean =>
   error instanceof oidc.ResponseBodyError && (error.status === 429 || error.status >= 500)
 
-/** The library and `fetch` both keep the telling part in the cause. */
+/**
+ * Returns an error's most informative message. The library and `fetch` both put it in the cause.
+ */
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined
   return messageOf(cause instanceof Error ? cause : error)

@@ -1,6 +1,8 @@
-// Seals what a node hands to a browser and wants back: an encrypted JWT that any node can open.
-//   ACCESS-7. A session opens only with both of its halves: the cookie, which scripts cannot read,
-//       and the page's secret, which other sites and other ports of the host never receive.
+// Encrypts ("seals") the state of a dashboard sign-in, so that the browser can store it. The result
+// is an encrypted JWT that any node can decrypt ("open"). Its key is derived from the cluster's
+// root key and the page secret, a random value that the dashboard sends in a header.
+//   ACCESS-7. Using a session takes both the cookie, which scripts cannot read, and the page
+//       secret, which other sites and other ports of the same host never receive.
 
 import { hkdfSync } from 'node:crypto'
 import { EncryptJWT, errors, jwtDecrypt } from 'jose'
@@ -12,9 +14,9 @@ export type Session =
   | {
       readonly type: 'user'
       readonly subject: string
-      /** The provider's own name for the person; absent from the cookies of older releases. */
+      /** The provider's id for the user. Cookies from older releases do not have it. */
       readonly sub?: string
-      /** When the provider's word for the subject expires. */
+      /** The time at which the provider's token expires and the session has to be renewed. */
       readonly untilMs: number
       readonly refreshToken?: string | undefined
     }
@@ -34,7 +36,7 @@ interface Contents {
 
 export interface Sealed<T> {
   readonly content: T
-  /** After this it no longer opens. */
+  /** The time after which `open` rejects the value. */
   readonly endMs: number
 }
 
@@ -60,7 +62,10 @@ export class Sealer {
       .encrypt(this.#keyOf(kind, pageSecret))
   }
 
-  /** Undefined: it has ended, was altered, or belongs to another page or cluster. */
+  /**
+   * Decrypts a sealed value. Returns undefined if it has expired, was altered, or belongs to
+   * another page or cluster.
+   */
   async open<Kind extends keyof Contents>(
     kind: Kind,
     pageSecret: string,

@@ -1,22 +1,29 @@
-// How the two halves of a session travel: the page's secret in a header, the rest in a cookie.
+// Reads and writes the two parts of a dashboard session in HTTP. The encrypted session is a cookie.
+// The page secret, which is needed to decrypt it, is a header that the dashboard's script sets.
 
 import { createHash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 
-/** A page of another origin cannot set it without a CORS preflight, which is refused (HTTP-1). */
+/**
+ * A page from another origin cannot set this header without a CORS preflight, which the node
+ * refuses (HTTP-1).
+ */
 export const pageSecretHeader = 'schedd-session'
-/** Browsers take 4,096 bytes for a cookie, and nginx as many for all of a response's headers. */
+/**
+ * Browsers allow 4,096 bytes for a cookie, and nginx allows the same for all of a response's
+ * headers together.
+ */
 export const cookieValueCharsMax = 3_500
 
 const pageSecretForm = /^[0-9a-f]{64}$/
 
-/** Undefined: the request has none, or not 32 bytes in hexadecimal. */
+/** Returns the page secret, or undefined if it is missing or is not 32 bytes in hexadecimal. */
 export function pageSecretIn(headers: IncomingHttpHeaders): string | undefined {
   const secret = headers[pageSecretHeader]
   return typeof secret === 'string' && pageSecretForm.test(secret) ? secret : undefined
 }
 
-/** Empty: there is none. */
+/** Returns the value of the session cookie, or '' if there is none. */
 export function cookieIn(headers: IncomingHttpHeaders, pageSecret: string): string {
   const start = `${nameOf(pageSecret)}=`
   const cookies = (headers.cookie ?? '').split(';').map((one) => one.trim())
@@ -25,12 +32,12 @@ export function cookieIn(headers: IncomingHttpHeaders, pageSecret: string): stri
 
 export interface Cookie {
   readonly value: string
-  /** 0 deletes it. */
+  /** The cookie's lifetime. A lifetime of 0 deletes the cookie. */
   readonly lifeMs: number
   readonly isSecure: boolean
 }
 
-/** The value of a Set-Cookie header. */
+/** Formats the value of a Set-Cookie header. */
 export function setCookie(pageSecret: string, { value, lifeMs, isSecure }: Cookie): string {
   const attributes = [
     `Max-Age=${Math.ceil(lifeMs / 1_000)}`,
@@ -43,7 +50,10 @@ export function setCookie(pageSecret: string, { value, lifeMs, isSecure }: Cooki
   )
 }
 
-/** A host's ports share their cookies: with one name, two clusters would sign each other out. */
+/**
+ * Derives the cookie's name from the page secret. All ports of a host share their cookies, so with
+ * a fixed name, signing in to one cluster would sign the user out of another on that host.
+ */
 function nameOf(pageSecret: string): string {
   return `schedd-${createHash('sha256').update(pageSecret).digest('hex').slice(0, 8)}`
 }

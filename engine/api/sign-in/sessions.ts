@@ -1,5 +1,6 @@
-// The life of a dashboard session: it begins with an API key or at the identity provider, is
-// renewed, and ends. Nodes store nothing about it, so it outlives each of them.
+// Starts and renews dashboard sessions. A session starts with an API key or with a sign-in at the
+// identity provider. It is stored only in an encrypted cookie (sealer.ts), so it works on every
+// node and survives restarts.
 
 import type { Clock } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -19,11 +20,11 @@ export interface SessionsOptions {
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-/** What a request shows. */
+/** The session credentials that a browser sent with its request. */
 export interface Browser {
   readonly pageSecret: string
   readonly cookie: string
-  /** Rejects with UNAUTHENTICATED unless the cluster accepts the proof. */
+  /** Rejects with UNAUTHENTICATED unless the cluster accepts the credentials. */
   readonly check: (proof: Proof) => Promise<unknown>
 }
 
@@ -39,7 +40,10 @@ export class Sessions {
     this.#options = options
   }
 
-  /** Undefined: the session has ended, or needs a renewal. */
+  /**
+   * Returns the credentials in a session cookie, or undefined if the session has ended or needs to
+   * be renewed.
+   */
   async proofOf(pageSecret: string, cookie: string): Promise<Proof | undefined> {
     const session = (await this.#options.sealer.open('session', pageSecret, cookie))?.content
     return session === undefined || this.#hasExpired(session) ? undefined : proofIn(session)
@@ -51,7 +55,10 @@ export class Sessions {
     return await this.#begin(browser, session)
   }
 
-  /** The page keeps the ticket while its tab is at the provider. */
+  /**
+   * Starts a sign-in at the provider. Returns the provider's URL and an encrypted ticket, which the
+   * dashboard keeps and sends back when the browser returns.
+   */
   async leaveForProvider({ pageSecret }: Browser, redirectUri: string) {
     const { url, visit } = await this.#provider.begin(redirectUri)
     const endMs = this.#options.clock.wallMs() + visitMsMax
@@ -67,7 +74,10 @@ export class Sessions {
     return await this.#begin(browser, await this.#provider.finish(visit.content, query))
   }
 
-  /** Undefined: the cookie is still good. Rejects with UNAUTHENTICATED if the session is over. */
+  /**
+   * Returns a renewed cookie, or undefined if the current one is still valid. Rejects with
+   * UNAUTHENTICATED if the session has ended.
+   */
   async renew(browser: Browser): Promise<NewCookie | undefined> {
     const sealed = await this.#options.sealer.open('session', browser.pageSecret, browser.cookie)
     if (sealed === undefined) throw unauthenticated('this session has ended')
@@ -93,7 +103,8 @@ export class Sessions {
     if (content.type === 'key' || content.refreshToken === undefined) {
       throw unauthenticated('this key or token is too long for a cookie; use an API key')
     }
-    // A session that ends with its first token is better than none.
+    // Drop the refresh token so that the cookie fits. The session then ends when its first token
+    // expires, which is better than failing the sign-in.
     const fields = { subject: content.subject, refreshTokenChars: content.refreshToken.length }
     this.#options.warn(
       'a sign-in will not be renewed: its refresh token is too long for a cookie',

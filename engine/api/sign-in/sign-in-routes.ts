@@ -1,5 +1,6 @@
-// The dashboard's sign-in on the admin port: the paths under /auth/, and the session of an API
-// call. These paths serve the page of the same version only, and are no part of the API.
+// Serves the dashboard's sign-in paths under /auth/ on the admin port, and authenticates API calls
+// that carry a dashboard session. The paths are only for the dashboard of the same version, and are
+// not part of the public API.
 
 import type { IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
@@ -21,7 +22,10 @@ import { type Browser, type NewCookie, Sessions } from './sessions.ts'
 const bodyBytesMax = 16_384
 
 const stepSchema = z.object({
-  /** As the browser sees it: behind a proxy, the node knows neither its name nor its scheme. */
+  /**
+   * The dashboard's origin as the browser sees it. Behind a proxy, the node knows neither its
+   * public name nor the scheme.
+   */
   origin: z.url({ protocol: /^https?$/ }),
   key: z.string().default(''),
   ticket: z.string().default(''),
@@ -40,7 +44,8 @@ const steps: Readonly<
   '/auth/key': async (sessions, browser, { key }) => ({
     cookie: await sessions.beginWithKey(browser, key),
   }),
-  // The provider redirects only to addresses that are registered with it.
+  // The client-supplied origin is safe to use, because the provider redirects only to addresses
+  // that are registered with it.
   '/auth/leave': async (sessions, browser, { origin }) => ({
     body: await sessions.leaveForProvider(browser, new URL('/', origin).href),
   }),
@@ -55,7 +60,7 @@ type SignInNode = Pick<ApiNode, 'config' | 'environment' | 'quorumBoundedClock' 
 
 export class SignInRoutes {
   readonly #options: GatewayOptions
-  /** Undefined: access control is off. */
+  /** The session manager, or undefined if access control is off. */
   readonly #sessions: Sessions | undefined
   readonly #signInOptions: object
 
@@ -70,14 +75,17 @@ export class SignInRoutes {
     }
   }
 
-  /** Answers a call of the API, in the name of its session if it has one. Never rejects. */
+  /**
+   * Serves an API call, with the credentials of its dashboard session if it has one. Never rejects.
+   */
   async callApi(api: RestGateway, request: IncomingMessage): Promise<HttpAnswer> {
     const { headers } = request
     const secret = pageSecretIn(headers)
     if (secret === undefined || this.#sessions === undefined) return await api.handle(request)
     const proof = await this.#sessions.proofOf(secret, cookieIn(headers, secret))
     if (proof !== undefined) return await api.handle(request, proof)
-    // Not counted as a refusal: every renewal begins this way.
+    // This is not counted as a failed authentication, because it is how the dashboard learns that
+    // it has to renew a session.
     return errorAnswer(
       richStatusOf(new SchedulerError('UNAUTHENTICATED', 'this session has ended')),
     )
@@ -105,7 +113,8 @@ export class SignInRoutes {
     }
     const step = await stepIn(request)
     const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`
-    // Through the API, so that a wrong key is counted and logged like any other.
+    // Check the credentials by calling the API, so that a wrong key is counted and logged like any
+    // other.
     const check = (proof: Proof) =>
       this.#options.answer('AccessService/GetCaller', {}, { peer, proof })
     const browser = { pageSecret, cookie: cookieIn(headers, pageSecret), check }
@@ -126,18 +135,22 @@ function sessionsOf(node: SignInNode): Sessions | undefined {
   return new Sessions({ sealer, clock, provider, warn, lifeMs: sessionHours * 3_600_000 })
 }
 
-/** Anybody may call AccessService, but only an admin achieves anything with it (ACCESS-3). */
+/**
+ * Returns the role that the dashboard should assume a method needs. Anybody may call AccessService,
+ * but its handlers let only admins see or change anything (ACCESS-3).
+ */
 function shownRuleOf(method: string): MethodRule {
   const isOfAdmins = method.startsWith('AccessService/') && !method.endsWith('/GetCaller')
   return isOfAdmins ? { role: 'ROLE_ADMIN', of: 'namespace' } : ruleOf(method)
 }
 
 async function stepIn(request: IncomingMessage): Promise<Step> {
-  // Node reads no more than the declared length.
+  // Checking the header is enough, because Node reads no more than the declared length.
   const bytes = Number(request.headers['content-length'] ?? Infinity)
   if (bytes > bodyBytesMax)
     throw invalid(`the body needs a length of at most ${bodyBytesMax} bytes`)
-  // The parser's own message would quote the body, and with it the key.
+  // Discard the JSON parser's error, because its message would quote the body and with it the API
+  // key.
   const step = stepSchema.safeParse(await json(request).catch(() => undefined))
   if (!step.success) throw invalid('the body must be a JSON object with the origin of the page')
   return step.data

@@ -1,5 +1,5 @@
-// ConfigService for tests, from end to end: what is applied, exported and told.
-// Owns: those calls.  Does not: know resources (the tests do).
+// Helpers for end-to-end tests of ConfigService. They apply and export resources, and summarize the
+// results.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
@@ -38,7 +38,7 @@ export const told = (changes: readonly Change[]): string[] =>
     return `${resourceId} ${action.replace('CHANGE_ACTION_', '')}${failed}`
   })
 
-/** The fields that were refused. */
+/** Returns the fields named in the validation error that the promise rejects with. */
 export async function wrongOf(promise: Promise<unknown>): Promise<string[]> {
   try {
     await promise
@@ -59,7 +59,10 @@ const services = {
   Schedules: 'Schedule',
 }
 
-/** As the SDK calls a node; `before` sees each call. */
+/**
+ * Returns a function through which the SDK calls the fixture as it would call a node. `before` is
+ * called with each request.
+ */
 export function asking(
   fixture: ScheduleFixture,
   before: (request: object) => void = () => {},

@@ -1,5 +1,6 @@
-// Notifications for tests from end to end: the services, one real shard, the leader's two jobs, and
-// a webhook on loopback. The clock moves only when a test moves it.
+// A fixture for end-to-end tests of notifications. It has the services, one real shard, the two
+// background jobs that evaluate rules and send messages, and a webhook receiver on loopback. The
+// clock moves only when a test moves it.
 
 import type { IncomingHttpHeaders } from 'node:http'
 import { text } from 'node:stream/consumers'
@@ -31,7 +32,7 @@ export interface Posted {
   readonly path: string
   readonly headers: IncomingHttpHeaders
   readonly body: string
-  /** Of the response. */
+  /** The status that the endpoint responded with. */
   readonly status: number
 }
 
@@ -39,7 +40,7 @@ export interface Endpoint {
   readonly url: string
   /** Every request, accepted or not. */
   readonly posted: Posted[]
-  /** `until`: the response waits for it. */
+  /** The response to each request. If `until` is set, the response waits for that promise. */
   answer: { status: number; body?: string; headers?: Record<string, string>; until?: Promise<void> }
 }
 
@@ -72,16 +73,19 @@ export const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 
 export class NotificationFixture {
   readonly cluster: ScheduleFixture
-  /** Where the channel `hook` leads. */
+  /** The receiver that the channel `hook` posts to. */
   readonly endpoint: Endpoint
   readonly context
-  /** A second shard, on another node, refuses every call. */
+  /** If true, the cluster has a second shard on another node, which refuses every call. */
   isShardDown = false
   timeoutMs = 30_000
-  /** Absent: there is no access control. */
+  /** The caller of every request, or undefined to run without access control. */
   caller: Caller | undefined
   readonly workers: ListedWorker[] = []
-  /** How often the nodes were asked for their workers: once for each survey. */
+  /**
+   * The number of times that the workers were listed, which happens once in each search for
+   * problems.
+   */
   workerListCount = 0
   private jobs: ReturnType<typeof notificationJobs>
   private readonly handlers: Handlers
@@ -151,7 +155,10 @@ export class NotificationFixture {
     return this.ask('CreateNotificationChannel', { channel })
   }
 
-  /** The rule `r`, which sends to `hook` without delay unless it says otherwise. */
+  /**
+   * Creates the rule `r`. It sends to the channel `hook` without delay, unless `more` overrides
+   * that.
+   */
   addRule(more: object): Promise<object> {
     const rule = { ruleId: 'r', channels: ['hook'], fireAfter: {}, resolveAfter: {}, ...more }
     return this.ask('CreateNotificationRule', { rule })
@@ -161,7 +168,7 @@ export class NotificationFixture {
     return (await this.ask<{ rule: RuleMessage }>('GetNotificationRule', { ruleId: 'r' })).rule
   }
 
-  /** The error of a sample; '' if it was accepted. */
+  /** Sends a test message to a channel. Returns its error, or '' if it was accepted. */
   async test(channelId: string): Promise<string> {
     type Answer = { error: { message: string } | null }
     return (await this.ask<Answer>('TestNotificationChannel', { channelId })).error?.message ?? ''
@@ -183,7 +190,10 @@ export class NotificationFixture {
     return this.ask('TaskService/DeleteTask', { taskId })
   }
 
-  /** A new leader has nothing but the catalog. */
+  /**
+   * Simulates a change of leader. The jobs lose their in-memory state, and only the replicated
+   * resources remain.
+   */
   failOver(): void {
     this.jobs[1].stop()
     this.jobs = notificationJobs(this.context)
@@ -197,13 +207,16 @@ export class NotificationFixture {
     return new AcknowledgementSweeper(this.context).round()
   }
 
-  /** Starts one message per channel. */
+  /** Sends at most one message per channel, and waits for the results. */
   async dispatch(): Promise<void> {
     this.jobs[1].startSending()
     await this.jobs[1].settled()
   }
 
-  /** Time passes and the leader does a round. Returns what was posted to the endpoint meanwhile. */
+  /**
+   * Advances the clock, evaluates the rules and sends all pending messages. Returns the messages
+   * that the endpoint received.
+   */
   async after(ms: number): Promise<(Notification & { title: string; text: string })[]> {
     const { posted } = this.endpoint
     const from = posted.length
@@ -216,7 +229,7 @@ export class NotificationFixture {
     return posted.slice(from).map(({ body }) => JSON.parse(body) as never)
   }
 
-  /** As `after`, each message as `status subject,subject`. */
+  /** Works like `after`, but formats each message as `status subject,subject`. */
   async toldAfter(ms: number): Promise<string[]> {
     return (await this.after(ms)).map(
       ({ status, resolution, subjects }) =>

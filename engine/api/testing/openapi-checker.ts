@@ -1,5 +1,5 @@
-// Judges requests and answers by an OpenAPI document, with Ajv. It is stricter than the document:
-// a property that is not described is an error, and so is a write-only one in an answer.
+// Validates requests and responses against an OpenAPI document, using Ajv. It is stricter than the
+// document: an undocumented property is an error, and so is a write-only property in a response.
 
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import formats from 'ajv-formats'
@@ -61,12 +61,15 @@ export class OpenApiChecker {
     return found
   }
 
-  /** What is wrong with a request's body; empty if nothing is. */
+  /** Returns the schema violations of a request body. */
   requestProblems(id: string, json: unknown): string[] {
     return this.problems('request', this.operation(id).requestBody, json)
   }
 
-  /** The status has to be listed by its number, not just covered by `default`. */
+  /**
+   * Returns the schema violations of a response. The document has to list the status by its number,
+   * and not just cover it with `default`.
+   */
   answerProblems(id: string, status: number, json: unknown): string[] {
     const listed = this.operation(id).responses[status]
     if (listed === undefined) return [`the status ${status} is not listed`]
