@@ -16,12 +16,12 @@ export function assert(
   throw new AssertionFailure(message + extra)
 }
 
-/** For branches that the compiler proves dead; reached only if a value contradicts its type. */
+/** Marks a branch that the compiler proves dead. It runs only if a value contradicts its type. */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${JSON.stringify(value)}`)
 }
 
-/** Narrows away `undefined`, with the reason why it cannot be. */
+/** Returns `value`, and throws if it is undefined. `why` states why it must be defined. */
 export function defined<T>(value: T | undefined, why: string): T {
   if (value === undefined) throw new AssertionFailure(`undefined: ${why}`)
   return value

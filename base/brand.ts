@@ -5,13 +5,13 @@
 declare const brand: unique symbol
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
-/** Position in one group's log. The first entry is 1; 0 means "before the log". */
+/** A position in one Raft group's log. The first entry is 1; 0 means "before the log". */
 export type LogIndex = Brand<number, 'LogIndex'>
 /** Raft term (Raft paper section 5.1). The first election is term 1; 0 means "none yet". */
 export type Term = Brand<number, 'Term'>
 /**
- * A node of the cluster: a small positive integer, fixed for good. In a Raft group it stands for a
- * member: see {@link memberId}.
+ * The id of a node in the cluster: a small positive integer that never changes. Inside a Raft group
+ * the same type identifies a member: see {@link memberId}.
  */
 export type NodeId = Brand<number, 'NodeId'>
 /** A Raft group. 0 is the metadata group, 1…N are the shards. */
@@ -36,14 +36,15 @@ export const timestampMs = (value: number): TimestampMs =>
   checked(value, 'TimestampMs') as TimestampMs
 export const durationMs = (value: number): DurationMs => checked(value, 'DurationMs') as DurationMs
 
-/** Node ids are below this (config.ts); the higher bits of a member id hold its number. */
+/** Node ids are below this limit. The higher bits of a member id hold the member's number. */
 const membersPerNumber = 2 ** 16
-/** How often one node can be replaced in one group: member ids have to fit into four bytes. */
+/** How often a node can be replaced in one Raft group. Member ids must fit into four bytes. */
 export const memberNumberMax: number = 2 ** 16 - 1
 
 /**
- * A node's identity in one Raft group. A replica that lost its durable state rejoins under the next
- * number: to Raft it is a new member that never voted. With number 0 this is the node id.
+ * Builds a node's identity in one Raft group. A replica that lost its durable state rejoins with
+ * the next higher `number`, so that Raft sees a new member that never voted. With number 0 the
+ * member id equals the node id.
  */
 export function memberId(node: NodeId, number: number): NodeId {
   if (node >= membersPerNumber) throw new RangeError(`node id ${node} is too large`)
@@ -53,12 +54,12 @@ export function memberId(node: NodeId, number: number): NodeId {
   return (number * membersPerNumber + node) as NodeId
 }
 
-/** The node that hosts a member; 0, meaning none, stays 0. */
+/** Returns the node that hosts a member. The id 0, which means "none", stays 0. */
 export function nodeOf<T extends NodeId | 0>(member: T): T {
   return (member % membersPerNumber) as T
 }
 
-/** How often the member's node had been replaced in this group. */
+/** Returns the member's number: how often its node had been replaced in this Raft group. */
 export function numberOf(member: NodeId | 0): number {
   return Math.floor(member / membersPerNumber)
 }

@@ -1,4 +1,4 @@
-// The clock port: time, timers and turns of the event loop. Only this file reads real time; all
+// The interface to time, timers and turns of the event loop. Only this file reads real time. All
 // other code is given a Clock, so that a simulation can substitute its own.
 
 export interface Clock {
@@ -7,8 +7,8 @@ export interface Clock {
   /** Milliseconds since 1970-01-01T00:00:00Z, an integer; may jump either way. */
   wallMs(): number
   /**
-   * An upper bound of `wallMs()` across all clocks that count, for delays that must not end early.
-   * Absent: only this clock counts.
+   * Returns an upper bound of `wallMs()` across the clocks that decide when a task is due. Delays
+   * that must not end early are counted from it. It is absent if only this clock matters.
    */
   latestMs?(): number
   /**
@@ -18,11 +18,11 @@ export interface Clock {
   after(delayMs: number, act: () => void): Timer
   /** Calls `act` once in a later turn of the event loop, after this turn's input was handled. */
   soon(act: () => void): void
-  /** Announces that work is due at `wallMs`. A clock that skips idle time stops there. */
+  /** Announces that work is due at `wallMs`. A test clock that skips idle time stops there. */
   expect?(wallMs: number): void
   /**
-   * For a clock that can stand still: the same clock, on which a caller's wait ends all the same.
-   * Absent: this one.
+   * The clock on which the waits of API callers are timed. A test clock that can stand still
+   * provides it, so that those waits still end. If it is absent, this clock is used.
    */
   readonly forCallers?: Clock
 }
@@ -44,12 +44,15 @@ export const systemClock: Clock = {
   },
 }
 
-/** Milliseconds by the kernel's monotonic clock, which all threads share. */
+/** Returns the time in milliseconds on the kernel's monotonic clock, which all threads share. */
 export function kernelMs(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }
 
-/** For another thread: the system clock, with its monotonic zero at the kernel time `zeroMs`. */
+/**
+ * Returns a system clock whose monotonic time starts at the kernel time `zeroMs`. A thread uses it
+ * to agree with the monotonic time of another thread.
+ */
 export function clockSince(zeroMs: number): Clock {
   // Read in this order, the clock may be ahead by the time between the reads, but never behind.
   const ownMs = performance.now()

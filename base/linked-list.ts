@@ -1,4 +1,5 @@
-// An intrusive doubly linked list: a member holds its own links, so it leaves without a search.
+// An intrusive doubly linked list. Each member holds its own links, so it can be removed without a
+// search.
 
 export interface Linked<T> {
   previous: T | undefined
@@ -14,7 +15,7 @@ export class LinkedList<T extends Linked<T>> {
     return member.previous !== undefined || this.first === member
   }
 
-  /** `member` is in no list. */
+  /** Appends `member`, which must not be in any list. */
   push(member: T): void {
     member.previous = this.#last
     if (this.#last === undefined) this.first = member
@@ -23,7 +24,7 @@ export class LinkedList<T extends Linked<T>> {
     this.size += 1
   }
 
-  /** `member` is in this list. */
+  /** Removes `member`, which must be in this list. */
   remove(member: T): void {
     const { previous, next } = member
     if (previous === undefined) this.first = next

@@ -19,7 +19,10 @@ export function compareNumbers(a: number, b: number): number {
   return a - b
 }
 
-/** Keys of a map in ascending order: the only way in which a Map may reach an output. */
+/**
+ * Returns the keys of a map in ascending order. Deterministic code must sort a Map before it
+ * produces output from it, because insertion order differs between replicas.
+ */
 export function sortedNumberKeys(map: ReadonlyMap<number, unknown>): number[] {
   return [...map.keys()].sort(compareNumbers)
 }

@@ -1,7 +1,7 @@
-// Seeded pseudo-random numbers: xoshiro128** (Blackman, Vigna 2018), seeded by splitmix32.
-// The shell or the simulator supplies the seed.
+// Seeded pseudo-random numbers: xoshiro128** (Blackman, Vigna 2018), seeded by splitmix32. The
+// caller supplies the seed, so that a simulation can be replayed.
 
-/** The randomness port: a whole number in `[from, until)`, for a span below 2^48. */
+/** A source of randomness. It returns an integer in `[from, until)`, for a span below 2^48. */
 export type RandomInt = (from: number, until: number) => number
 
 export interface Ratio {
@@ -48,7 +48,7 @@ export function createPrng(seed: number): Prng {
   }
   function range(from: number, until: number): number {
     if (!(until > from)) throw new RangeError(`empty range [${from}, ${until})`)
-    // 53 bits, so that spans above 2^32 (timestamps) stay uniform to within 2^-21.
+    // Draw 53 bits, so that spans above 2^32 (timestamps) stay uniform to within 2^-21.
     const high = next() >>> 5
     const low = next() >>> 6
     const unit = (high * 67108864 + low) / 9007199254740992
@@ -62,7 +62,7 @@ export function createPrng(seed: number): Prng {
   }
 }
 
-/** `bytes` random bytes in hexadecimal, as unpredictable as `random` is. */
+/** Returns `bytes` random bytes in hexadecimal. They are only as unpredictable as `random`. */
 export function drawHex(random: RandomInt, bytes: number): string {
   let text = ''
   for (let i = 0; i < bytes; i += 1) text += random(0, 256).toString(16).padStart(2, '0')

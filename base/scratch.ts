@@ -1,19 +1,19 @@
-// Reusable memory for bytes that are built, handed over and copied at once, as the rows of a batch
-// are. Making a Buffer, or a view of one, costs more than filling a small one.
+// Reusable memory for bytes that the receiver copies immediately, such as the rows of a database
+// batch. Creating a Buffer, or even a view of one, costs more than filling a small one.
 
-/** Views up to this length are kept: one for each length that occurred. */
+/** Views up to this length are cached, one for each length that has been requested. */
 const keptViewBytesMax = 2_048
 const bytesAtStart = 4_096
 /** UTF-8 needs at most this many bytes for one UTF-16 unit. */
 export const bytesPerCharMax = 3
-/** From this length on, a call into Node costs less than a loop. */
+/** For longer strings, Node's native `Buffer.write` is faster than a JavaScript loop. */
 const loopCharsMax = 96
 
 export class Scratch {
   bytes: Buffer = Buffer.alloc(bytesAtStart)
   #views: (Buffer | undefined)[] = noViews()
 
-  /** Makes `bytes` at least this long, and keeps what it holds. */
+  /** Grows `bytes` to at least `length`, and preserves its contents. */
   reserve(length: number): void {
     if (length <= this.bytes.length) return
     const larger = Buffer.alloc(2 ** Math.ceil(Math.log2(length)))
@@ -22,7 +22,7 @@ export class Scratch {
     this.#views = noViews()
   }
 
-  /** The first `length` bytes. They are overwritten by the next use of this scratch space. */
+  /** Returns a view of the first `length` bytes. The next use of this object overwrites them. */
   lend(length: number): Buffer {
     this.reserve(length)
     if (length > keptViewBytesMax) return this.bytes.subarray(0, length)
@@ -34,7 +34,7 @@ function noViews(): undefined[] {
   return Array.from({ length: keptViewBytesMax + 1 }, () => undefined)
 }
 
-/** Writes UTF-8 and returns its length. The caller has made room for it. */
+/** Writes `text` as UTF-8 at `from` and returns its byte length. The caller must reserve room. */
 export function writeText(bytes: Buffer, text: string, from: number): number {
   const { length } = text
   if (length > loopCharsMax) return bytes.write(text, from)

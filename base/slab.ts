@@ -2,7 +2,7 @@
 // cut from, and a buffer per copy would cost more than most copies hold. A block is garbage
 // collected with the last of its copies.
 
-/** Pieces that are larger than this have a buffer of their own. */
+/** A byte string that is larger than this gets a buffer of its own. */
 const pieceBytesMax = 4 << 10
 const blockBytes = 32 << 10
 
@@ -10,7 +10,7 @@ export class Slab {
   #block = new ArrayBuffer(0)
   #used = 0
 
-  /** The copy of a Buffer is a Buffer. */
+  /** Returns a copy of `bytes`. If `bytes` is a Buffer, so is the copy. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
     if (length > pieceBytesMax) return viewLike(bytes, new ArrayBuffer(length), 0)

@@ -56,7 +56,7 @@ export class SlotMap<K, V extends {}> {
     return this.#slots.keys()
   }
 
-  /** In insertion order, like a Map. */
+  /** Yields the values in insertion order, like a Map. */
   *values(): Generator<V> {
     for (const slot of this.#slots.values()) yield this.#values[slot] as V
   }

@@ -17,7 +17,8 @@ export function voteReply(raft: RaftState, message: RequestVoteReply): void {
   countVote(raft, message.from, message.granted)
 }
 
-// Another replica won this term (paper 5.2, fourth paragraph).
+// In the three handlers below, another replica has won this term, so the candidate becomes its
+// follower (paper 5.2, fourth paragraph).
 
 export function yieldToAppend(raft: RaftState, message: AppendEntries): void {
   raft.becomeFollower(raft.term, message.from)

@@ -1,11 +1,11 @@
-// Options and limits of one replica. Relations between them are asserted when it is created.
+// The options and limits of one replica. `assertConfig` checks that they are consistent.
 
 import { assert } from '#base/assert'
 import type { NodeId } from '#base/brand'
 
 export interface RaftConfig {
   readonly self: NodeId
-  /** Ticks without a leader before a campaign; each wait is drawn from [n, 2n). */
+  /** The election timeout in ticks. Each actual timeout is drawn at random from [n, 2n). */
   readonly electionTicks: number
   /** Ticks between a leader's heartbeats. */
   readonly heartbeatTicks: number
@@ -18,21 +18,22 @@ export interface RaftConfig {
   readonly preVote: boolean
   /** A leader without a quorum steps down; a voter with a live leader denies votes (thesis 6.2). */
   readonly checkQuorum: boolean
-  /** Bytes of entries in one AppendEntries. One entry is always sent, whatever its size. */
+  /** The byte limit of one AppendEntries. At least one entry is sent, whatever its size. */
   readonly appendBytesMax: number
-  /** AppendEntries messages in flight to one follower. */
+  /** The maximum number of unacknowledged AppendEntries messages to one follower. */
   readonly inflightMessagesMax: number
-  /** Bytes in flight to one follower. */
+  /** The maximum number of unacknowledged bytes to one follower. */
   readonly inflightBytesMax: number
-  /** Bytes proposed but not committed; beyond it proposals are refused. */
+  /** The limit on bytes that are proposed but not committed. Proposals beyond it are refused. */
   readonly uncommittedBytesMax: number
-  /** Bytes handed out per output for applying. */
+  /** The maximum number of bytes of committed entries in one output. */
   readonly applyBytesMax: number
-  /** Reads waiting for their quorum. */
+  /** The maximum number of reads that may wait for confirmation by a quorum. */
   readonly pendingReadsMax: number
   /**
-   * True: a commit is announced at once, by an empty append if necessary. False: it rides on the
-   * next append or heartbeat (paper 5.3), except for membership changes and a term's first entry.
+   * If true, the leader announces a new commit index at once, by an empty append if necessary. If
+   * false, followers learn it from the next append or heartbeat (paper 5.3). Membership changes and
+   * a term's first entry are always announced at once.
    */
   readonly announcesCommits: boolean
 }

@@ -19,7 +19,8 @@ import { mayCampaign, startCampaign } from './voting.ts'
 const noTerm: Term = term(0)
 
 export function tick(raft: RaftState, { slept }: Tick): void {
-  // After quiescence the timer resumes from the leader's last sleep notice, as from a heartbeat.
+  // An idle Raft group sleeps and gets no ticks. When it wakes, `slept` is the time since the
+  // leader's last sleep notice, which counts like a heartbeat.
   raft.electionElapsed = slept ?? raft.electionElapsed + 1
   if (raft.electionElapsed < raft.electionTimeout || !mayCampaign(raft)) return
   startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
@@ -33,24 +34,32 @@ export function forgetLeader(raft: RaftState, _message: ForgetLeader): void {
   raft.leader = 0
 }
 
-/** Thesis 3.10. The leader vouches that this log is complete, so no pre-vote is needed. */
+/**
+ * Accepts a leadership transfer (thesis 3.10). The leader vouches that this log is complete, so no
+ * pre-vote is needed.
+ */
 export function timeoutNow(raft: RaftState, _message: TimeoutNow): void {
   raft.mayTakeOver = true
   takeOverIfReady(raft)
 }
 
-/** A removed leader may send TimeoutNow before the target has applied that membership change. */
+/**
+ * Starts the election that TimeoutNow asked for, if this replica may campaign. It is tried again
+ * after each apply, because a removed leader may send TimeoutNow before this replica has applied
+ * that membership change.
+ */
 export function takeOverIfReady(raft: RaftState): void {
   if (raft.mayTakeOver && mayCampaign(raft)) startCampaign(raft, 'transfer')
 }
 
-/** Paper 5.3. */
+/** Appends the leader's entries if the log matches at `prevIndex` (paper 5.3). */
 export function append(raft: RaftState, message: AppendEntries): void {
   if (!isValidSlice(message, message.term)) return
   raft.follow(message.from)
   const { log } = raft
   if (message.prevIndex < log.committed) {
-    // Late or duplicated. The committed prefix is the same on the leader (RAFT-4).
+    // The message is late or duplicated. The committed prefix is the same on the leader, so it can
+    // be acknowledged (RAFT-4).
     accept(raft, message, log.committed)
     return
   }
@@ -78,8 +87,9 @@ function accept(raft: RaftState, message: AppendEntries | InstallSnapshot, index
 }
 
 /**
- * The logs cannot meet above the last entry here whose term is at most `prevTerm`: everything later
- * is of terms that the leader's log does not have at or before `prevIndex`.
+ * Rejects an append, with a hint of where to retry. The logs cannot match above the last local
+ * entry whose term is at most `prevTerm`: later entries have terms that the leader's log does not
+ * have at or before `prevIndex`.
  */
 function reject(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
@@ -96,7 +106,7 @@ function reject(raft: RaftState, message: AppendEntries): void {
   })
 }
 
-/** Paper 5.2. */
+/** Resets the election timer, adopts the leader's commit index and replies (paper 5.2). */
 export function heartbeat(raft: RaftState, message: Heartbeat): void {
   raft.follow(message.from)
   // The leader sends only a commit index that this replica acknowledged. One beyond the log would
@@ -111,7 +121,10 @@ export function heartbeat(raft: RaftState, message: Heartbeat): void {
   })
 }
 
-/** Paper 7. The image is staged beside the live state; this decides whether it is wanted. */
+/**
+ * Decides whether to install a snapshot (paper 7). The host has already received its data and
+ * staged it beside the live state.
+ */
 export function install(raft: RaftState, message: InstallSnapshot): void {
   raft.follow(message.from)
   const { log } = raft

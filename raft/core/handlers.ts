@@ -16,10 +16,13 @@ type Handlers = {
   readonly [T in Message['type']]: Handler<Extract<Message, { readonly type: T }>>
 }
 
-/** Expected but irrelevant to this role: late replies, requests that only a leader serves. */
+/** Drops a message that is irrelevant to this role, such as a late reply. */
 const ignore = (): void => {}
 
-/** Two leaders in one term: votes were lost or forged (RAFT-2). Going on could fork the log. */
+/**
+ * Stops the process when a leader meets a second leader of its own term. Votes must have been lost
+ * or forged (RAFT-2), and continuing could fork the log.
+ */
 const impossible = (raft: RaftState, message: Message): void => {
   throw new AssertionFailure(`leader ${raft.self} got ${message.type} of its own term ${raft.term}`)
 }
@@ -63,7 +66,7 @@ const handlers: Readonly<Record<Role, Handlers>> = {
     RequestVote: grantOrDeny,                 RequestVoteReply: ignore,
     AppendEntries: impossible,                AppendEntriesReply: leader.appendReply,
     Heartbeat: impossible,                    HeartbeatReply: leader.heartbeatReply,
-    // The host builds this one when a stream ends, by then this replica may lead.
+    // The host creates InstallSnapshot when a stream ends. By then this replica may be the leader.
     InstallSnapshot: ignore,                  TimeoutNow: ignore,
     ReadIndex: reading.readIndexOfFollower,   ReadIndexReply: ignore,
     Tick: leader.tick,                        Campaign: ignore,

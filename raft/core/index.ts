@@ -1,10 +1,11 @@
-// The Raft consensus core: one replica of one group, as a pure state machine.
+// The Raft consensus core: one replica of one Raft group, as a pure state machine.
 //
 // The core has no disk, network, clock or timer. The caller feeds it inputs and carries out its
 // outputs, so the same inputs always give the same run. raft/host is that caller in production.
 //
-// Create a replica with `createRaftNode(config, restored)`. `restored` is the content of the disk:
-// for a new group, zeros and the first membership. Use a new `config.seed` after every restart.
+// Create a replica with `createRaftNode(config, restored)`. `restored` is the content of the disk,
+// or zeros and the first membership for a new Raft group. Use a new `config.seed` after every
+// restart.
 //
 // The inputs are `step(message)` for a peer's message, `step({ type: 'Tick' })` at a fixed
 // interval, `propose`, `proposeMembership` and `readIndex`. After any number of them, drain it:

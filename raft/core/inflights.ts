@@ -1,5 +1,6 @@
 // Flow control: a ring of one follower's unacknowledged appends, bounded in messages and bytes.
-//   INFLIGHT-1. At most `messagesMax` messages; nothing is added to a full window.
+//   INFLIGHT-1. The window holds at most `messagesMax` messages, and nothing is added when it is
+//       full.
 //   INFLIGHT-2. Indexes grow from the oldest to the newest.
 
 import { assert } from '#base/assert'
@@ -35,7 +36,7 @@ export class Inflights {
     this.#bytesTotal += bytes
   }
 
-  /** Everything up to `index` was acknowledged. */
+  /** Removes the messages up to `index`, which the follower has acknowledged. */
   freeUpTo(index: number): void {
     while (this.#count > 0 && (this.#lastIndexes[this.#oldest] ?? 0) <= index) {
       this.#bytesTotal -= this.#bytes[this.#oldest] ?? 0

@@ -22,8 +22,9 @@ import { sendHeartbeats } from './replication.ts'
 
 export function tick(raft: RaftState, { isBeat, slept }: Tick): void {
   const leadership = raft.leading()
-  // During quiescence no peer was silent for longer than an election timeout. If one reached it,
-  // the quorum check is due now and passes; the next check finds the peers that are gone.
+  // The Raft group was asleep (quiescent), and wakes before any peer has been silent for longer
+  // than an election timeout. So all peers count as active. If the quorum check is due now it
+  // passes, and the next check finds the peers that are gone.
   if (slept !== undefined) for (const peer of leadership.peers) peer.answered()
   raft.electionElapsed = Math.max(raft.electionElapsed + 1, slept ?? 0)
   leadership.heartbeatElapsed++
@@ -44,7 +45,10 @@ export function tick(raft: RaftState, { isBeat, slept }: Tick): void {
   sendHeartbeats(raft, leadership)
 }
 
-/** Thesis 6.2: a leader cut off from its quorum must not keep clients waiting. */
+/**
+ * Returns whether a quorum has replied since the last check, and starts a new check period. A
+ * leader that is cut off must step down so that it does not keep clients waiting (thesis 6.2).
+ */
 function hasActiveQuorum(raft: RaftState): boolean {
   const leadership = raft.leading()
   const self = leadership.peer(raft.self)
@@ -88,8 +92,8 @@ function accepted(raft: RaftState, peer: Progress, message: AppendEntriesReply):
 }
 
 function rejected(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
-  // The follower skipped its terms above ours; skip our terms above its (paper 5.3, last
-  // paragraphs).
+  // The follower's hint skips its entries with higher terms than ours. Likewise, skip our entries
+  // with higher terms than the hint's (paper 5.3, last paragraphs).
   const hint = raft.log.lastIndexUpToTerm(message.hintIndex, message.hintTerm)
   peer.rejected(message.index, hint)
 }
@@ -145,7 +149,10 @@ export function snapshotEnded(raft: RaftState, message: SnapshotEnded): void {
 
 // --------------------------------------------------------------------------------------- transfer
 
-/** Thesis 3.10: stop taking proposals, bring the target up to date, tell it to campaign now. */
+/**
+ * Starts a leadership transfer (thesis 3.10). The leader stops taking proposals, brings the target
+ * up to date, and then asks it to campaign at once.
+ */
 export function transfer(raft: RaftState, message: TransferLeadership): void {
   const leadership = raft.leading()
   const { target } = message

@@ -1,6 +1,6 @@
 // State that exists only while a replica leads: follower progress, transfer, uncommitted bytes.
 //   LEADERSHIP-1. `peers` are exactly the current members, this replica included, sorted by node.
-//   LEADERSHIP-2. `uncommittedBytes` is the cost of the entries above the commit index.
+//   LEADERSHIP-2. `uncommittedBytes` is the total size of the entries above the commit index.
 
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from './config.ts'
@@ -14,9 +14,15 @@ export class Leadership {
   heartbeatElapsed = 0
   /** Target of the leadership transfer, or 0. Proposals are refused during a transfer. */
   transferTarget: NodeId | 0 = 0
-  /** Separate from the election timer, so that transfers cannot postpone the quorum check. */
+  /**
+   * Ticks since the transfer began. This is separate from the election timer, so that transfers
+   * cannot postpone the quorum check.
+   */
   transferElapsed = 0
-  /** No membership entry is proposed until this index is applied (PITFALL-9, PITFALL-10). */
+  /**
+   * No membership entry is proposed until this index is applied, so that only one change is in
+   * progress at a time (PITFALL-9, PITFALL-10).
+   */
   pendingMembershipIndex: LogIndex
   uncommittedBytes = 0
   /**
@@ -43,13 +49,13 @@ export class Leadership {
       const known = this.peer(node)
       if (known !== undefined) return known
       const added = new Progress(node, next, this.config)
-      // It has not replied yet, but the next quorum check must not count it as down.
+      // The new peer has not replied yet, but the next quorum check must not count it as down.
       added.recentActive = true
       return added
     })
   }
 
-  // Bound once: quorum.ts calls these per voter, and the hot path allocates no closures.
+  // These are created once, so that the hot path in quorum.ts allocates no closures.
   readonly matchOf = (node: NodeId): number => this.peer(node)?.match ?? 0
   readonly readContextOf = (node: NodeId): number => this.peer(node)?.readContext ?? 0
   readonly isActive = (node: NodeId): boolean => this.peer(node)?.recentActive ?? false

@@ -26,7 +26,7 @@ export function isValidSlice(slice: LogSlice, leaderTerm: number): boolean {
   return Number.isSafeInteger(index) && term <= leaderTerm
 }
 
-/** Added to the payload size in every byte limit, for index, term and framing. */
+/** The allowance for index, term and framing that every byte limit adds to an entry's payload. */
 export const entryOverheadBytes = 24
 
 export function entryBytes(entry: Entry): number {

@@ -59,7 +59,7 @@ export class RaftLog {
     return this.#entries.at(-1)?.term ?? this.snapshotTerm
   }
 
-  /** Undefined outside [snapshotIndex, lastIndex]. */
+  /** Returns the term at `index`, or undefined outside [snapshotIndex, lastIndex]. */
   termAt(index: number): Term | undefined {
     if (index === this.snapshotIndex) return this.snapshotTerm
     return this.#entries[index - this.snapshotIndex - 1]?.term
@@ -73,13 +73,16 @@ export class RaftLog {
     return this.termAt(index) === term
   }
 
-  /** Paper section 5.4.1: the later last term wins, then the longer log. */
+  /**
+   * Returns whether a candidate's log is at least as up to date as this one. The later last term
+   * wins, and then the longer log (paper 5.4.1).
+   */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     const own = this.lastTerm
     return lastTerm > own || (lastTerm === own && lastIndex >= this.lastIndex)
   }
 
-  /** Entries from `from` on, up to `until` (exclusive): one at least, then as long as they fit. */
+  /** Returns as many entries of [from, until) as fit into `bytesMax`, but at least one. */
   slice(from: number, until: number, bytesMax: number): readonly Entry[] {
     if (from >= until) return noEntries
     assert(from > this.snapshotIndex, 'the slice begins in the log')
@@ -95,7 +98,7 @@ export class RaftLog {
     return this.#entries.slice(begin, end)
   }
 
-  /** Leader only: its log grows at the end and nowhere else (RAFT-5). */
+  /** Adds an entry at the end. This is the only way in which a leader changes its log (RAFT-5). */
   append(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, 'an entry follows the last one (RAFT-10)')
     assert(entry.term >= this.lastTerm, 'terms never decrease')
@@ -127,7 +130,7 @@ export class RaftLog {
     this.tail.truncate(from)
   }
 
-  /** Raises the commit index; never lowers it. True if it moved. */
+  /** Raises the commit index, and never lowers it. Returns true if it moved. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.committed) return false
     assert(index <= this.lastIndex, 'only what is in the log is committed (RAFT-3)')
@@ -139,8 +142,9 @@ export class RaftLog {
   }
 
   /**
-   * Largest index up to `index` whose term is at most `term`, or unknown here because compacted. A
-   * whole term is skipped per round trip instead of one entry (paper section 5.3, last paragraphs).
+   * Returns the largest index up to `index` whose term is at most `term`, or is unknown because of
+   * compaction. This lets the search for a matching index skip a whole term per round trip instead
+   * of one entry (paper 5.3, last paragraphs).
    */
   lastIndexUpToTerm(index: number, term: number): LogIndex {
     let at = Math.min(index, this.lastIndex)
@@ -148,7 +152,7 @@ export class RaftLog {
     return logIndex(Math.max(at, 0))
   }
 
-  /** Membership entries that are committed but not yet in force. */
+  /** Returns whether a membership entry is committed but not yet applied. */
   hasUnappliedMembership(): boolean {
     for (let at = Math.max(this.applied, this.snapshotIndex) + 1; at <= this.committed; at++) {
       if (this.entryAt(at).kind === 'membership') return true
@@ -176,7 +180,10 @@ export class RaftLog {
     return this.applying < Math.min(this.committed, this.tail.durable)
   }
 
-  /** Committed and durable here: the state machine is never ahead of this disk (etcd #14370). */
+  /**
+   * Takes the next entries to apply. They must be both committed and durable locally, so that the
+   * state machine is never ahead of this disk (etcd #14370).
+   */
   takeCommitted(bytesMax: number): readonly Entry[] {
     if (!this.hasCommittedToApply()) return noEntries
     const until = Math.min(this.committed, this.tail.durable) + 1
@@ -202,7 +209,7 @@ export class RaftLog {
     this.snapshotTerm = kept
   }
 
-  /** A snapshot from the leader replaces the log; it still has to reach this disk. */
+  /** Replaces the log with a snapshot from the leader. The snapshot still has to be written. */
   restore(snapshot: SnapshotMeta): void {
     assert(
       snapshot.index > this.committed,

@@ -15,7 +15,7 @@ import type { Membership } from './types.ts'
 
 export interface MembershipEntry {
   readonly change: MembershipChange
-  /** In force once the entry is applied. */
+  /** The membership that takes effect when the entry is applied. */
   readonly next: Membership
 }
 
@@ -57,7 +57,7 @@ function putNode(bytes: number[], node: NodeId): void {
   bytes.push(...little.toReversed())
 }
 
-/** For bytes that {@link encodeMembershipEntry} made; anything else is damage and asserts. */
+/** Decodes the output of {@link encodeMembershipEntry}. Malformed bytes fail an assertion. */
 export function decodeMembershipEntry(bytes: Uint8Array): MembershipEntry {
   const reader = new Reader(bytes)
   assert(reader.integer(1) === version, 'membership entry of a known version')

@@ -12,7 +12,7 @@ interface Step {
 }
 
 export class MembershipHistory {
-  /** Ascending by index; the first one stands for the start of the log. */
+  /** The memberships in ascending order of index. The first is that at the start of the log. */
   #steps: Step[]
 
   constructor(restored: RestoredState) {
@@ -34,7 +34,10 @@ export class MembershipHistory {
     this.#steps.push({ index, membership })
   }
 
-  /** Undefined before the start of the log. The caller knows that `index` is applied. */
+  /**
+   * Returns the membership at `index`, which must be applied, or undefined if it is before the
+   * start of the log.
+   */
   at(index: LogIndex): Membership | undefined {
     return this.#steps.findLast((step) => step.index <= index)?.membership
   }

@@ -1,6 +1,7 @@
-// Computes membership changes, by joint consensus when more than one voter changes (thesis 4.3).
-// proposing.ts decides when a change may be proposed; it takes effect when applied.
-//   MEMBERSHIP-1. There is always a voter, in every half that counts.
+// Computes membership changes, by joint consensus when more than one voter changes (thesis 4.3). A
+// joint membership has two "halves": the incoming and the outgoing voters. proposing.ts decides
+// when a change may be proposed. It takes effect when it is applied.
+//   MEMBERSHIP-1. There is always at least one voter, and in a joint state one in each half.
 //   MEMBERSHIP-2. Two consecutive memberships share a quorum: one voter differs, or the state
 //       between is joint.
 //   MEMBERSHIP-3. No node is both voter and learner in the same half.
@@ -18,7 +19,7 @@ export type MembershipPlan =
       readonly reason: 'joint' | 'notJoint' | 'noVoter' | 'twice' | 'nothing' | 'badNode'
     }
 
-/** The membership after `change`, or the reason for refusing it. Deterministic. */
+/** Computes the membership after `change`, or the reason for refusing it. */
 export function planChange(current: Membership, change: MembershipChange): MembershipPlan {
   if (change.changes.length === 0) return leave(current)
   if (isJoint(current)) return { ok: false, reason: 'joint' }
@@ -77,7 +78,7 @@ export function isJoint(membership: Membership): boolean {
   return membership.votersOutgoing.length > 0
 }
 
-/** Votes in at least one half. */
+/** Returns whether `node` is an incoming or an outgoing voter. */
 export function isVoter(membership: Membership, node: NodeId): boolean {
   return membership.voters.includes(node) || membership.votersOutgoing.includes(node)
 }

@@ -10,7 +10,7 @@ interface FromPeer {
   readonly term: Term
 }
 
-/** Paper 5.2, 5.4.1; with `preVote` thesis 9.6. */
+/** A candidate's request for a vote (paper 5.2, 5.4.1), or for a pre-vote (thesis 9.6). */
 export interface RequestVote extends FromPeer {
   readonly type: 'RequestVote'
   readonly preVote: boolean
@@ -32,7 +32,7 @@ export interface RequestVoteReply extends FromPeer {
   readonly commitTerm: Term
 }
 
-/** Paper 5.3. */
+/** The leader's request to append entries after `prevIndex` (paper 5.3). */
 export interface AppendEntries extends FromPeer {
   readonly type: 'AppendEntries'
   readonly prevIndex: LogIndex
@@ -44,14 +44,17 @@ export interface AppendEntries extends FromPeer {
 export interface AppendEntriesReply extends FromPeer {
   readonly type: 'AppendEntriesReply'
   readonly accepted: boolean
-  /** Accepted: last index known to match. Rejected: the `prevIndex` that was refused. */
+  /** The last index known to match or, in a rejection, the `prevIndex` that was refused. */
   readonly index: LogIndex
-  /** Rejected: the index to try next, and the follower's term there (end of paper 5.3). */
+  /** In a rejection, the index to try next and the follower's term there (end of paper 5.3). */
   readonly hintIndex: LogIndex
   readonly hintTerm: Term
 }
 
-/** Paper 5.2. Carries no entries; `readContext` echoes the newest pending read (thesis 6.4). */
+/**
+ * The leader's periodic sign of life (paper 5.2). It carries no entries. The follower echoes
+ * `readContext`, which confirms the pending reads (thesis 6.4).
+ */
 export interface Heartbeat extends FromPeer {
   readonly type: 'Heartbeat'
   readonly commit: LogIndex
@@ -64,16 +67,16 @@ export interface HeartbeatReply extends FromPeer {
 }
 
 /**
- * paper 7. The data travels beside the core: the host streams and stages it, then steps this
- * message. `from` and `term` are those of the leader that sent the stream, as they were when it
- * did.
+ * Offers a snapshot to a follower (paper 7). The data does not pass through the core: the host
+ * receives and stages it, and then steps this message. `from` and `term` identify the leader at the
+ * time when it sent the stream.
  */
 export interface InstallSnapshot extends FromPeer {
   readonly type: 'InstallSnapshot'
   readonly snapshot: SnapshotMeta
 }
 
-/** Thesis 3.10. */
+/** Asks the target of a leadership transfer to campaign at once (thesis 3.10). */
 export interface TimeoutNow extends FromPeer {
   readonly type: 'TimeoutNow'
 }
@@ -106,13 +109,14 @@ export type PeerMessage =
 export interface Tick {
   readonly type: 'Tick'
   /**
-   * Whether a leader sends heartbeats on this tick, so that the host can batch all its groups.
-   * Absent: the replica counts `heartbeatTicks` itself.
+   * Whether a leader sends heartbeats on this tick, so that the host can batch those of all its
+   * Raft groups. If it is absent, the replica counts `heartbeatTicks` itself.
    */
   readonly isBeat?: boolean
   /**
-   * Set on the first tick after quiescence: ticks since the last sleep notice from the leader (on a
-   * follower) or from the longest-silent member (on a leader).
+   * Set on the first tick after an idle Raft group wakes. While it sleeps, nodes exchange sleep
+   * notices instead of heartbeats. This is the number of ticks since the last notice from the
+   * leader (on a follower) or from the member that has been silent longest (on a leader).
    */
   readonly slept?: number
 }
@@ -128,7 +132,7 @@ export interface Unreachable {
   readonly peer: NodeId
 }
 
-/** The host cut a snapshot for `peer` and has begun to stream it. */
+/** The host has taken a snapshot for `peer` and has begun to stream it. */
 export interface SnapshotStarted {
   readonly type: 'SnapshotStarted'
   readonly peer: NodeId
@@ -169,11 +173,14 @@ export type Message = PeerMessage | LocalMessage
 
 /** A requested change of members. It takes effect when its entry is applied. */
 export interface MembershipChange {
-  /** Node by node; an empty list leaves the joint state. */
+  /** The action for each node. An empty list means "leave the joint state". */
   readonly changes: readonly {
     readonly node: NodeId
     readonly action: 'addVoter' | 'addLearner' | 'remove'
   }[]
-  /** `auto`: joint only when more than one voter changes. */
+  /**
+   * `auto` uses joint consensus only when more than one voter changes, and the other two always do.
+   * The leader leaves the joint state by itself, except with `jointExplicit`.
+   */
   readonly transition: 'auto' | 'jointImplicit' | 'jointExplicit'
 }

@@ -30,7 +30,10 @@ export interface PeerStatus {
   readonly match: LogIndex
   readonly next: LogIndex
   readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** True if it answered within the last election timeout, and false if not within two. */
+  /**
+   * True if the peer replied within the last election timeout, and false if it has not replied for
+   * two. In between it can be either.
+   */
   readonly recentActive: boolean
   readonly learner: boolean
 }
@@ -42,7 +45,7 @@ export interface RaftStatus {
   readonly leader: NodeId | 0
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
-  /** Of the entry at `lastIndex`. */
+  /** The term of the entry at `lastIndex`. */
   readonly lastTerm: Term
   readonly commit: LogIndex
   readonly applied: LogIndex
@@ -68,9 +71,9 @@ export interface RaftNode {
   isQuiet(): boolean
   /** Takes the pending work. The caller may keep stepping while it carries that out. */
   takeOutput(): RaftOutput
-  /** The output that carried `mark` and all outputs before it are on disk. */
+  /** Reports that the output that carried `mark`, and all outputs before it, are on disk. */
   persisted(mark: EntryId): void
-  /** Entries up to `index` are applied; a membership entry among them takes effect here. */
+  /** Reports that entries up to `index` are applied. A membership entry among them takes effect. */
   appliedTo(index: LogIndex): void
   /** Drops entries up to `index <= applied`; a follower that needs them gets a snapshot. */
   compact(index: LogIndex): void
@@ -83,7 +86,10 @@ export interface RaftNode {
   readonly lastIndex: LogIndex
   readonly membership: Membership
   termAt(index: LogIndex): Term | undefined
-  /** The applied entries after `index` that the log still has: one, then as many as fit. */
+  /**
+   * Returns the applied entries after `index` that the log still has: as many as fit into
+   * `bytesMax`, but at least one.
+   */
   appliedAfter(index: number, bytesMax: number): readonly Entry[]
   /** The membership after `index`; undefined if that is not applied yet, or compacted. */
   membershipAt(index: LogIndex): Membership | undefined

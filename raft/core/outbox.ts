@@ -7,8 +7,8 @@ import type { ReadState } from './output.ts'
 const none: readonly never[] = []
 
 /**
- * Messages that promise something about this replica's disk: a vote, entries held, or a candidacy
- * (a candidate has voted for itself). Everything else is as true after a crash as before.
+ * Returns whether a message promises something about this replica's disk: a vote, stored entries,
+ * or a candidacy (a candidate has voted for itself). Other messages stay true after a crash.
  */
 function promises(message: PeerMessage): boolean {
   if (message.type === 'AppendEntriesReply') return message.accepted
@@ -23,7 +23,10 @@ export class Outbox {
   #readsDropped: number[] = []
   #snapshotsNeeded: NodeId[] = []
 
-  /** A term that is not on disk yet must not be seen outside either (RAFT-1). */
+  /**
+   * Queues a message. It waits for the next write if it makes a promise, or if the current term is
+   * not on disk yet: peers must not see a term that a crash could undo (RAFT-1).
+   */
   send(message: PeerMessage, terms: { readonly term: Term; readonly durableTerm: Term }): void {
     if (message.type === 'AppendEntriesReply' && message.accepted) this.#acknowledge(message)
     else if (terms.term !== terms.durableTerm || promises(message)) this.#afterPersist.push(message)
@@ -39,8 +42,8 @@ export class Outbox {
   }
 
   /**
-   * The term is over before its promises were handed out. The log may change again before the next
-   * write, and a promise must be true of the disk when it leaves.
+   * Drops the queued votes and acknowledgements when the term ends. The new term may change the log
+   * before the next write, and they would then be false when they are sent.
    */
   forgetPromises(): void {
     if (this.#afterPersist.length === 0) return

@@ -36,8 +36,8 @@ export interface LeadershipChange {
 export interface RaftOutput {
   readonly sendNow: readonly PeerMessage[]
   /**
-   * Present when term or vote changed, or a membership entry was committed. A commit index that
-   * merely moved on comes along with the next write of entries: it costs no write of its own.
+   * Present when the term or vote changed, or a membership entry was committed. Any other change of
+   * the commit index is included in the next write of entries, and causes no write of its own.
    */
   readonly hardState: HardState | undefined
   readonly entries: readonly Entry[]
@@ -45,8 +45,8 @@ export interface RaftOutput {
   readonly snapshot: SnapshotMeta | undefined
   readonly sendAfterPersist: readonly PeerMessage[]
   /**
-   * Hand this very object back to `persisted()` once this output and all before it are on disk. It
-   * is enough to hand back the newest one. Undefined: nothing to write.
+   * Pass this same object to `persisted()` once this output and all before it are on disk. Passing
+   * only the newest mark is enough. It is undefined if there is nothing to write.
    */
   readonly persistMark: EntryId | undefined
   readonly committed: readonly Entry[]
@@ -54,9 +54,9 @@ export interface RaftOutput {
   /** Reads that can no longer be answered (leadership was lost); try them at the new leader. */
   readonly readsDropped: readonly number[]
   /**
-   * Followers that lag behind the log's start: cut a snapshot, step `SnapshotStarted`, stream it,
-   * step `SnapshotEnded` (also if none could be cut). Each is listed once, and gets no appends
-   * until then, unless it catches up in another way.
+   * The followers that need entries which have been compacted. For each, the host takes a snapshot,
+   * steps `SnapshotStarted`, streams it, and steps `SnapshotEnded` (even if it could not take one).
+   * A follower is listed once, and gets no appends until then, unless it catches up in another way.
    */
   readonly snapshotsNeeded: readonly NodeId[]
   /** Present when role, term or known leader changed since the last output. */

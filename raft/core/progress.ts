@@ -4,10 +4,11 @@
 //     │                     │
 //     └──log too old────────┴──▶ snapshot ──caught up, or the stream ended──▶ probe
 //
-// probe: one append at a time until the logs are known to match. replicate: appends are pipelined
-// up to the window. snapshot: no appends until the stream ends.
+// In `probe`, the leader sends one append at a time until the logs are known to match. In
+// `replicate`, it pipelines appends up to the window. In `snapshot`, it sends no appends until the
+// stream ends.
 //   PROGRESS-1. match < next <= leader's last index + 1.
-//   PROGRESS-2. match only grows: a late acknowledgement takes nothing back (PITFALL-23).
+//   PROGRESS-2. match only grows: a delayed acknowledgement never lowers it (PITFALL-23).
 
 import { assert } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
@@ -22,20 +23,22 @@ export class Progress {
   match: LogIndex = logIndex(0)
   next: LogIndex
   #state: ProgressState = 'probe'
-  /** probe: an append is outstanding; wait for its reply or the next heartbeat reply. */
+  /** In `probe`, true while the leader waits for an append's reply or the next heartbeat reply. */
   probeSent = false
-  /** Send one append even if it is empty: it finds out whether earlier ones were lost. */
+  /**
+   * True if an append must be sent, even an empty one, to detect whether earlier ones were lost.
+   */
   checkDue = false
   /** Highest commit index sent to the follower, capped by the entries sent. */
   commitSent: LogIndex = logIndex(0)
-  /** snapshot: index of the snapshot under way, 0 until the host has cut it. */
+  /** In `snapshot`, the index of the snapshot being sent, or 0 until the host has taken it. */
   snapshotIndex: LogIndex = logIndex(0)
-  /** Counts as active in the next quorum check (thesis 6.2). */
+  /** Whether the follower counts as active in the next quorum check (thesis 6.2). */
   recentActive = false
-  /** Whether it replied in the current quorum-check period, and in the previous one. */
+  /** Whether the follower replied in the current quorum-check period, and in the previous one. */
   answeredNow = false
   answeredBefore = false
-  /** Newest read context that came back (thesis section 6.4). */
+  /** The newest read context that the follower echoed in a heartbeat reply (thesis 6.4). */
   readContext = 0
 
   constructor(node: NodeId, next: LogIndex, config: RaftConfig) {
@@ -90,12 +93,15 @@ export class Progress {
     this.answeredNow = false
   }
 
-  /** Spans two periods, so that a responsive peer does not look dead right after a check. */
+  /**
+   * Whether the follower replied in this or the previous check period. With only one period, a
+   * responsive peer would look dead right after each check.
+   */
   get isLive(): boolean {
     return this.answeredNow || this.answeredBefore
   }
 
-  /** The follower holds everything up to `index`. True if `match` advanced. */
+  /** Records that the follower holds everything up to `index`. Returns true if `match` advanced. */
   accepted(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -104,7 +110,10 @@ export class Progress {
     return true
   }
 
-  /** The follower refused the append after `refused` and may match at `hint`. False if stale. */
+  /**
+   * Records that the follower refused the append after index `refused`, and may match at `hint`.
+   * Returns false if the rejection is stale.
+   */
   rejected(refused: LogIndex, hint: LogIndex): boolean {
     if (this.#state === 'snapshot') return false
     if (this.#state === 'replicate') {
@@ -119,7 +128,7 @@ export class Progress {
     return true
   }
 
-  /** An append with `count` entries of `bytes` left for this follower. */
+  /** Records that an append with `count` entries and `bytes` bytes was sent to the follower. */
   sent(count: number, bytes: number): void {
     this.checkDue = false
     if (this.#state === 'probe') {
@@ -131,7 +140,10 @@ export class Progress {
     this.inflights.add(this.next - 1, bytes)
   }
 
-  /** An empty append is worth sending until the follower knows that `toAnnounce` is committed. */
+  /**
+   * Returns whether an append should be sent now. Even an empty one is sent if the follower does
+   * not know yet that `toAnnounce` is committed.
+   */
   isSendable(log: { readonly lastIndex: LogIndex }, toAnnounce: LogIndex): boolean {
     if (this.#state === 'snapshot') return false
     if (this.#state === 'probe') return !this.probeSent

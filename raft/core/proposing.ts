@@ -1,7 +1,9 @@
 // Proposals on the leader, and the switch to a new membership when its entry is applied.
-//   PROPOSAL-1. One membership change at a time: the one before is applied.
-//   PROPOSAL-2. None before an entry of the leader's own term is committed (Ongaro 2015).
-//   PROPOSAL-3. Waiting bytes are bounded; one oversized command passes when nothing else waits.
+//   PROPOSAL-1. A membership change is proposed only after the previous one has been applied.
+//   PROPOSAL-2. No membership change is proposed before an entry of the leader's own term is
+//       committed (Ongaro 2015).
+//   PROPOSAL-3. Uncommitted bytes are bounded. One oversized command is accepted when nothing else
+//       is uncommitted.
 
 import { assert } from '#base/assert'
 import { logIndex } from '#base/brand'
@@ -59,7 +61,10 @@ function appendWithinLimit(raft: RaftState, kind: EntryKind, payload: Uint8Array
   return { ok: true, index: entry.index, term: entry.term }
 }
 
-/** Paper section 8: a leader begins with an entry of its own term, so that it can commit. */
+/**
+ * Appends the empty entry with which a leader begins its term. Committing it also commits the
+ * entries of earlier terms (paper 8).
+ */
 export function appendEmpty(raft: RaftState): void {
   append(raft, newEntry(raft, 'empty', new Uint8Array(0)))
 }
@@ -90,7 +95,10 @@ export function switchMembership(raft: RaftState, entry: Entry): void {
   else stepDown(raft)
 }
 
-/** A leader that lost its vote steps down (PITFALL-12) and hands over to an up-to-date voter. */
+/**
+ * A leader that is no longer a voter steps down (PITFALL-12), and hands over to a voter that is up
+ * to date.
+ */
 function stepDown(raft: RaftState): void {
   const { peers } = raft.leading()
   const isCaughtUp = ({ node, match }: Progress): boolean =>
@@ -114,7 +122,10 @@ function leadNewMembers(raft: RaftState): void {
   releaseReads(raft)
 }
 
-/** Appends the entry only once, because it becomes the pending change itself (PITFALL-10). */
+/**
+ * Appends the entry that leaves a joint state, if that is automatic and now allowed. The entry
+ * becomes the pending membership change, so it is appended only once (PITFALL-10).
+ */
 export function leaveJointIfDue(raft: RaftState): void {
   if (raft.leadership === undefined || !raft.membership.autoLeave) return
   if (!mayChangeMembership(raft)) return

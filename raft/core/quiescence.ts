@@ -1,6 +1,6 @@
-// Quiescence test: whether a replica has no work that ticks or heartbeats would advance. A leader
-// is quiet only when all members, learners included, hold its whole log. raft/host/quiescence.ts
-// checks liveness and puts groups to sleep.
+// Decides whether a replica is quiet: it has no work that ticks or heartbeats would advance. A
+// leader is quiet only when all members, learners included, hold its whole log.
+// raft/host/quiescence.ts checks liveness and puts quiet Raft groups to sleep.
 
 import { isJoint } from './membership.ts'
 import type { Progress } from './progress.ts'

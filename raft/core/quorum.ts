@@ -1,21 +1,22 @@
-// Quorum arithmetic for commit indexes and votes, with two majorities in a joint state.
-// Callers pass the voters of the current membership only (PITFALL-11).
-//   QUORUM-1. An empty half agrees to everything: the outgoing half outside a joint state.
-//   QUORUM-2. Every result needs both halves.
+// Quorum arithmetic for commit indexes and votes. A joint membership has two "halves", the incoming
+// and the outgoing voters. Callers pass only the voters of the current membership, so that removed
+// nodes are never counted (PITFALL-11).
+//   QUORUM-1. An empty half agrees to everything. Outside a joint state the outgoing half is empty.
+//   QUORUM-2. A quorum needs a majority of both halves.
 
 import type { NodeId } from '#base/brand'
 
 export type VoteResult = 'won' | 'lost' | 'pending'
 
-/** The two halves of a membership that count. */
+/** The incoming and the outgoing voters of a membership. */
 export interface Voters {
   readonly voters: readonly NodeId[]
   readonly votersOutgoing: readonly NodeId[]
 }
 
 /**
- * The largest value that a majority of both halves has reached. Tries each voter's own value:
- * groups are small, and this neither sorts nor allocates per acknowledgement.
+ * Returns the largest value that a majority of both halves has reached. It tries each voter's own
+ * value: Raft groups are small, and this neither sorts nor allocates per acknowledgement.
  */
 export function quorumIndex(halves: Voters, reached: (node: NodeId) => number): number {
   return Math.min(
@@ -38,7 +39,7 @@ function majorityIndex(voters: readonly NodeId[], reached: (node: NodeId) => num
   return best
 }
 
-/** `answer` returns a voter's vote, or undefined if it has not replied. */
+/** Counts an election. `answer` returns a voter's vote, or undefined if it has not replied. */
 export function voteResult(
   halves: Voters,
   answer: (node: NodeId) => boolean | undefined,

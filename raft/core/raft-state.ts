@@ -25,12 +25,12 @@ export interface RaftState {
   readonly leadership: Leadership | undefined
   leader: NodeId | 0
   membership: Membership
-  /** Ticks since the start. */
+  /** The number of ticks since this replica started. */
   readonly ticks: number
   /** Ticks since the last message from the leader or, on a leader, since its last quorum check. */
   electionElapsed: number
   readonly electionTimeout: number
-  /** The leader of this term sent TimeoutNow. */
+  /** True if the leader of this term has sent TimeoutNow to transfer its leadership here. */
   mayTakeOver: boolean
   /** Replies to this replica's campaign. */
   readonly votes: Map<NodeId, boolean>
@@ -43,7 +43,7 @@ export interface RaftState {
   /** Records a message from the leader of this term. */
   follow(leader: NodeId): void
   voteFor(node: NodeId): void
-  /** `leadership`, for handlers that run only on the leader. */
+  /** Returns `leadership`, and asserts that this replica is the leader. */
   leading(): Leadership
   hasCommittedOwnTerm(): boolean
   commitAsLeader(index: LogIndex): void

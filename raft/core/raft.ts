@@ -83,7 +83,8 @@ export class Raft implements RaftNode, RaftState {
     assertMembership(this.membership)
     this.term = restored.hardState.term
     this.vote = restored.hardState.vote
-    // Half the safe integers remain for counting up; the start varies by seed (READINDEX-1).
+    // Request ids start at a random number, so that a restart does not reuse them (READINDEX-1). At
+    // least half of the safe integers remain for counting up.
     this.reads = new PendingReads(this.#prng.range(1, 2 ** 52))
     this.#reported = new OutputState(restored.hardState)
     this.#drawElectionTimeout()
@@ -99,7 +100,7 @@ export class Raft implements RaftNode, RaftState {
 
   #countTick(): void {
     this.ticks++
-    // A forwarded read is given up after an election timeout, the answer to it is then ignored.
+    // A forwarded read is dropped after an election timeout, and a later answer is ignored.
     const expired = this.reads.takeExpired(this.ticks - this.config.electionTicks)
     if (expired.length > 0) this.outbox.readsDropped(expired)
   }
@@ -136,7 +137,8 @@ export class Raft implements RaftNode, RaftState {
 
   takeOutput(): RaftOutput {
     const { log, outbox, leadership } = this
-    // Built last, so that all proposals and reads since the previous output share these messages.
+    // Build heartbeats and appends only now, so that all proposals and reads since the previous
+    // output share them.
     if (leadership !== undefined) {
       if (this.reads.hasUnsent) sendHeartbeats(this, leadership)
       sendAppends(this, leadership)
@@ -168,7 +170,7 @@ export class Raft implements RaftNode, RaftState {
   persisted(mark: EntryId): void {
     const { tail } = this.log
     if (!tail.landed(mark)) return
-    // RAFT-7: from here on this replica counts for its own vote and its own entries.
+    // Now that they are on disk, this replica's own vote and entries count for a quorum (RAFT-7).
     if (this.role === 'candidate') {
       const hasOwnVote = tail.durableTerm === this.term && tail.durableVote === this.self
       if (hasOwnVote) countVote(this, this.self, true)
@@ -180,7 +182,7 @@ export class Raft implements RaftNode, RaftState {
 
   appliedTo(index: LogIndex): void {
     const { log } = this
-    // Repeated, or about a state that an incoming snapshot replaces anyway.
+    // Ignore a repeated report, or one about a state that an incoming snapshot replaces anyway.
     if (index <= log.applied || index < log.snapshotIndex) return
     const from = Math.max(log.applied, log.snapshotIndex) + 1
     log.appliedTo(index)

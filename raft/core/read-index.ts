@@ -1,7 +1,8 @@
 // ReadIndex (thesis 6.4): the linearizable reads that wait for a quorum, or for the leader's reply.
 //
-// Reads that arrive between two outputs share one context, which closes when a heartbeat carries
-// it. A peer that echoes it, or a newer one, accepted this leader after those reads arrived.
+// Reads that arrive between two outputs share one context, a sequence number that is closed when a
+// heartbeat carries it. A peer that echoes this context, or a newer one, still accepted this leader
+// after those reads arrived.
 //   READINDEX-1. Request ids and contexts are never used twice; ids not even after a restart, if
 //       the seed differs. Reuse let an old answer confirm a new read (etcd #20418).
 //   READINDEX-2. A read's index is at least the commit index at the moment of the request.
@@ -33,10 +34,10 @@ export class PendingReads {
   #nextRequestId: number
   /** The context that reads coming in now will get; contexts below are closed. */
   #openContext = 1
-  /** Ascending by context. */
+  /** The reads that wait for a quorum, in ascending order of context. */
   #registered: PendingRead[] = []
   #beforeOwnCommit: WaitingRead[] = []
-  /** Ascending by request id and by tick. */
+  /** The reads that wait for the leader's reply, in ascending order of request id and tick. */
   #forwarded: ForwardedRead[] = []
 
   constructor(firstRequestId: number) {
@@ -67,7 +68,7 @@ export class PendingReads {
     this.#beforeOwnCommit = []
   }
 
-  /** Reads wait whose context no heartbeat has carried yet. */
+  /** True if there are reads whose context no heartbeat has carried yet. */
   get hasUnsent(): boolean {
     return this.#registered.at(-1)?.context === this.#openContext
   }
@@ -76,7 +77,7 @@ export class PendingReads {
     return this.#registered.length > 0
   }
 
-  /** The leader counts for its own quorum in every context so far. */
+  /** The context that the leader itself confirms, which is always the newest. */
   get ownContext(): number {
     return this.#openContext
   }
@@ -86,7 +87,7 @@ export class PendingReads {
     return this.#openContext - 1
   }
 
-  /** The context for a heartbeat sent now. */
+  /** Closes the open context if it has reads, and returns the context for the next heartbeat. */
   closeContext(): number {
     if (this.hasUnsent) this.#openContext++
     return this.#openContext - 1
@@ -108,7 +109,7 @@ export class PendingReads {
     this.#forwarded.push({ requestId, sinceTick: tick })
   }
 
-  /** True if this answer was waited for. */
+  /** Removes a forwarded read that the leader answered. Returns false if it was not pending. */
   answered(requestId: number): boolean {
     const position = this.#forwarded.findIndex((read) => read.requestId === requestId)
     if (position < 0) return false
@@ -127,7 +128,7 @@ export class PendingReads {
 
   // ---------------------------------------------------------------------------------- at any role
 
-  /** Leadership or leader is lost: forgets all reads, returns the ids of this replica's own. */
+  /** Drops all reads when the role or leader changes. Returns the ids of this replica's own. */
   dropAll(): readonly number[] {
     if (this.count === 0) return none
     const own: number[] = []
@@ -137,7 +138,7 @@ export class PendingReads {
     this.#registered = []
     this.#beforeOwnCommit = []
     this.#forwarded = []
-    // A context that was open stays unused: it must not name other reads later (READINDEX-1).
+    // Skip the open context, so that it cannot identify other reads later (READINDEX-1).
     this.#openContext++
     return own
   }

@@ -22,7 +22,10 @@ export function requestRead(raft: RaftState): ReadIndexResult {
   return { ok: true, requestId }
 }
 
-/** Thesis 6.4, with READINDEX-3: before the first own-term commit the read waits. */
+/**
+ * Queues a read on the leader (thesis 6.4). The read waits until the leader has committed an entry
+ * of its own term, because until then its commit index may be stale (READINDEX-3).
+ */
 function registerRead(raft: RaftState, requestId: number, from: NodeId | 0): void {
   if (!raft.hasCommittedOwnTerm()) {
     raft.reads.keepUntilOwnCommit({ requestId, from })
@@ -43,7 +46,10 @@ export function readIndexReply(raft: RaftState, message: ReadIndexReply): void {
   raft.outbox.readState({ requestId: message.requestId, index: message.index })
 }
 
-/** A peer sent back `context`: it took this replica for the leader after the context was made. */
+/**
+ * Records that a peer echoed `context`, which proves that it accepted this leader after the reads
+ * of that context arrived.
+ */
 export function contextReturned(raft: RaftState, from: NodeId, context: number): void {
   const leadership = raft.leading()
   const peer = leadership.peer(from)
@@ -53,7 +59,7 @@ export function contextReturned(raft: RaftState, from: NodeId, context: number):
   releaseReads(raft)
 }
 
-/** Answers the reads whose context a quorum has sent back; alone in its group, at once. */
+/** Answers the reads whose context a quorum has echoed. A sole voter answers at once. */
 export function releaseReads(raft: RaftState): void {
   if (!raft.reads.hasRegistered) return
   for (const read of raft.reads.takeConfirmed(confirmedContext(raft))) {

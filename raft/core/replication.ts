@@ -34,7 +34,10 @@ function canReach(raft: RaftState, peer: Progress): boolean {
   return peer.recentActive || raft.log.termAt(peer.next - 1) !== undefined
 }
 
-/** Paper 5.3. Each call moves `peer` on, so that the caller's loop ends. */
+/**
+ * Sends one append (paper 5.3), or requests a snapshot if the entries have been compacted. Each
+ * call advances the state of `peer`, so that the caller's loop ends.
+ */
 function sendAppend(raft: RaftState, peer: Progress): void {
   const { log, config } = raft
   const prevIndex = logIndex(peer.next - 1)
@@ -62,7 +65,10 @@ function sendAppend(raft: RaftState, peer: Progress): void {
   })
 }
 
-/** Carries the newest read context (thesis 6.4) and the commit index, capped at `match`. */
+/**
+ * Sends each follower a heartbeat with the newest read context (thesis 6.4) and the commit index,
+ * capped at what the follower has acknowledged.
+ */
 export function sendHeartbeats(raft: RaftState, leadership: Leadership): void {
   const readContext = raft.reads.closeContext()
   for (const peer of leadership.peers) {

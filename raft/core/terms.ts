@@ -8,7 +8,7 @@ import { commitOf, learnCommit } from './voting.ts'
 
 const noTerm: Term = toTerm(0)
 
-/** True if the message is to be handled now. Stale and foreign messages are not. */
+/** Applies the term rules. Returns false if the message is stale, misaddressed or to be ignored. */
 export function admit(raft: RaftState, message: PeerMessage): boolean {
   if (message.to !== raft.self || message.from === raft.self) return false
   if (message.type === 'RequestVoteReply') learnCommit(raft, message)
@@ -58,7 +58,7 @@ function admitOlder(raft: RaftState, message: PeerMessage): boolean {
   return false
 }
 
-/** Only the leader of its term sends these. */
+/** Returns whether this type of message is sent only by leaders. */
 function isOfLeader({ type }: PeerMessage): boolean {
   return type === 'AppendEntries' || type === 'Heartbeat' || type === 'InstallSnapshot'
 }

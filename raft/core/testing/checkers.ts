@@ -1,7 +1,6 @@
-// What must hold across all replicas, whatever happens to them.
-// Owns: the history of the whole cluster, and one check per safety property of the Raft paper
-// (figure 3) and of its extensions.  Does not: look into a replica beyond its public face and its
-// disk.
+// Checks the safety properties of the Raft paper (figure 3) and of its extensions during a
+// simulation. The checkers record the history of the whole cluster. They see a replica only through
+// its public interface and its simulated disk.
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
@@ -16,7 +15,7 @@ import type { Applied, Replica } from './simulated-replica.ts'
 
 interface Committed {
   readonly term: number
-  /** Term of the leader that committed it. */
+  /** The term of the leader that committed the entry. */
   readonly inTerm: number
 }
 
@@ -24,9 +23,9 @@ export class Checkers {
   readonly #leaders = new Map<number, NodeId>()
   readonly #votes = new Map<string, NodeId>()
   readonly #entries = new Map<string, string>()
-  /** By index - 1. */
+  /** The committed entries. Log index i is at position i - 1. */
   readonly #committed: Committed[] = []
-  /** By index - 1: what the machine's digest was after it. */
+  /** The state hash after each entry. Log index i is at position i - 1. */
   readonly #digests: number[] = []
   readonly #memberships = new Map<number, string>()
   readonly #reads = new Map<string, number>()
@@ -40,13 +39,13 @@ export class Checkers {
     return index === 0 ? 0 : (this.#digests[index - 1] ?? -1)
   }
 
-  /** After every step of `replica`. */
+  /** Runs the checks that are due after every step of `replica`. */
   observe(replica: Replica, all: readonly Replica[]): void {
     this.#electionSafety(replica)
     this.#commits(replica, all)
   }
 
-  /** One leader per term; it has everything that was committed in earlier terms. */
+  /** Checks that a term has one leader, and that it has all entries committed in earlier terms. */
   #electionSafety({ id, node }: Replica): void {
     if (node.role !== 'leader') return
     const known = this.#leaders.get(node.term)
@@ -68,7 +67,7 @@ export class Checkers {
     }
   }
 
-  /** What is committed anywhere is committed everywhere alike, and on the disks of a quorum. */
+  /** Checks that replicas agree on each committed entry, and that a quorum has it on disk. */
   #commits(replica: Replica, all: readonly Replica[]): void {
     const { node } = replica
     const lowest = Math.max(node.firstIndex, this.#committed.length)
@@ -107,7 +106,10 @@ export class Checkers {
     }
   }
 
-  /** Entries as they are written: same index and term, same entry after the same entry (RAFT-6). */
+  /**
+   * Checks log matching as entries are written: entries with the same index and term have the same
+   * content and the same predecessor (RAFT-6).
+   */
   written(entries: readonly Entry[], prevTerm: number | undefined): void {
     let before = prevTerm
     for (const entry of entries) {
@@ -120,7 +122,7 @@ export class Checkers {
     }
   }
 
-  /** Machines see the same entries and memberships at the same index. */
+  /** Checks that all state machines see the same entry and membership at each index. */
   applied(replica: Replica, applied: readonly Applied[]): void {
     for (const { entry, digest, before, membership } of applied) {
       const known = this.#digests[entry.index - 1]
@@ -139,7 +141,7 @@ export class Checkers {
     }
   }
 
-  /** One vote per replica and term, over all its lives. */
+  /** Checks that a replica casts only one vote per term, even across restarts. */
   sent(message: PeerMessage): void {
     const isVote = message.type === 'RequestVoteReply' && message.granted && !message.preVote
     const isCandidacy = message.type === 'RequestVote' && !message.preVote
@@ -160,7 +162,7 @@ export class Checkers {
     this.#reads.set(key, this.committedIndex)
   }
 
-  /** A read sees everything that was committed when it was asked for. */
+  /** Checks that a read sees everything that was committed when it was requested. */
   readAnswered(replica: NodeId, { requestId, index }: ReadState): void {
     const atLeast = this.#reads.get(`${replica}#${requestId}`)
     assert(atLeast !== undefined, 'a read is answered once, to who asked')

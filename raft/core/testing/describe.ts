@@ -7,7 +7,7 @@ import type { PeerStatus, RaftStatus } from '../node.ts'
 import type { RaftOutput } from '../output.ts'
 import type { Entry, EntryId, HardState, Membership, SnapshotMeta } from '../types.ts'
 
-/** Payload bytes beyond this are cut: a picture has one line. */
+/** Longer payloads are truncated, so that a description fits on one line. */
 const payloadCharsMax = 40
 const printable = /^[\x20-\x7e]*$/
 
@@ -128,7 +128,7 @@ function describeLocal(message: Exclude<Message, { readonly from: number }>): st
   }
 }
 
-/** One line per thing asked for, in the order in which it is done; empty for an empty output. */
+/** Returns one line for each action in an output, in the order in which the host performs them. */
 export function describeOutput(output: RaftOutput): readonly string[] {
   const lines: string[] = []
   const { leadership, hardState, entries, snapshot, committed } = output

@@ -1,5 +1,5 @@
-// What a seed draws before anything happens: options of the replicas, faults of the network.
-// Owns: the ranges.  Does not: run anything.
+// Draws the random settings of a Raft simulation from its seed: the options of the replicas and the
+// fault rates of the network.
 
 import { nodeId } from '#base/brand'
 import type { Prng } from '#base/prng'

@@ -1,6 +1,6 @@
-// A message as a scenario writes it: `1 2 AppendEntries term=2 prevIndex=1 prevTerm=1 entries=2:a`.
-// Owns: that line, both ways.  Does not: deliver it (scenario-player.ts).
-// With it a scenario can show a replica what no other one sends in it: the finds of an exploration.
+// Formats and parses a Raft message as one line of a scenario file, for example `1 2 AppendEntries
+// term=2 prevIndex=1 prevTerm=1 entries=2:a`. With such a line, a scenario can inject a message
+// that none of its replicas sent, to reproduce a case that a search has found.
 
 import { defined } from '#base/assert'
 import { logIndex, type NodeId, term as toTerm } from '#base/brand'
@@ -9,7 +9,7 @@ import type { Entry } from '../types.ts'
 
 type Fields = Readonly<Record<string, number | boolean | readonly Entry[]>>
 
-/** Beside from, to and term. */
+/** The fields of each message type, in addition to `from`, `to` and `term`. */
 const fieldsOf: Readonly<Record<string, readonly string[]>> = {
   RequestVote: ['preVote', 'lastIndex', 'lastTerm', 'transfer'],
   RequestVoteReply: ['preVote', 'granted', 'commitIndex', 'commitTerm'],
@@ -22,7 +22,7 @@ const fieldsOf: Readonly<Record<string, readonly string[]>> = {
   ReadIndexReply: ['requestId', 'index'],
 }
 
-/** What is 0, off or empty is left out. */
+/** Formats a message. Fields that are 0, false or empty are omitted. */
 export function messageLine(message: PeerMessage): string {
   const names = defined(fieldsOf[message.type], `${message.type} fits into a line`)
   const fields = message as unknown as Fields

@@ -1,11 +1,10 @@
-// Plays the files in testdata/arithmetic/: memberships and quorums without any replica.
-// Owns: its few verbs.  Does not: know what is right; the text does, and the property tests beside
-// this folder compare the same functions with counting.
+// Runs the scenario files in testdata/arithmetic/, which test membership changes and quorums
+// without any replica. The files contain the expected results. These are the commands:
 //
-//   begin voters=1,2,3 [learners=4]          the membership to start from
-//   change voter=4 remove=1 [jointExplicit]  as in scenarios; without a node it leaves
-//   index voters=1,2 [outgoing=3] 1:5 2:7    the largest index that enough of them have reached
-//   vote voters=1,2 [outgoing=3] 1:yes 2:no  what the answers so far decide
+//   begin voters=1,2,3 [learners=4]          sets the initial membership
+//   change voter=4 remove=1 [jointExplicit]  changes it; without nodes, leaves the joint state
+//   index voters=1,2 [outgoing=3] 1:5 2:7    prints the largest index that a quorum has reached
+//   vote voters=1,2 [outgoing=3] 1:yes 2:no  prints the result of the votes so far
 
 import { nodeId } from '#base/brand'
 import { assertMembership, planChange } from '../membership.ts'
@@ -55,7 +54,7 @@ function votersOf({ options }: Command): Voters {
   return { voters, votersOutgoing: idsOf(options.get('outgoing')) }
 }
 
-/** `1:5`: node 1 says 5. */
+/** Parses words such as `1:5`, which means that node 1 answers 5. */
 function answersOf({ words }: Command): ReadonlyMap<number, string> {
   return new Map(
     words.map((word) => {

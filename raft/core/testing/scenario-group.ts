@@ -1,7 +1,6 @@
-// The replicas of a scenario and what is under way between them.
-// Owns: a network without accidents (messages wait until a line delivers or drops them),
-// and what a host does with outputs.  Does not: parse lines (scenario-player.ts), judge (the text
-// does).
+// The Raft group on which a scenario file runs: its replicas, the messages in flight, and the
+// host's handling of outputs. Nothing is random. A message waits until a command of the scenario
+// delivers or drops it. scenario-player.ts parses those commands.
 
 import { assert, defined } from '#base/assert'
 import { logIndex, nodeId, type NodeId, term } from '#base/brand'
@@ -28,7 +27,7 @@ export interface Start {
   readonly currentTerm: number
 }
 
-/** Which messages under way are meant; left out is any. */
+/** Selects messages in flight. An omitted or empty field matches any message. */
 export interface Filter {
   readonly to: readonly number[]
   readonly from?: number
@@ -72,7 +71,7 @@ export class ScenarioGroup {
     return defined(found, `a scenario has a node ${id}`)
   }
 
-  /** With the configuration as it is by then: a restart is how it changes in life too. */
+  /** Restarts a replica with the current configuration, just as a real node picks up changes. */
   restart(replica: Replica): void {
     replica.restart(++this.#restarts, this.config)
   }
@@ -97,7 +96,10 @@ export class ScenarioGroup {
     return applied.map(({ entry }) => `${replica.id}: applied ${describeEntry(entry)}`)
   }
 
-  /** Everything the host does in one round. What is sent or applied was shown by the output. */
+  /**
+   * Takes, persists and applies outputs until the replica is idle. Returns only the descriptions of
+   * the outputs, since they already show what is sent and applied.
+   */
   work(replica: Replica): readonly string[] {
     const lines: string[] = []
     while (replica.isUp && (replica.node.hasOutput() || replica.writing.length > 0)) {
@@ -124,7 +126,10 @@ export class ScenarioGroup {
     this.#cut.clear()
   }
 
-  /** `reversed`: the newest first. `again`: the network delivers, and keeps a copy for later. */
+  /**
+   * Delivers the matching messages. With `reversed`, the newest arrives first. With `again`, a
+   * duplicate of each stays in flight.
+   */
   deliver(filter: Filter, how: { readonly reversed: boolean; readonly again: boolean }): string[] {
     const meant = this.#remove(filter)
     if (how.again) this.#underWay.push(...meant)
@@ -149,7 +154,7 @@ export class ScenarioGroup {
     return removed.filter((message) => this.replicas.some((r) => r.id === message.to && r.isUp))
   }
 
-  /** Works and delivers until nothing moves. */
+  /** Processes outputs and delivers messages until all replicas are idle. */
   settle(): readonly string[] {
     const lines: string[] = []
     for (let step = 0; step < settleStepsMax; step++) {
@@ -163,7 +168,7 @@ export class ScenarioGroup {
 
   // ----------------------------------------------------------------------------------- snapshots
 
-  /** A replica streams its state to a peer, which then has it staged. */
+  /** Simulates streaming a snapshot of `replica` to the peer `to`. */
   stream(replica: Replica, to: number, end: 'delivered' | 'lost' | 'open'): readonly string[] {
     const { node, machine } = replica
     const peer: NodeId = nodeId(to)
@@ -187,7 +192,7 @@ export class ScenarioGroup {
   }
 }
 
-/** Ten ticks without an output in between are ten equal heartbeats. */
+/** Collapses identical lines into one with a count, such as the heartbeats of ten ticks. */
 function countRepeats(lines: readonly string[]): readonly string[] {
   const counts = new Map<string, number>()
   for (const line of lines) counts.set(line, (counts.get(line) ?? 0) + 1)

@@ -1,14 +1,14 @@
-// Plays scenario files: one verb a line, then `----`, then what a human would want to see of it.
-// Owns: the verbs.  Does not: judge; the expected text does. `REWRITE=1` writes it anew: read the
-// diff before keeping it.
+// Runs the Raft scenario files in testdata/. A section has one command per line, then `----`, then
+// the expected output. Running the tests with `REWRITE=1` regenerates the expected output. Read the
+// diff before you keep it.
 //
 //   verbs  nodes, blank, config, campaign, forget, tick, propose, change, read, transfer,
 //          unreachable, take, persist, apply, work, deliver, drop, message, settle, cut, heal,
 //          crash, restart, compact, snapshot, streamed, status, log, peers
 //
-// Numbers name nodes, `a=b` are options; scenarios in testdata/ show each verb. `work` is all that
-// a host does in one round; `settle` works and delivers everywhere until nothing moves, `settle
-// quietly` shows nothing of it.
+// In a command, numbers name nodes and `a=b` is an option. `work` does all that a host does with a
+// replica's outputs. `settle` repeats `work` and `deliver` until all replicas are idle, and `settle
+// quietly` does so without printing. The files in testdata/ have examples of each verb.
 
 import { assert } from '#base/assert'
 import { logIndex, nodeId, type NodeId } from '#base/brand'
@@ -22,13 +22,16 @@ import type { Replica } from './simulated-replica.ts'
 
 const allWrites = Number.MAX_SAFE_INTEGER
 
-/** Runs a whole file; returns it with the output sections as they are now. */
+/** Runs a whole file, and returns its text with the actual output in place of the expected one. */
 export function playScenario(text: string): string {
   const player = new Player()
   return playSections(text, (line) => player.run(line))
 }
 
-/** Sections are set apart by empty lines; each has comments, lines to play, and what came out. */
+/**
+ * Runs each section with `play`. Sections are separated by empty lines, and consist of comments,
+ * commands and output.
+ */
 export function playSections(text: string, play: (line: string) => readonly string[]): string {
   const sections = text.trimEnd().split(/\n\n+/)
   return `${sections.map((section) => playSection(section, play)).join('\n\n')}\n`
@@ -80,7 +83,7 @@ class Player {
     return output.map((text) => this.#nameRequests(text))
   }
 
-  /** Request ids are large and arbitrary; a reader wants r1, r2. */
+  /** Replaces the large random request ids by readable names: r1, r2 and so on. */
   #nameRequests(text: string): string {
     return text.replace(/(request=|read )(\d+)/g, (_, before: string, id: string) => {
       const name = this.#requestNames.get(id) ?? `r${this.#requestNames.size + 1}`
@@ -90,7 +93,7 @@ class Player {
   }
 
   readonly #verbs: Readonly<Record<string, Verb>> = {
-    // The group.
+    // Commands that set up, stop and restart replicas.
     config: ({ options }) => this.#configure(options),
     nodes: (command) => this.#start(command),
     blank: ({ numbers }) => {
@@ -100,7 +103,7 @@ class Player {
     },
     crash: ({ numbers }) => this.#each(numbers, (replica) => replica.crash()),
     restart: ({ numbers }) => this.#each(numbers, (replica) => this.#group.restart(replica)),
-    // What a host tells the core.
+    // Commands that give an input to a replica.
     campaign: ({ numbers }) => this.#step(numbers, { type: 'Campaign' }),
     forget: ({ numbers }) => this.#step(numbers, { type: 'ForgetLeader' }),
     tick: ({ numbers: [id = 0, times = 1] }) => {
@@ -114,7 +117,7 @@ class Player {
       this.#step([from], { type: 'TransferLeadership', target: nodeId(to) }),
     unreachable: ({ numbers: [at = 0, peer = 0] }) =>
       this.#step([at], { type: 'Unreachable', peer: nodeId(peer) }),
-    // What a host does with outputs.
+    // Commands that process a replica's outputs, as the host would.
     take: ({ numbers }) => numbers.flatMap((id) => this.#group.take(this.#group.at(id))),
     persist: ({ numbers: [id, count = allWrites] }) =>
       this.#group.persist(this.#group.at(id), count),
@@ -134,7 +137,7 @@ class Player {
       this.#group.streamEnded(this.#group.at(from), to, true)
       return []
     },
-    // The network.
+    // Commands that control the network.
     deliver: (command) => {
       const { words } = command
       const how = { reversed: words.includes('reversed'), again: words.includes('again') }
@@ -157,7 +160,7 @@ class Player {
       this.#group.heal()
       return []
     },
-    // What to look at.
+    // Commands that print state.
     status: ({ numbers }) => this.#some(numbers).map(({ node }) => describeStatus(node.status())),
     log: ({ numbers }) => this.#some(numbers).map((replica) => describeLog(replica)),
     peers: ({ numbers }) => this.#group.at(numbers[0]).node.status().peers.map(describePeer),
@@ -174,8 +177,9 @@ class Player {
   }
 
   /**
-   * `nodes 1 2 3 [voters=1,2] [learners=4] [term=8] [logs=1:1,1,4/2:1,1]`: who is no learner votes,
-   * if nothing else is said; logs are the terms of each entry.
+   * Creates the replicas for `nodes 1 2 3 [voters=1,2] [learners=4] [term=8] [logs=1:1,1,4/2:1,1]`.
+   * By default every node that is not a learner is a voter. `logs` gives, for each node, the term
+   * of each entry in its log.
    */
   #start({ numbers, options }: Command): readonly string[] {
     const learners = idsOf(options.get('learners'))
@@ -205,7 +209,7 @@ class Player {
     return []
   }
 
-  /** `message 1 2 Heartbeat term=3`: it arrives, whether or not anybody sent it. */
+  /** Injects a message that no replica needs to have sent: `message 1 2 Heartbeat term=3`. */
   #message({ numbers: [from = 0, to = 0], words: [type = ''], options }: Command): readonly [] {
     const message = readMessage({ from: nodeId(from), to: nodeId(to), type, options })
     this.#group.at(to).node.step(message)
@@ -232,8 +236,8 @@ class Player {
 }
 
 /**
- * `voter=4,5 learner=6 remove=1 [jointImplicit|jointExplicit]`; without a node it leaves the joint
- * state.
+ * Parses `voter=4,5 learner=6 remove=1 [jointImplicit|jointExplicit]`. A change that names no node
+ * leaves the joint state.
  */
 export function changeOf({ words, options }: Command): MembershipChange {
   const changes: MembershipChange['changes'][number][] = []
@@ -248,7 +252,10 @@ export function idsOf(text: string | undefined): readonly NodeId[] {
   return text === undefined ? [] : text.split(',').map((id) => nodeId(Number(id)))
 }
 
-/** `2 [from=1] [type=Heartbeat] [first]`: what is under way to these nodes, or the first of it. */
+/**
+ * Parses `2 [from=1] [type=Heartbeat] [first]`, which selects the messages in flight to the given
+ * nodes, or only the first of them.
+ */
 function filterOf({ numbers, words, options }: Command): Filter {
   const from = options.get('from')
   const type = options.get('type')

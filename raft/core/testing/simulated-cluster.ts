@@ -1,7 +1,9 @@
-// A whole group under faults: a seed draws the configuration, the workload and every accident.
-// Owns: the two phases. Safety: anything may go wrong, nothing may be violated. Liveness: the
-// faults end, and the group has to recover in bounded time (simulated-recovery.ts).
-// Does not: know how a step is made (simulated-group.ts), or what is right (checkers.ts).
+// Runs a randomized simulation of one Raft group. The seed determines the configuration, the
+// workload and every fault.
+//
+// In the first phase any fault may happen, and no safety property may be violated (checkers.ts). In
+// the second the faults end, and the Raft group must recover in bounded time
+// (simulated-recovery.ts). simulated-group.ts implements the individual steps.
 
 import { createPrng } from '#base/prng'
 import { type GroupSize, SimulatedGroup } from './simulated-group.ts'
@@ -24,8 +26,8 @@ export interface SimulationResult {
 export function runSimulation(options: SimulationOptions): SimulationResult {
   const prng = createPrng(options.seed)
   const group = new SimulatedGroup(prng, options)
-  const accidents = drawAccidents(group)
-  for (let step = 0; step < options.steps; step++) prng.pick(accidents)()
+  const actions = drawAccidents(group)
+  for (let step = 0; step < options.steps; step++) prng.pick(actions)()
   heal(group)
   converge(group)
   const { checkers, snapshots, membershipChanges, crashes } = group
@@ -39,7 +41,10 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
   }
 }
 
-/** Swarm testing: each seed stresses another mix, and leaves some accidents out altogether. */
+/**
+ * Returns the possible steps, each repeated according to its weight. This is swarm testing: each
+ * seed stresses a different mix, and omits some kinds of faults altogether.
+ */
 function drawAccidents(group: SimulatedGroup): readonly (() => void)[] {
   const { prng } = group
   const weighted: (readonly [number, () => void])[] = [

@@ -1,6 +1,6 @@
-// The replicas of a simulation, the network between them, their clocks, and all that can happen.
-// Owns: each step, checked when it is done.  Does not: choose the next one (simulated-cluster.ts),
-// know what is right (checkers.ts).
+// The replicas and the network of a Raft simulation, with one method for each step that can happen.
+// The invariants and the checkers of checkers.ts run after each step. simulated-cluster.ts chooses
+// the steps.
 
 import { defined } from '#base/assert'
 import { logIndex, nodeId, type NodeId, term } from '#base/brand'
@@ -26,7 +26,7 @@ const blank: Membership = {
 
 export interface GroupSize {
   readonly voters: number
-  /** Replicas that begin blank and may be added. */
+  /** The number of replicas that start empty and may be added by a membership change. */
   readonly spares: number
 }
 
@@ -75,7 +75,7 @@ export class SimulatedGroup {
     return this.prng.pick(this.replicas)
   }
 
-  /** Some replica that believes to lead, if there is one. */
+  /** Picks a replica that considers itself the leader, or any replica if none does. */
   likelyLeader(): Replica {
     const leaders = this.replicas.filter(({ isUp, node }) => isUp && node.role === 'leader')
     return leaders.length === 0 ? this.any() : this.prng.pick(leaders)
@@ -162,7 +162,7 @@ export class SimulatedGroup {
     })
   }
 
-  /** A snapshot that nobody needs, or needs no more: an old stream that ends late. */
+  /** Sends a snapshot that the receiver did not need, like an old stream that finishes late. */
   unasked(replica: Replica): void {
     const { node, machine, isUp } = replica
     const at = node.termAt(machine.applied)
@@ -201,7 +201,7 @@ export class SimulatedGroup {
     this.#observe(replica)
   }
 
-  /** Also at those that only believe to lead: they are the ones that could answer from the past. */
+  /** Reads at every replica that considers itself leader. A deposed one could answer stale data. */
   readAtLeaders(): void {
     for (const replica of this.replicas) if (replica.node.role === 'leader') this.read(replica)
   }
@@ -273,7 +273,7 @@ export class SimulatedGroup {
     this.lostStreams()
   }
 
-  /** The host always says how a stream ended; a broken connection ends all of them. */
+  /** Reports all snapshot streams as failed, as the host does when their connections break. */
   lostStreams(): void {
     for (const { isUp, node } of this.replicas) {
       if (!isUp) continue

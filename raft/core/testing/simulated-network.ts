@@ -1,6 +1,5 @@
-// Messages between replicas that lose, repeat, delay and reorder them, and links that are cut one
-// way.
-// Owns: what is under way.  Does not: decide when; the cluster draws that.
+// A simulated network that loses, duplicates, delays and reorders the messages between replicas.
+// Each direction of a link can be cut. The simulation decides when a message is delivered.
 
 import type { NodeId } from '#base/brand'
 import type { Prng, Ratio } from '#base/prng'
@@ -13,7 +12,7 @@ export interface NetworkFaults {
   readonly reorder: Ratio
 }
 
-/** Beyond this the oldest message is lost: a network has no endless memory. */
+/** When more messages than this are in flight, the oldest is lost. */
 const underWayMax = 400
 
 export class Network {

@@ -1,5 +1,5 @@
-// Liveness: the faults are over, and the group has to elect, commit, answer and catch up.
-// Owns: the bounds in which it has to.  Does not: cause any fault.
+// The liveness phase of the Raft simulation. After the faults have ended, the Raft group must elect
+// a leader, commit a new entry and bring all members up to date in bounded time.
 
 import { assert, defined } from '#base/assert'
 import { isJoint, members } from '../membership.ts'
@@ -15,7 +15,7 @@ export function heal(group: SimulatedGroup): void {
   group.lostStreams()
 }
 
-/** Bounded: one tick a round, so a few dozen election timeouts at most. */
+/** Runs the Raft group until it has recovered, and fails if that takes over `roundsMax` ticks. */
 export function converge(group: SimulatedGroup): void {
   const roundsMax = 400
   let target = 0
