@@ -15,7 +15,7 @@ export type Term = Brand<number, 'Term'>
  */
 export type NodeId = Brand<number, 'NodeId'>
 /** A Raft group. 0 is the metadata group, 1…N are the shards. */
-export type GroupId = Brand<number, 'GroupId'>
+export type RaftGroupId = Brand<number, 'RaftGroupId'>
 /** Milliseconds since 1970-01-01T00:00:00Z, an integer. */
 export type TimestampMs = Brand<number, 'TimestampMs'>
 /** A length of time in milliseconds, an integer. */
@@ -31,7 +31,8 @@ function checked(value: number, name: string): number {
 export const logIndex = (value: number): LogIndex => checked(value, 'LogIndex') as LogIndex
 export const term = (value: number): Term => checked(value, 'Term') as Term
 export const nodeId = (value: number): NodeId => checked(value, 'NodeId') as NodeId
-export const groupId = (value: number): GroupId => checked(value, 'GroupId') as GroupId
+export const raftGroupId = (value: number): RaftGroupId =>
+  checked(value, 'RaftGroupId') as RaftGroupId
 export const timestampMs = (value: number): TimestampMs =>
   checked(value, 'TimestampMs') as TimestampMs
 export const durationMs = (value: number): DurationMs => checked(value, 'DurationMs') as DurationMs

@@ -4,7 +4,7 @@
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { latestStateFormat } from '#engine/shard/codec/record-codec'
@@ -13,7 +13,7 @@ import { EntryCoder } from '#engine/shard/entry-coder'
 import { ShardReplica } from '#engine/shard/replica'
 import type { Command } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import { openStateStore, type StateStore } from '#storage'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
@@ -23,7 +23,7 @@ const tasksDefault = 60_000
 const perEntry = 250
 const sessionId = 1
 const term = 1 as Term
-const group = 1 as GroupId
+const group = 1 as RaftGroupId
 
 export const lifeBench: MicroBench = {
   name: 'life',
@@ -80,7 +80,7 @@ class Fed {
       appliedMeta: () => this.applied,
       flushed: () => {},
       isLeader: leads,
-    } as Partial<GroupHandle> as GroupHandle
+    } as Partial<RaftGroupHandle> as RaftGroupHandle
     replica.bind(handle, () => {})
     replica.attach(() => this.resume())
   }

@@ -6,13 +6,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { findDamage } from './disk-check.ts'
 import { taskKey } from './keys.ts'
 import { openStateStore } from './state-store.ts'
 import { openWal } from './wal.ts'
 
-const group = 1 as GroupId
+const group = 1 as RaftGroupId
 const fast = { bytesPerSecondMax: Infinity }
 
 /** A node's files while it runs. The state of the session before is in a table. */

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { createPrng, type Prng } from '#base/prng'
 import { decodePage, editPage, noPage, pageKeyOf } from './index-pages.ts'
@@ -17,7 +17,7 @@ import { IndexWriter } from './index-writer.ts'
 import * as keys from './keys.ts'
 import { openStateStore, type Row, type ScanRange, type StateStore } from './state-store.ts'
 
-const group = groupId(1)
+const group = raftGroupId(1)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const text = ({ key, value }: Row): string =>
   `${hex(key)} ${hex(value).slice(0, 12)} ${hex(value).slice(-24)}`
@@ -98,7 +98,7 @@ class Modelled {
   }
 
   async storedTypes(): Promise<(string | undefined)[]> {
-    const rows = await all(this.store.scan(keys.groupRange(group)))
+    const rows = await all(this.store.scan(keys.raftGroupRange(group)))
     return rows.map(({ key }) => keys.parseKey(key)?.type)
   }
 }

@@ -1,14 +1,14 @@
 // Order-preserving encoding of key fields, and key ranges. keys.ts has the layout.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { Scratch } from '#base/scratch'
 
 /** Set in the group field of staged rows. */
 export const stagingBit = 0x8000
 export const nodeLevel = 0xffff
 /** 0x7fff with the staging bit would be the node level, so it is not a group. */
-export const groupMax = 0x7ffe
+export const raftGroupMax = 0x7ffe
 export const keyBytesMax = 2048
 export const dueMsMax = 2 ** 48 - 1
 export const headBytes = 3
@@ -27,14 +27,14 @@ export interface TextPage {
   readonly after?: string
 }
 
-export function checkedGroup(group: GroupId): number {
+export function checkedRaftGroup(group: RaftGroupId): number {
   assert(Number.isSafeInteger(group), 'a group is an integer', () => group)
-  assert(group >= 0 && group <= groupMax, 'the group fits its key field', () => group)
+  assert(group >= 0 && group <= raftGroupMax, 'the group fits its key field', () => group)
   return group
 }
 
-export function allocateKey(group: GroupId, kind: number, fieldBytes: number): Buffer {
-  return rawKey(checkedGroup(group), kind, fieldBytes)
+export function allocateKey(group: RaftGroupId, kind: number, fieldBytes: number): Buffer {
+  return rawKey(checkedRaftGroup(group), kind, fieldBytes)
 }
 
 /** The caller writes every one of the `fieldBytes`, so nothing old can leak into a key. */
@@ -124,27 +124,27 @@ export function withGroup(prefix: number, row: Uint8Array): Uint8Array {
   return key
 }
 
-export function groupPrefix(prefix: number): Uint8Array {
+export function raftGroupPrefix(prefix: number): Uint8Array {
   const key = Buffer.alloc(2)
   key.writeUInt16BE(prefix, 0)
   return key
 }
 
 export function rangeOfPrefix(prefix: number): KeyRange {
-  return { from: groupPrefix(prefix), until: groupPrefix(prefix + 1) }
+  return { from: raftGroupPrefix(prefix), until: raftGroupPrefix(prefix + 1) }
 }
 
-export function rangeOfKind(group: GroupId, kind: number): KeyRange {
+export function rangeOfKind(group: RaftGroupId, kind: number): KeyRange {
   return { from: allocateKey(group, kind, 0), until: allocateKey(group, kind + 1, 0) }
 }
 
-export function textRange(group: GroupId, kind: number, page: TextPage): KeyRange {
+export function textRange(group: RaftGroupId, kind: number, page: TextPage): KeyRange {
   const prefix = page.prefix ?? ''
   const start = page.after ?? page.from ?? prefix
   assert(start.startsWith(prefix), 'a page starts within its prefix')
-  const first = textKey(checkedGroup(group), kind, start)
+  const first = textKey(checkedRaftGroup(group), kind, start)
   const from = page.after === undefined ? first : Buffer.concat([first, Buffer.of(0)])
-  const until = textKey(checkedGroup(group), kind, prefix)
+  const until = textKey(checkedRaftGroup(group), kind, prefix)
   // UTF-8 has no byte 0xff and no kind is 0xff, so the last byte can always be raised.
   until[until.length - 1] = (until.at(-1) as number) + 1
   return { from, until }

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import * as keys from './keys.ts'
 
-const group = fc.integer({ min: 0, max: keys.groupMax }).map((value) => value as GroupId)
+const group = fc.integer({ min: 0, max: keys.raftGroupMax }).map((value) => value as RaftGroupId)
 const u48 = fc.oneof(
   fc.integer({ min: 0, max: 5 }),
   fc.maxSafeNat().map((n) => n % 2 ** 48),
@@ -139,7 +139,7 @@ function compareTuples(a: readonly Field[], b: readonly Field[]): number {
 }
 
 test('a lent task key has the bytes of any other', () => {
-  const seventh = 7 as GroupId
+  const seventh = 7 as RaftGroupId
   for (const key of ['shop/a', 'shop/größe', 'shop/b', '', 'x'.repeat(2_045)]) {
     assert.deepEqual(keys.lendTaskKey(seventh, key), keys.taskKey(seventh, key))
   }
@@ -191,7 +191,7 @@ test('a range holds its keys and no others', () => {
       const owner = key.type === 'node' || key.type === 'counts' ? undefined : key.group
       assert.equal(keys.ownerOf(bytes), owner)
       assert.equal(inside(bytes, keys.nodeMetadataRange()), key.type === 'node')
-      assert.equal(inside(bytes, keys.groupRange(of)), owned)
+      assert.equal(inside(bytes, keys.raftGroupRange(of)), owned)
       const row = keys.rowOfKey(bytes)
       assert.equal(keys.ownerOf(keys.stagedKey(of, row)), of)
       assert.equal(inside(keys.stagedKey(of, row), keys.stagedRange(of)), true)
@@ -212,7 +212,7 @@ test('a range holds its keys and no others', () => {
 test('due ranges are half-open', () => {
   // If this breaks, the loader of the wheel misses the timers of one millisecond or takes them
   // twice.
-  const g = 3 as GroupId
+  const g = 3 as RaftGroupId
   const range = keys.dueRange(g, { fromMs: 1_000, untilMs: 2_000 })
   const at = (dueMs: number, number: number): boolean => {
     const key = keys.dueKey(g, dueMs, number)
@@ -244,13 +244,13 @@ test('values of the indexes round-trip', () => {
 
 test('what does not fit a key is a bug, not another key', () => {
   // If this breaks, two tasks share one row: one of them is lost.
-  const g = 1 as GroupId
+  const g = 1 as RaftGroupId
   assert.throws(() => keys.taskKey(g, 'half a character: \ud83d'), /well-formed/)
   assert.throws(() => keys.taskKey(g, 'x'.repeat(keys.keyBytesMax)), /keyBytesMax/)
   assert.throws(() => keys.dueKey(g, 2 ** 48, 1), /48 bits/)
   assert.throws(() => keys.dueKey(g, 1.5, 1), /integer/)
   assert.throws(() => keys.leaseKey(g, 2 ** 53), /safe integer/)
-  assert.throws(() => keys.metaKey((keys.groupMax + 1) as GroupId), /group/)
+  assert.throws(() => keys.metaKey((keys.raftGroupMax + 1) as RaftGroupId), /group/)
 })
 
 test('dead letters are found by queue, the newest first, from any time on (STORAGE-2)', () => {
@@ -259,8 +259,8 @@ test('dead letters are found by queue, the newest first, from any time on (STORA
   const place = fc.record({ queueHash: fc.constantFrom(6, 7, 8), endedMs: u48, number: u53 })
   fc.assert(
     fc.property(place, u48, (drawn, fromMs) => {
-      const { from, until } = keys.deadRange(3 as GroupId, 7, { endedMs: fromMs, number: 0 })
-      const key = keys.deadKey(3 as GroupId, drawn)
+      const { from, until } = keys.deadRange(3 as RaftGroupId, 7, { endedMs: fromMs, number: 0 })
+      const key = keys.deadKey(3 as RaftGroupId, drawn)
       const isIn = compareBytes(from, key) <= 0 && compareBytes(key, until) < 0
       assert.equal(isIn, drawn.queueHash === 7 && drawn.endedMs <= fromMs)
     }),

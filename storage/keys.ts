@@ -22,15 +22,15 @@
 //   0xffff    | 'n'     | name utf-8            | node metadata
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { isPageKey } from './index-pages.ts'
 import {
   allocateKey,
   asBuffer,
-  checkedGroup,
+  checkedRaftGroup,
   dueMsMax,
-  groupMax,
-  groupPrefix,
+  raftGroupMax,
+  raftGroupPrefix,
   headBytes,
   isByte,
   type KeyRange,
@@ -51,7 +51,7 @@ import {
   writeNumber,
 } from './key-bytes.ts'
 
-export { groupMax, keyBytesMax, type KeyRange, type TextPage } from './key-bytes.ts'
+export { raftGroupMax, keyBytesMax, type KeyRange, type TextPage } from './key-bytes.ts'
 
 const kinds = {
   audit: 0x61,
@@ -74,7 +74,7 @@ const entryKeyBytes: ReadonlyMap<number, number> = new Map([
   [kinds.index, headBytes + 16],
 ])
 
-type GroupKeyFields =
+type RaftGroupKeyFields =
   | { type: 'audit'; index: number; place: number }
   | { type: 'reservation' | 'schedule' | 'task'; key: string }
   | { type: 'dead'; queueHash: number; endedMs: number; number: number }
@@ -88,7 +88,9 @@ type GroupKeyFields =
   | { type: 'staged'; row: Uint8Array }
 
 export type StateKey = Readonly<
-  (GroupKeyFields & { group: GroupId }) | { type: 'counts' } | { type: 'node'; name: string }
+  | (RaftGroupKeyFields & { group: RaftGroupId })
+  | { type: 'counts' }
+  | { type: 'node'; name: string }
 >
 
 /** The value of one timer's row in the due index. */
@@ -102,25 +104,25 @@ export interface DueValue {
 
 // ---------------------------------------------------------------------------------------- builders
 
-export function metaKey(group: GroupId): Uint8Array {
+export function metaKey(group: RaftGroupId): Uint8Array {
   return allocateKey(group, kinds.meta, 0)
 }
 
-export function taskKey(group: GroupId, key: string): Uint8Array {
-  return textKey(checkedGroup(group), kinds.task, key)
+export function taskKey(group: RaftGroupId, key: string): Uint8Array {
+  return textKey(checkedRaftGroup(group), kinds.task, key)
 }
 
 /** Valid until the next call: for a read or a batch, which keep no key. */
-export function lendTaskKey(group: GroupId, key: string): Uint8Array {
-  return lendTextKey(checkedGroup(group), kinds.task, key)
+export function lendTaskKey(group: RaftGroupId, key: string): Uint8Array {
+  return lendTextKey(checkedRaftGroup(group), kinds.task, key)
 }
 
-export function scheduleKey(group: GroupId, key: string): Uint8Array {
-  return textKey(checkedGroup(group), kinds.schedule, key)
+export function scheduleKey(group: RaftGroupId, key: string): Uint8Array {
+  return textKey(checkedRaftGroup(group), kinds.schedule, key)
 }
 
-export function reservationKey(group: GroupId, key: string): Uint8Array {
-  return textKey(checkedGroup(group), kinds.reservation, key)
+export function reservationKey(group: RaftGroupId, key: string): Uint8Array {
+  return textKey(checkedRaftGroup(group), kinds.reservation, key)
 }
 
 export interface DeadLetterPosition {
@@ -130,7 +132,7 @@ export interface DeadLetterPosition {
   readonly number: number
 }
 
-export function deadKey(group: GroupId, place: DeadLetterPosition): Uint8Array {
+export function deadKey(group: RaftGroupId, place: DeadLetterPosition): Uint8Array {
   const key = allocateKey(group, kinds.dead, 22)
   writeNumber(key, headBytes, place.queueHash)
   const leftMs = dueMsMax - place.endedMs
@@ -141,14 +143,14 @@ export function deadKey(group: GroupId, place: DeadLetterPosition): Uint8Array {
   return key
 }
 
-export function dueKey(group: GroupId, dueMs: number, number: number): Uint8Array {
+export function dueKey(group: RaftGroupId, dueMs: number, number: number): Uint8Array {
   const key = allocateKey(group, kinds.due, 14)
   writeDueMs(key, dueMs)
   writeNumber(key, headBytes + 6, number)
   return key
 }
 
-export function leaseKey(group: GroupId, number: number): Uint8Array {
+export function leaseKey(group: RaftGroupId, number: number): Uint8Array {
   const key = allocateKey(group, kinds.lease, 8)
   writeNumber(key, headBytes, number)
   return key
@@ -156,7 +158,7 @@ export function leaseKey(group: GroupId, number: number): Uint8Array {
 
 /** A row holds the events of the entries after the previous row's, up to `index`. */
 export function eventsKey(
-  group: GroupId,
+  group: RaftGroupId,
   row: { readonly index: number; readonly atMs: number; readonly count: number },
 ): Uint8Array {
   const key = allocateKey(group, kinds.events, 18)
@@ -168,7 +170,7 @@ export function eventsKey(
 
 /** `place` numbers the audit records of the entry at `index`. */
 export function auditKey(
-  group: GroupId,
+  group: RaftGroupId,
   { index, place }: { readonly index: number; readonly place: number },
 ): Uint8Array {
   const key = allocateKey(group, kinds.audit, 12)
@@ -177,19 +179,19 @@ export function auditKey(
   return key
 }
 
-export function auditRange(group: GroupId): KeyRange {
+export function auditRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.audit)
 }
 
 /** Rows of events up to `fromIndex` and later. */
-export function eventsRange(group: GroupId, fromIndex: number = 0): KeyRange {
+export function eventsRange(group: RaftGroupId, fromIndex: number = 0): KeyRange {
   const from = allocateKey(group, kinds.events, 8)
   writeNumber(from, headBytes, fromIndex)
   return { from, until: allocateKey(group, kinds.events + 1, 0) }
 }
 
 /** Task `number` has this index term. The value is the task's key, as in the lease index. */
-export function indexEntryKey(group: GroupId, term: number, number: number): Uint8Array {
+export function indexEntryKey(group: RaftGroupId, term: number, number: number): Uint8Array {
   const key = allocateKey(group, kinds.index, 16)
   writeNumber(key, headBytes, term)
   writeNumber(key, headBytes + 8, number)
@@ -197,12 +199,12 @@ export function indexEntryKey(group: GroupId, term: number, number: number): Uin
 }
 
 /** The key of a staged row; `row` is a live key without its group ({@link rowOfKey}). */
-export function stagedKey(group: GroupId, row: Uint8Array): Uint8Array {
-  return withGroup(checkedGroup(group) | stagingBit, row)
+export function stagedKey(group: RaftGroupId, row: Uint8Array): Uint8Array {
+  return withGroup(checkedRaftGroup(group) | stagingBit, row)
 }
 
-export function liveKey(group: GroupId, row: Uint8Array): Uint8Array {
-  return withGroup(checkedGroup(group), row)
+export function liveKey(group: RaftGroupId, row: Uint8Array): Uint8Array {
+  return withGroup(checkedRaftGroup(group), row)
 }
 
 /** A key without its group, as a snapshot carries it. */
@@ -210,9 +212,9 @@ export function rowOfKey(key: Uint8Array): Uint8Array {
   return key.subarray(2)
 }
 
-export function installKey(group: GroupId): Uint8Array {
+export function installKey(group: RaftGroupId): Uint8Array {
   const key = rawKey(nodeLevel, nodeKinds.install, 2)
-  key.writeUInt16BE(checkedGroup(group), headBytes)
+  key.writeUInt16BE(checkedRaftGroup(group), headBytes)
   return key
 }
 
@@ -224,11 +226,11 @@ export function countsKey(): Uint8Array {
  * The group of a live row, staged row or install marker; undefined for the node's own rows.
  * The key may be cut short: it may come from a damaged file.
  */
-export function ownerOf(key: Uint8Array): GroupId | undefined {
+export function ownerOf(key: Uint8Array): RaftGroupId | undefined {
   const prefix = prefixOf(key)
-  if (prefix !== nodeLevel) return (prefix & ~stagingBit) as GroupId
+  if (prefix !== nodeLevel) return (prefix & ~stagingBit) as RaftGroupId
   if (key[2] !== nodeKinds.install || key.length !== headBytes + 2) return undefined
-  return prefixOf(key.subarray(headBytes)) as GroupId
+  return prefixOf(key.subarray(headBytes)) as RaftGroupId
 }
 
 /** The first field of a key, which sorts first. */
@@ -253,27 +255,27 @@ export function nodeMetadataKey(name: string): Uint8Array {
 }
 
 /** Name of the entry that holds this node's member id in a group. */
-export const memberEntry = (group: GroupId): string => `member/${group}`
+export const memberEntry = (group: RaftGroupId): string => `member/${group}`
 
 /** The group that such an entry names. These entries identify the groups of a lost state. */
-export function groupOfEntry(name: string): GroupId | undefined {
+export function raftGroupOfEntry(name: string): RaftGroupId | undefined {
   const group = /^member\/(\d+)$/.exec(name)?.[1]
-  return group === undefined ? undefined : (Number(group) as GroupId)
+  return group === undefined ? undefined : (Number(group) as RaftGroupId)
 }
 
 // ------------------------------------------------------------------------------------------ ranges
 
-export function groupRange(group: GroupId): KeyRange {
-  return rangeOfPrefix(checkedGroup(group))
+export function raftGroupRange(group: RaftGroupId): KeyRange {
+  return rangeOfPrefix(checkedRaftGroup(group))
 }
 
-export function stagedRange(group: GroupId): KeyRange {
-  return rangeOfPrefix(checkedGroup(group) | stagingBit)
+export function stagedRange(group: RaftGroupId): KeyRange {
+  return rangeOfPrefix(checkedRaftGroup(group) | stagingBit)
 }
 
 /** Staged rows of every group. */
 export function allStagedRange(): KeyRange {
-  return { from: groupPrefix(stagingBit), until: groupPrefix(nodeLevel) }
+  return { from: raftGroupPrefix(stagingBit), until: raftGroupPrefix(nodeLevel) }
 }
 
 export function allInstallsRange(): KeyRange {
@@ -283,7 +285,7 @@ export function allInstallsRange(): KeyRange {
 
 /** Timers due before `untilMs`, starting after the given one. */
 export function dueRangeAfter(
-  group: GroupId,
+  group: RaftGroupId,
   after: { readonly dueMs: number; readonly number: number },
   untilMs: number,
 ): KeyRange {
@@ -291,34 +293,34 @@ export function dueRangeAfter(
 }
 
 /** Timers due in `[fromMs, untilMs)`, oldest first. */
-export function dueRange(group: GroupId, span: { fromMs: number; untilMs: number }): KeyRange {
+export function dueRange(group: RaftGroupId, span: { fromMs: number; untilMs: number }): KeyRange {
   return { from: dueFrom(group, span.fromMs), until: dueFrom(group, span.untilMs) }
 }
 
-export function leaseRange(group: GroupId): KeyRange {
+export function leaseRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.lease)
 }
 
 /** Tasks with an index term, by ascending number, from `fromNumber` on. */
-export function indexTermRange(group: GroupId, term: number, fromNumber: number = 0): KeyRange {
+export function indexTermRange(group: RaftGroupId, term: number, fromNumber: number = 0): KeyRange {
   const until = allocateKey(group, kinds.index, 8)
   writeNumber(until, headBytes, term + 1)
   return { from: indexEntryKey(group, term, fromNumber), until }
 }
 
 /** Every row of the task index. */
-export function indexEntriesRange(group: GroupId): KeyRange {
+export function indexEntriesRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.index)
 }
 
 /** Every row of the index of dead letters. */
-export function allDeadRange(group: GroupId): KeyRange {
+export function allDeadRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.dead)
 }
 
 /** Dead letters of a queue, newest first, from a position on. */
 export function deadRange(
-  group: GroupId,
+  group: RaftGroupId,
   queueHash: number,
   { endedMs, number }: Omit<DeadLetterPosition, 'queueHash'> = { endedMs: dueMsMax, number: 0 },
 ): KeyRange {
@@ -327,12 +329,12 @@ export function deadRange(
   return { from, until: Buffer.concat([last, Buffer.of(0)]) }
 }
 
-export function scheduleRange(group: GroupId, page: TextPage = {}): KeyRange {
+export function scheduleRange(group: RaftGroupId, page: TextPage = {}): KeyRange {
   return textRange(group, kinds.schedule, page)
 }
 
 /** `{ prefix: 'orders/' }` lists a namespace; `after` is the last key of the page before. */
-export function taskRange(group: GroupId, page: TextPage = {}): KeyRange {
+export function taskRange(group: RaftGroupId, page: TextPage = {}): KeyRange {
   return textRange(group, kinds.task, page)
 }
 
@@ -346,11 +348,11 @@ export function parseKey(bytes: Uint8Array): StateKey | undefined {
   const kind = key.readUInt8(2)
   if (prefix === nodeLevel) return parseNodeKey(key, kind)
   if (prefix >= stagingBit) {
-    const group = (prefix & ~stagingBit) as GroupId
+    const group = (prefix & ~stagingBit) as RaftGroupId
     return { type: 'staged', group, row: rowOfKey(bytes) }
   }
-  if (prefix > groupMax) return undefined
-  return parseGroupKey(key, prefix as GroupId, kind)
+  if (prefix > raftGroupMax) return undefined
+  return parseRaftGroupKey(key, prefix as RaftGroupId, kind)
 }
 
 function parseNodeKey(key: Buffer, kind: number): StateKey | undefined {
@@ -361,10 +363,10 @@ function parseNodeKey(key: Buffer, kind: number): StateKey | undefined {
   if (kind === nodeKinds.counts) return key.length === headBytes ? { type: 'counts' } : undefined
   if (kind !== nodeKinds.install || key.length !== headBytes + 2) return undefined
   const group = key.readUInt16BE(headBytes)
-  return group > groupMax ? undefined : { type: 'install', group: group as GroupId }
+  return group > raftGroupMax ? undefined : { type: 'install', group: group as RaftGroupId }
 }
 
-function parseGroupKey(key: Buffer, group: GroupId, kind: number): StateKey | undefined {
+function parseRaftGroupKey(key: Buffer, group: RaftGroupId, kind: number): StateKey | undefined {
   if (kind === kinds.meta) return key.length === headBytes ? { type: 'meta', group } : undefined
   const entryBytes = entryKeyBytes.get(kind)
   if (entryBytes !== undefined && isPageKey(key, entryBytes)) {
@@ -390,7 +392,7 @@ const textKinds: ReadonlyMap<number, 'reservation' | 'schedule' | 'task'> = new 
   [kinds.task, 'task'],
 ])
 
-function parseDeadKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseDeadKey(key: Buffer, group: RaftGroupId): StateKey | undefined {
   if (key.length !== headBytes + 22) return undefined
   const queueHash = readNumber(key, headBytes)
   const number = readNumber(key, headBytes + 14)
@@ -399,14 +401,14 @@ function parseDeadKey(key: Buffer, group: GroupId): StateKey | undefined {
   return { type: 'dead', group, queueHash, endedMs, number }
 }
 
-function parseDueKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseDueKey(key: Buffer, group: RaftGroupId): StateKey | undefined {
   if (key.length !== headBytes + 14) return undefined
   const number = readNumber(key, headBytes + 6)
   if (number === undefined) return undefined
   return { type: 'due', group, dueMs: key.readUIntBE(headBytes, 6), number }
 }
 
-function parseEventsKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseEventsKey(key: Buffer, group: RaftGroupId): StateKey | undefined {
   if (key.length !== headBytes + 18) return undefined
   const index = readNumber(key, headBytes)
   if (index === undefined) return undefined
@@ -414,14 +416,14 @@ function parseEventsKey(key: Buffer, group: GroupId): StateKey | undefined {
   return { type: 'events', group, index, atMs, count: key.readUInt32BE(headBytes + 14) }
 }
 
-function parseAuditKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseAuditKey(key: Buffer, group: RaftGroupId): StateKey | undefined {
   if (key.length !== headBytes + 12) return undefined
   const index = readNumber(key, headBytes)
   if (index === undefined) return undefined
   return { type: 'audit', group, index, place: key.readUInt32BE(headBytes + 8) }
 }
 
-function parseIndexEntryKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseIndexEntryKey(key: Buffer, group: RaftGroupId): StateKey | undefined {
   if (key.length !== headBytes + 16) return undefined
   const term = readNumber(key, headBytes)
   const number = readNumber(key, headBytes + 8)
@@ -471,7 +473,7 @@ export function decodeLeaseValue(bytes: Uint8Array): string {
 }
 
 /** One past the last time is legal here: it is the open end of the index. */
-function dueFrom(group: GroupId, dueMs: number): Uint8Array {
+function dueFrom(group: RaftGroupId, dueMs: number): Uint8Array {
   if (dueMs > dueMsMax) return allocateKey(group, kinds.due + 1, 0)
   const key = allocateKey(group, kinds.due, 6)
   writeDueMs(key, dueMs)

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
 import { acknowledged, open, record, restart, type Run } from './testing/log-fixture.ts'
@@ -20,7 +20,7 @@ import {
   loseSectors,
   SimulatedDisk,
 } from './testing/simulated-files.ts'
-import { describeGroups, type Step, Workload } from './testing/store-workload.ts'
+import { describeRaftGroups, type Step, Workload } from './testing/store-workload.ts'
 import { emptyHardState, emptySnapshot } from './wal-ledger.ts'
 
 describe('the log and crashes', () => {
@@ -71,11 +71,11 @@ describe('the log and crashes', () => {
       const store = await open(disk)
       const groups = store.recovered()
       // The segment that the next round goes into must have a durable name, too.
-      const more = { group: groupId(99), entries: [], hardState: emptyHardState }
+      const more = { group: raftGroupId(99), entries: [], hardState: emptyHardState }
       if (seed % 2 === 0) await store.write([more])
       disk.crash(loseEverything)
       const added = { ...more, snapshot: emptySnapshot }
-      const known = describeGroups(seed % 2 === 0 ? [...groups, added] : groups)
+      const known = describeRaftGroups(seed % 2 === 0 ? [...groups, added] : groups)
       assert.equal(await restart(disk), known, `seed ${seed}`)
       // The round whose sync failed was seen, or the case would be empty.
       seen += groups.length > 0 ? 1 : 0
@@ -125,7 +125,7 @@ async function checkLives(seed: number): Promise<void> {
   const life: Life = { prng, workload, disk: new SimulatedDisk(), model: new LogModel() }
   for (let lives = 0; lives < 6; lives += 1) {
     const store = await open(life.disk)
-    assert.equal(describeGroups(store.recovered()), describeGroups(life.model.recovered()))
+    assert.equal(describeRaftGroups(store.recovered()), describeRaftGroups(life.model.recovered()))
     for (let i = prng.range(0, 12); i > 0; i -= 1) {
       const step = workload.next()
       await take(store, step)
@@ -150,13 +150,13 @@ async function crashInRound(life: Life, store: LogStore): Promise<void> {
     () => false,
   )
   disk.crash(prng.pick([loseSectors(prng), loseEverything, keepEverything]))
-  const found = describeGroups((await open(disk)).recovered())
+  const found = describeRaftGroups((await open(disk)).recovered())
   const after = life.model.copy()
   takeModel(after, step)
-  if (found === describeGroups(after.recovered())) life.model = after
+  if (found === describeRaftGroups(after.recovered())) life.model = after
   else {
     assert.equal(isAcknowledged, false, 'an acknowledged round is gone')
-    assert.equal(found, describeGroups(life.model.recovered()))
+    assert.equal(found, describeRaftGroups(life.model.recovered()))
     undo()
   }
   // Whatever the restart found is a promise now: a crash on its heels changes nothing.

@@ -22,10 +22,10 @@ import {
   loseSectors,
   SimulatedDisk,
 } from './testing/simulated-files.ts'
-import { describeGroups, Workload, type WorkloadOptions } from './testing/store-workload.ts'
+import { describeRaftGroups, Workload, type WorkloadOptions } from './testing/store-workload.ts'
 import { WalWriteError } from './wal-errors.ts'
 import { decodeSegmentHeader, segmentHeaderBytes } from './wal-format.ts'
-import { groupsOf } from './wal-parts.ts'
+import { raftGroupsOf } from './wal-parts.ts'
 import { SegmentReader } from './wal-reader.ts'
 import { preallocatedSize } from './wal-scan.ts'
 
@@ -128,8 +128,8 @@ async function openAndClose(disk: SimulatedDisk): Promise<unknown> {
 /** What a start finds, and that it loses nobody. */
 async function soundStart(disk: SimulatedDisk): Promise<string> {
   const store = await open(disk)
-  assert.deepEqual(store.damagedGroups(), [])
-  const found = describeGroups(store.recovered())
+  assert.deepEqual(store.damagedRaftGroups(), [])
+  const found = describeRaftGroups(store.recovered())
   await store.close()
   return found
 }
@@ -305,7 +305,7 @@ async function damagedImage(seed: number): Promise<DiskImage> {
   let place: { readonly path: string; readonly offset: number } | undefined
   for await (const finding of walFindings(directory, new SimulatedDisk(image).files)) {
     if (finding.type !== 'frame' || finding.head.type !== 'round') continue
-    if (groupsOf(finding.parts).length > 3) continue
+    if (raftGroupsOf(finding.parts).length > 3) continue
     place = { path: join(directory, finding.name), offset: finding.offset + 9 }
   }
   assert.ok(place !== undefined, 'some frame is of few groups')
@@ -316,8 +316,8 @@ async function damagedImage(seed: number): Promise<DiskImage> {
 
 async function verdictOf(disk: SimulatedDisk) {
   const store = await open(disk)
-  const damaged = store.damagedGroups()
-  const found = describeGroups(store.recovered())
+  const damaged = store.damagedRaftGroups()
+  const found = describeRaftGroups(store.recovered())
   await store.close()
   return { damaged, found }
 }
@@ -341,7 +341,7 @@ async function writeUntilFailure(store: LogStore, workload: Workload, rounds: nu
   const model = new LogModel()
   for (let i = 0; i < rounds; i += 1) {
     const { releases, round } = workload.next()
-    const acknowledged = describeGroups(model.recovered())
+    const acknowledged = describeRaftGroups(model.recovered())
     for (const { group, snapshot } of releases) {
       store.release(group, snapshot)
       model.release(group, snapshot)
@@ -351,7 +351,7 @@ async function writeUntilFailure(store: LogStore, workload: Workload, rounds: nu
       await store.write(round)
     } catch (error) {
       assert.ok(error instanceof WalWriteError, String(error))
-      return { error, legal: [acknowledged, describeGroups(model.recovered())] }
+      return { error, legal: [acknowledged, describeRaftGroups(model.recovered())] }
     }
   }
   return undefined

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { basename, join } from 'node:path'
 import { describe, it } from 'node:test'
-import { groupId, logIndex, term } from '#base/brand'
+import { raftGroupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry } from '#raft/core'
 import { walFindings } from './dump-wal.ts'
@@ -29,12 +29,12 @@ import {
   segmentName,
 } from './wal-format.ts'
 import { emptySnapshot } from './wal-ledger.ts'
-import { groupsOf, type WalPart } from './wal-parts.ts'
+import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 
 /** What a start makes of a disk. */
 async function foundIn(disk: SimulatedDisk) {
   const store = await open(disk)
-  const damaged = new Map(store.damagedGroups().map(({ group, reason }) => [group, reason]))
+  const damaged = new Map(store.damagedRaftGroups().map(({ group, reason }) => [group, reason]))
   const groups = byGroup(store.recovered())
   await store.close()
   return { groups, damaged }
@@ -114,7 +114,7 @@ describe('damage and groups (STORAGE-18)', () => {
       )
       assert.deepEqual(
         [...damaged.keys()],
-        [...groupsOf(parts)].sort((a, b) => a - b),
+        [...raftGroupsOf(parts)].sort((a, b) => a - b),
       )
       for (const reason of damaged.values()) assert.match(reason, /is lost/)
       for (const group of damaged.keys()) assert.equal(groups.has(group), false)
@@ -128,7 +128,7 @@ describe('damage and groups (STORAGE-18)', () => {
     const disk = new SimulatedDisk()
     const clock = new HandClock()
     const store = await open(disk, { clock, sealedSegmentsMax: 100 })
-    const [pinned, moving] = [groupId(1), groupId(2)]
+    const [pinned, moving] = [raftGroupId(1), raftGroupId(2)]
     await store.write([{ group: pinned, entries: [entryAt(1, 'needed for ever')] }])
     for (let index = 1; index <= 60; index += 1) {
       await store.write([{ group: moving, entries: [entryAt(index, 'x'.repeat(120))] }])
@@ -141,8 +141,8 @@ describe('damage and groups (STORAGE-18)', () => {
     let mended = 0
     for (const { path, offset, parts } of await framesOf(image)) {
       const { groups, damaged } = await foundIn(new SimulatedDisk(flipped(image, path, offset + 9)))
-      const isNeeded = path === paths.at(-1) || groupsOf(parts).includes(pinned)
-      assert.deepEqual([...damaged.keys()], isNeeded ? groupsOf(parts) : [])
+      const isNeeded = path === paths.at(-1) || raftGroupsOf(parts).includes(pinned)
+      assert.deepEqual([...damaged.keys()], isNeeded ? raftGroupsOf(parts) : [])
       if (isNeeded) continue
       assert.deepEqual(groups, whole.groups)
       mended += 1
@@ -164,7 +164,7 @@ describe('damage and groups (STORAGE-18)', () => {
     store.recovered()
     const before = segmentsIn(disk.image()).length
     for (let index = 1; index < 20; index += 1) {
-      await store.write([{ group: groupId(77), entries: [entryAt(index, 'x'.repeat(500))] }])
+      await store.write([{ group: raftGroupId(77), entries: [entryAt(index, 'x'.repeat(500))] }])
     }
     assert.ok(segmentsIn(disk.image()).length > before + 2, 'the log rotated')
     await assert.rejects(store.write([{ group, entries: [entryAt(1, 'new')] }]), /erased first/)
@@ -243,7 +243,7 @@ describe('putting a log aside (STORAGE-20)', () => {
     for (let seed = 0; seed < 6; seed += 1) {
       const run = await record({ seed, rounds: 30, rest: true, neverReleased: [1], groupCount: 5 })
       const before = run.disk.image()
-      const frames = (await framesOf(before)).filter(({ parts }) => groupsOf(parts).length < 4)
+      const frames = (await framesOf(before)).filter(({ parts }) => raftGroupsOf(parts).length < 4)
       const { path, offset } = frames.at(-1) as FramePlace
       const image = flipped(before, path, offset + 9)
       const disk = new SimulatedDisk(image)

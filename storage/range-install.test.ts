@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { groupId, type GroupId } from '#base/brand'
-import { groupRange, metaKey, stagedKey, stagedRange, taskKey } from './keys.ts'
+import { raftGroupId, type RaftGroupId } from '#base/brand'
+import { raftGroupRange, metaKey, stagedKey, stagedRange, taskKey } from './keys.ts'
 import {
   discardStaged,
   installStaged,
@@ -19,7 +19,7 @@ import { openStateStore, type StateBatch, type StateStore } from './state-store.
 import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
 const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerProgress: 4 }
-const group2 = groupId(2)
+const group2 = raftGroupId(2)
 
 class Crash extends Error {
   override readonly name = 'Crash'
@@ -54,8 +54,8 @@ function dyingStore(store: StateStore, writesLeft: { count: number }): StateStor
         }
       }
     },
-    damagedGroups: store.damagedGroups,
-    eraseGroup: (group) => store.eraseGroup(group),
+    damagedRaftGroups: store.damagedRaftGroups,
+    eraseRaftGroup: (group) => store.eraseRaftGroup(group),
     scrub: () => store.scrub(),
     close: () => store.close(),
   }
@@ -78,7 +78,7 @@ async function sourceOf(t: TestContext): Promise<Source> {
   for await (const chunk of encodeRange(view, { group: group1, index: 90, term: 4, meta }))
     chunks.push(chunk)
   await view.close()
-  const rows = await readAll(store, groupRange(group1))
+  const rows = await readAll(store, raftGroupRange(group1))
   await store.close()
   return { chunks, rows }
 }
@@ -86,7 +86,7 @@ async function sourceOf(t: TestContext): Promise<Source> {
 /** A whole stream; true: it is staged. */
 async function stage(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
   chunks: readonly Uint8Array[],
 ): Promise<boolean> {
   const stream = { name: 'one', first: 0, chunks: streamOf(chunks) }
@@ -110,19 +110,19 @@ test('staged beside the live rows, then swapped in', async (t) => {
   // If this breaks, a replica that fell behind never catches up.
   const source = await sourceOf(t)
   const store = await receiver(temporaryDirectory(t))
-  const before = await readAll(store, groupRange(group1))
+  const before = await readAll(store, raftGroupRange(group1))
   assert.equal(await stage(store, group1, source.chunks), true)
-  assert.deepEqual(await readAll(store, groupRange(group1)), before)
+  assert.deepEqual(await readAll(store, raftGroupRange(group1)), before)
   const staged = readStaged(store, group1)
   assert.equal(staged?.state, 'staged')
   assert.equal(staged?.rows, source.rows.length)
   const installed = await installStaged(store, group1, small)
   assert.deepEqual([installed.index, installed.term], [90, 4])
   assert.equal(Buffer.from(installed.meta).toString(), 'members')
-  assert.deepEqual(await readAll(store, groupRange(group1)), source.rows)
+  assert.deepEqual(await readAll(store, raftGroupRange(group1)), source.rows)
   assert.deepEqual(await readAll(store, stagedRange(group1)), [])
   assert.equal(readStaged(store, group1), undefined)
-  assert.equal((await readAll(store, groupRange(group2))).length, 1)
+  assert.equal((await readAll(store, raftGroupRange(group2))).length, 1)
   await store.close()
 })
 
@@ -133,7 +133,7 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
   for (let point = 0; ; point += 1) {
     const directory = join(temporaryDirectory(t), 'state')
     const first = await receiver(directory)
-    const old = await readAll(first, groupRange(group1))
+    const old = await readAll(first, raftGroupRange(group1))
     const isDone = await dieAt(first, { source, point })
     await first.close()
     // The recovery may die as well, once, at any point.
@@ -144,7 +144,7 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
 
     const store = await openStateStore(directory)
     const { staged } = await recoverInstalls(store, small)
-    const rows = await readAll(store, groupRange(group1))
+    const rows = await readAll(store, raftGroupRange(group1))
     const isNew = rows.length === source.rows.length
     assert.deepEqual(rows, isNew ? source.rows : old, `crash at write ${String(point)}`)
     seen[isNew ? 'new' : 'old'] += 1
@@ -152,11 +152,11 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
     const isPartial = stagedChunks(store, group1, 'one') > 0
     assert.ok(remains.length === (staged.length === 0 ? 0 : source.rows.length) || isPartial)
     assert.equal(readStaged(store, group1)?.state, staged.length === 0 ? undefined : 'staged')
-    assert.equal((await readAll(store, groupRange(group2))).length, 1)
+    assert.equal((await readAll(store, raftGroupRange(group2))).length, 1)
     // Whatever happened, the same snapshot can be staged and installed now.
     assert.equal(await stage(store, group1, source.chunks), true)
     await installStaged(store, group1, small)
-    assert.deepEqual(await readAll(store, groupRange(group1)), source.rows)
+    assert.deepEqual(await readAll(store, raftGroupRange(group1)), source.rows)
     await store.close()
     if (isDone) break
   }
@@ -230,8 +230,8 @@ test('staged rows that changed on disk are never installed (STORAGE-14)', async 
   await store.close()
   const reopened = await openStateStore(directory)
   assert.deepEqual(await recoverInstalls(reopened, small), { staged: [] })
-  assert.match(reopened.damagedGroups[0]?.reason ?? '', /group 1 changed on disk/)
-  assert.deepEqual(await readAll(reopened, groupRange(group1)), [])
+  assert.match(reopened.damagedRaftGroups[0]?.reason ?? '', /group 1 changed on disk/)
+  assert.deepEqual(await readAll(reopened, raftGroupRange(group1)), [])
   assert.deepEqual(await readAll(reopened, stagedRange(group1)), [])
   await reopened.close()
 })

@@ -16,12 +16,12 @@
 //   installing     live rows are being replaced
 
 import { assert, defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { asBuffer, type KeyRange } from './key-bytes.ts'
 import {
   allInstallsRange,
   allStagedRange,
-  groupRange,
+  raftGroupRange,
   installKey,
   liveKey,
   nodeMetadataKey,
@@ -74,7 +74,7 @@ export interface Staging {
 }
 
 export interface StagedRange {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly state: 'staged' | 'installing' | 'partial'
   readonly index: number
   readonly term: number
@@ -89,7 +89,7 @@ export interface StagedRange {
  */
 export async function stageRange(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
   stream: StagedStream,
   options: InstallOptions = defaults,
 ): Promise<Staging> {
@@ -118,7 +118,7 @@ export async function stageRange(
 
 /** Reads until the stream ends or breaks off. The rows and the progress are then on disk. */
 async function takeChunks(
-  group: GroupId,
+  group: RaftGroupId,
   stream: StagedStream,
   reader: RangeReader,
   writer: RowWriter,
@@ -155,7 +155,7 @@ async function* untilBroken(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<U
   }
 }
 
-function partialMarker(group: GroupId, name: string, point: ReaderPoint): Uint8Array {
+function partialMarker(group: RaftGroupId, name: string, point: ReaderPoint): Uint8Array {
   const { header, chunks, crc, rest, rows, checksum } = point
   const text = Buffer.from(name)
   assert(text.length <= streamNameBytesMax, 'the name of a stream is short', () => name)
@@ -169,14 +169,14 @@ function partialMarker(group: GroupId, name: string, point: ReaderPoint): Uint8A
 }
 
 /** How many chunks of the stream of this name need not be sent again. */
-export function stagedChunks(store: StateStore, group: GroupId, name: string): number {
+export function stagedChunks(store: StateStore, group: RaftGroupId, name: string): number {
   const partial = readPartial(store, group)
   return partial?.name === name ? partial.point.chunks : 0
 }
 
 function readPartial(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
 ): { readonly name: string; readonly point: ReaderPoint } | undefined {
   const marker = readMarker(store, group)
   if (marker?.state !== 'partial') return undefined
@@ -193,12 +193,12 @@ function readPartial(
 }
 
 /** The complete snapshot that waits to be installed, or is being installed. */
-export function readStaged(store: StateStore, group: GroupId): StagedRange | undefined {
+export function readStaged(store: StateStore, group: RaftGroupId): StagedRange | undefined {
   const marker = readMarker(store, group)
   return marker?.state === 'partial' ? undefined : marker
 }
 
-function readMarker(store: StateStore, group: GroupId): StagedRange | undefined {
+function readMarker(store: StateStore, group: RaftGroupId): StagedRange | undefined {
   const bytes = store.get(installKey(group))
   return bytes === undefined ? undefined : decodeMarker(group, bytes)
 }
@@ -206,13 +206,13 @@ function readMarker(store: StateStore, group: GroupId): StagedRange | undefined 
 /** Replaces the live rows by the staged ones. The caller must not touch the group meanwhile. */
 export async function installStaged(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
   options: InstallOptions = defaults,
 ): Promise<StagedRange> {
   const staged = defined(readStaged(store, group), 'a snapshot was staged before it is installed')
   const installing: StagedRange = { ...staged, state: 'installing' }
   await writeMarker(store, installing)
-  await store.clear(groupRange(group))
+  await store.clear(raftGroupRange(group))
   const sum = await copyStaged(store, group, options)
   if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {
     // The marker stays, so the next opening fails the same check and marks the group damaged.
@@ -224,7 +224,7 @@ export async function installStaged(
 }
 
 /** Forgets a staged snapshot, complete or not. */
-export async function discardStaged(store: StateStore, group: GroupId): Promise<void> {
+export async function discardStaged(store: StateStore, group: RaftGroupId): Promise<void> {
   const staged = readMarker(store, group)
   assert(staged?.state !== 'installing', 'an install that began is finished, never discarded')
   if (staged !== undefined) await deleteMarker(store, group)
@@ -240,7 +240,7 @@ export async function recoverInstalls(
   options: InstallOptions = defaults,
 ): Promise<{ readonly staged: readonly StagedRange[] }> {
   const staged: StagedRange[] = []
-  const kept = new Set<GroupId>()
+  const kept = new Set<RaftGroupId>()
   for (const marker of await readMarkers(store)) {
     if (marker.state === 'installing') await finishInstall(store, marker.group, options)
     else kept.add(marker.group)
@@ -253,7 +253,7 @@ export async function recoverInstalls(
 /** If the staged rows are damaged the group is lost, since its live rows are half replaced. */
 async function finishInstall(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
   options: InstallOptions,
 ): Promise<void> {
   try {
@@ -265,7 +265,7 @@ async function finishInstall(
     batch.del(installKey(group))
     await store.write(batch)
     await store.clear(stagedRange(group))
-    await store.clear(groupRange(group))
+    await store.clear(raftGroupRange(group))
   }
 }
 
@@ -273,7 +273,7 @@ async function finishInstall(
 
 async function copyStaged(
   store: StateStore,
-  group: GroupId,
+  group: RaftGroupId,
   options: InstallOptions,
 ): Promise<RowSum> {
   const writer = new RowWriter(store, options)
@@ -363,7 +363,7 @@ async function writeMarker(store: StateStore, marker: StagedRange): Promise<void
   await store.write(batch)
 }
 
-async function deleteMarker(store: StateStore, group: GroupId): Promise<void> {
+async function deleteMarker(store: StateStore, group: RaftGroupId): Promise<void> {
   const batch = store.batch()
   batch.del(installKey(group))
   await store.write(batch)
@@ -380,7 +380,7 @@ function encodeMarker(marker: StagedRange): Uint8Array {
   return bytes
 }
 
-function decodeMarker(group: GroupId, bytes: Uint8Array): StagedRange {
+function decodeMarker(group: RaftGroupId, bytes: Uint8Array): StagedRange {
   const buffer = asBuffer(bytes)
   const state = buffer.readUInt8(0)
   const name = (['staged', 'installing', 'partial'] as const)[state - 1]

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { groupRange, metaKey, stagedRange } from './keys.ts'
+import { raftGroupRange, metaKey, stagedRange } from './keys.ts'
 import {
   installStaged,
   readStaged,
@@ -35,7 +35,7 @@ async function sourceOf(t: TestContext, seed: number): Promise<Source> {
   const header = { group: group1, index: 90 + seed, term: 4, meta: Buffer.from('members') }
   for await (const chunk of encodeRange(view, header)) chunks.push(chunk)
   await view.close()
-  const rows = await readAll(store, groupRange(group1))
+  const rows = await readAll(store, raftGroupRange(group1))
   await store.close()
   assert.ok(chunks.length > 10, `${chunks.length} chunks`)
   return { chunks, rows }
@@ -54,7 +54,7 @@ async function* broken(
 async function assertInstalls(store: StateStore, source: Source): Promise<void> {
   assert.equal(readStaged(store, group1)?.state, 'staged')
   await installStaged(store, group1, options)
-  assert.deepEqual(await readAll(store, groupRange(group1)), source.rows)
+  assert.deepEqual(await readAll(store, raftGroupRange(group1)), source.rows)
   assert.deepEqual(await readAll(store, stagedRange(group1)), [])
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { crc32 } from 'node:zlib'
 import * as fc from 'fast-check'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { liveKey, metaKey, taskKey } from './keys.ts'
 import {
   chunkBytesMax,
@@ -54,8 +54,8 @@ test('a stream carries exactly the rows of its group, whatever their size', asyn
   ]
   const store = await storeWith(t, rows)
   await writeRows(store, [
-    { key: metaKey(groupId(0)), value: Buffer.from('group 0') },
-    { key: metaKey(groupId(2)), value: Buffer.from('group 2') },
+    { key: metaKey(raftGroupId(0)), value: Buffer.from('group 0') },
+    { key: metaKey(raftGroupId(2)), value: Buffer.from('group 2') },
   ])
   const { chunks, end } = await chunksOf(store)
   const read = readChunks(chunks)

@@ -12,9 +12,9 @@
 
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { asBuffer } from './key-bytes.ts'
-import { groupRange, keyBytesMax, rowOfKey } from './keys.ts'
+import { raftGroupRange, keyBytesMax, rowOfKey } from './keys.ts'
 import { type ReadView, type Row, stateLimits } from './state-store.ts'
 
 export const chunkBytesMax = 256 * 1024
@@ -30,7 +30,7 @@ const rowHeadBytes = 6
 const headerBytes = 23
 
 export interface RangeHeader {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   /** The snapshot stands for every entry up to this one. */
   readonly index: number
   readonly term: number
@@ -70,7 +70,7 @@ export async function* encodeRange(
   yield chunks.seal(types.header, encodeHeader(header))
   const pending = new RowBuffer()
   const sum = new RowSum()
-  for await (const page of view.scan({ ...groupRange(header.group), isWhole: true })) {
+  for await (const page of view.scan({ ...raftGroupRange(header.group), isWhole: true })) {
     for (const { key, value } of page) {
       pending.add(sum.add({ key: rowOfKey(key), value }))
       while (pending.bytes >= bodyBytesMax)
@@ -246,7 +246,7 @@ function decodeHeader(body: Buffer): RangeHeader {
   const found = body.readUInt8(4)
   check(found === version, `the stream has version ${found}, this build reads ${version}`)
   return {
-    group: body.readUInt16BE(5) as GroupId,
+    group: body.readUInt16BE(5) as RaftGroupId,
     index: Number(body.readBigUInt64BE(7)),
     term: Number(body.readBigUInt64BE(15)),
     meta: body.subarray(headerBytes),

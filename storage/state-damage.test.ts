@@ -87,9 +87,9 @@ async function openInjured(
     const store = await openStateStore(directory)
     try {
       const found = await readAll(store)
-      if (store.damagedGroups.length > 0) {
+      if (store.damagedRaftGroups.length > 0) {
         assert.deepEqual(
-          store.damagedGroups.map(({ group }) => group),
+          store.damagedRaftGroups.map(({ group }) => group),
           [group1],
         )
         assert.deepEqual(found, [])
@@ -284,8 +284,8 @@ test('a batch taken out of the middle of a log is missed (STORAGE-11)', async (t
   const third = second + 7 + bytes.readUInt16LE(second + 4)
   writeFileSync(log, Buffer.concat([bytes.subarray(0, second), bytes.subarray(third)]))
   await assert.rejects(checkStateFiles(directory, { data: true }), /missing before number/)
-  const { damagedGroups } = await openStateStore(directory)
-  assert.match(damagedGroups[0]?.reason ?? '', /batches before/)
+  const { damagedRaftGroups } = await openStateStore(directory)
+  assert.match(damagedRaftGroups[0]?.reason ?? '', /batches before/)
 })
 
 test('an emptied record is not the end of a log (STORAGE-9)', async (t) => {
@@ -386,7 +386,7 @@ test('a half-created database is created again, if it never held anything', asyn
     openStateStore(join(folder, 'state'), { metadataCopyFile: join(folder, 'metadata.json') })
   const folder = halfMade()
   const store = await openIn(folder)
-  assert.deepEqual([store.damagedGroups, await readAll(store)], [[], []])
+  assert.deepEqual([store.damagedRaftGroups, await readAll(store)], [[], []])
   await writeRows(store, [row(1)])
   await store.close()
   assert.deepEqual(readdirSync(folder).sort(), ['metadata.json', 'state'])

@@ -18,11 +18,11 @@ import {
 import { basename, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Level } from 'level'
-import { groupId, type GroupId } from '#base/brand'
+import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import {
   dueKey,
-  groupRange,
+  raftGroupRange,
   installKey,
   memberEntry,
   metaKey,
@@ -38,14 +38,14 @@ import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
 import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './testing/state-fixture.ts'
 
-const groups = [0, 1, 2, 3, 7].map(groupId)
+const groups = [0, 1, 2, 3, 7].map(raftGroupId)
 const small = { writeBufferBytes: 64 * 1024, maxFileBytes: 1024 * 1024 }
 
 interface Sample {
   /** Of `state`, the metadata copy and the quarantined files. */
   readonly folder: string
   /** By group, its rows after each batch; the last is what was acknowledged. */
-  readonly histories: ReadonlyMap<GroupId, readonly string[]>
+  readonly histories: ReadonlyMap<RaftGroupId, readonly string[]>
   /** Names of the files of the state. */
   readonly files: readonly string[]
 }
@@ -65,8 +65,8 @@ function openPlain(folder: string): Promise<StateStore> {
   })
 }
 
-async function rowsIn(store: StateStore, group: GroupId): Promise<string> {
-  return (await readAll(store, groupRange(group))).join('\n')
+async function rowsIn(store: StateStore, group: RaftGroupId): Promise<string> {
+  return (await readAll(store, raftGroupRange(group))).join('\n')
 }
 
 async function writeEntry(store: StateStore, name: string, value: string): Promise<void> {
@@ -76,7 +76,12 @@ async function writeEntry(store: StateStore, name: string, value: string): Promi
 }
 
 /** Batches of one group each, as shards flush: some rows new, some changed, some gone. */
-async function writeBatch(store: StateStore, prng: Prng, group: GroupId, n: number): Promise<void> {
+async function writeBatch(
+  store: StateStore,
+  prng: Prng,
+  group: RaftGroupId,
+  n: number,
+): Promise<void> {
   const batch = store.batch()
   batch.put(metaKey(group), Buffer.from(`applied ${n}`))
   for (let i = prng.range(5, 40); i > 0; i -= 1) {
@@ -141,7 +146,7 @@ const injuries: Readonly<Record<string, Injury>> = {
 async function judge(sample: Sample, folder: string): Promise<Map<string, number>> {
   const outcomes = new Map<string, number>()
   const store = await openIn(folder)
-  const named = new Set(store.damagedGroups.map(({ group }) => group))
+  const named = new Set(store.damagedRaftGroups.map(({ group }) => group))
   for (const group of groups) {
     const found = await rowsIn(store, group)
     const history = sample.histories.get(group) ?? []
@@ -158,10 +163,10 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
     assert.equal(Buffer.from(started ?? []).toString(), '1', 'a fact is lost')
   }
   assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
-  const first = [...store.damagedGroups]
+  const first = [...store.damagedRaftGroups]
   await store.close()
   const again = await openIn(folder)
-  assert.deepEqual([...again.damagedGroups], first, 'the next start finds something else')
+  assert.deepEqual([...again.damagedRaftGroups], first, 'the next start finds something else')
   await again.close()
   return outcomes
 }
@@ -252,17 +257,17 @@ test('a damaged block loses the groups of its keys and no others (STORAGE-23)', 
     flipBit(file, Math.floor((first + last) / 2) * 8)
     store = await openIn(copy)
     assert.deepEqual(
-      store.damagedGroups.map((damaged) => damaged.group),
+      store.damagedRaftGroups.map((damaged) => damaged.group),
       [group],
     )
     for (const other of groups) {
-      const rows = await readAll(store, groupRange(other))
+      const rows = await readAll(store, raftGroupRange(other))
       assert.equal(rows.length, other === group ? 0 : 400)
     }
-    await store.eraseGroup(group)
+    await store.eraseRaftGroup(group)
     await store.close()
     store = await openIn(copy)
-    assert.deepEqual([...store.damagedGroups], [])
+    assert.deepEqual([...store.damagedRaftGroups], [])
     await store.close()
   }
 })
@@ -278,8 +283,8 @@ test('a lost batch loses its group and no others (STORAGE-22)', async (t) => {
     const copy = copyOf(sample.folder, `${sample.folder}-${at}`)
     flipBit(join(stateIn(copy), basename(log ?? '')), at * 8)
     const store = await openIn(copy)
-    assert.equal(store.damagedGroups.length, 1, `byte ${at}`)
-    const [damaged] = store.damagedGroups
+    assert.equal(store.damagedRaftGroups.length, 1, `byte ${at}`)
+    const [damaged] = store.damagedRaftGroups
     for (const group of groups) {
       const expected = group === damaged?.group ? '' : sample.histories.get(group)?.at(-1)
       assert.equal(await rowsIn(store, group), expected)
@@ -347,7 +352,7 @@ test('after a damaged value was read, the next start checks everything (STORAGE-
       metadataCopyFile: metadataCopyIn(folder),
     })
   let store = await open()
-  const two = [groupId(1), groupId(2)]
+  const two = [raftGroupId(1), raftGroupId(2)]
   for (const group of two) {
     await writeEntry(store, memberEntry(group), '1')
     const batch = store.batch()
@@ -362,18 +367,18 @@ test('after a damaged value was read, the next start checks everything (STORAGE-
     keyEncoding: 'view',
     valueEncoding: 'view',
   })
-  await level.put(taskKey(groupId(1), 'a/1007'), Buffer.alloc(105, 'altered'), { sync: true })
+  await level.put(taskKey(raftGroupId(1), 'a/1007'), Buffer.alloc(105, 'altered'), { sync: true })
   await level.close()
   store = await open()
-  assert.deepEqual([...store.damagedGroups], [], 'nobody has looked')
-  await assert.rejects(readAll(store, groupRange(groupId(1))), StateDamageError)
+  assert.deepEqual([...store.damagedRaftGroups], [], 'nobody has looked')
+  await assert.rejects(readAll(store, raftGroupRange(raftGroupId(1))), StateDamageError)
   await store.close()
   store = await open()
   assert.deepEqual(
-    store.damagedGroups.map(({ group }) => group),
+    store.damagedRaftGroups.map(({ group }) => group),
     [1],
   )
-  assert.equal((await readAll(store, groupRange(groupId(2)))).length, 400)
+  assert.equal((await readAll(store, raftGroupRange(raftGroupId(2)))).length, 400)
   await store.close()
 })
 
@@ -388,7 +393,7 @@ test('a lost MANIFEST costs the groups, never the metadata', async (t) => {
 test('a staged snapshot is saved with its group, or dropped, or loses it', async (t) => {
   // If this breaks, half a snapshot becomes a group's state.
   const folder = temporaryDirectory(t)
-  const [waiting, moving, clean] = [groupId(1), groupId(2), groupId(3)]
+  const [waiting, moving, clean] = [raftGroupId(1), raftGroupId(2), raftGroupId(3)]
   let store = await openPlain(folder)
   for (const group of [waiting, moving, clean]) await writeEntry(store, memberEntry(group), '1')
   const batch = store.batch()
@@ -414,7 +419,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   flipBit(join(stateIn(unmarked), basename(table ?? '')), bytes.lastIndexOf('member/') * 8)
   store = await openIn(unmarked)
   assert.deepEqual(
-    store.damagedGroups.map(({ group }) => group),
+    store.damagedRaftGroups.map(({ group }) => group),
     [waiting, moving, clean].sort((a, b) => a - b),
   )
   await store.close()
@@ -424,10 +429,10 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   }
   store = await openIn(folder)
   assert.deepEqual(
-    store.damagedGroups.map(({ group }) => group),
+    store.damagedRaftGroups.map(({ group }) => group),
     [moving],
   )
-  assert.equal((await readAll(store, groupRange(waiting))).length, 300)
+  assert.equal((await readAll(store, raftGroupRange(waiting))).length, 300)
   assert.deepEqual(await readAll(store, stagedRange(waiting)), [])
   assert.equal(store.get(installKey(waiting)), undefined)
   assert.equal((await readAll(store, stagedRange(clean))).length, 300)
@@ -439,7 +444,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   // If this breaks, a node that waits for room on its disk meets its own lock, and ends.
   const folder = temporaryDirectory(t)
   const store = await openIn(folder)
-  await writeEntry(store, memberEntry(groups[1] as GroupId), '1')
+  await writeEntry(store, memberEntry(groups[1] as RaftGroupId), '1')
   await store.close()
   const backup = await readMetadataCopy(metadataCopyIn(folder))
   assert.ok(backup !== undefined)
@@ -450,7 +455,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   for (let tries = 0; tries < 2; tries += 1) await assert.rejects(openIn(folder), /keyBytesMax/)
   await writeMetadataCopy(metadataCopyIn(folder), backup)
   const saved = await openIn(folder)
-  assert.equal(saved.damagedGroups.length, 1)
+  assert.equal(saved.damagedRaftGroups.length, 1)
   await saved.close()
 })
 

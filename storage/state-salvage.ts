@@ -5,12 +5,12 @@
 // A state that lacks its last batches is older but consistent (STORAGE-1); the Raft log then shows
 // whether it can catch up.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
-import type { DamagedGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup } from '#raft/host/ports'
 import {
   countsKey,
-  groupOfEntry,
+  raftGroupOfEntry,
   isStagedPrefix,
   nodeMetadataKey,
   nodePrefix,
@@ -26,7 +26,7 @@ import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 
 /** Name of the metadata entry that marks a group as lost; its value is the reason. */
-export const damagedEntry = (group: GroupId): string => `damaged/${group}`
+export const damagedEntry = (group: RaftGroupId): string => `damaged/${group}`
 /** Name of the counter that grows with each change of the node metadata. */
 export const generationEntry = 'generation'
 
@@ -39,10 +39,10 @@ const installing = 2
 export interface Findings {
   /** Nothing is wrong with any file or value. */
   readonly isIntact: boolean
-  readonly damaged: readonly DamagedGroup[]
+  readonly damaged: readonly DamagedRaftGroup[]
   readonly metadata: ReadonlyMap<string, Uint8Array>
   /** Intact groups whose staged snapshot is damaged. */
-  readonly unstaged: ReadonlySet<GroupId>
+  readonly unstaged: ReadonlySet<RaftGroupId>
 }
 
 /**
@@ -67,12 +67,12 @@ export async function examineState(
 
 class Survey implements SurveyListener {
   private readonly backup: MetadataCopy | undefined
-  private readonly seen = new Set<GroupId>()
-  private readonly staged = new Set<GroupId>()
-  private readonly markers = new Map<GroupId, Uint8Array>()
+  private readonly seen = new Set<RaftGroupId>()
+  private readonly staged = new Set<RaftGroupId>()
+  private readonly markers = new Map<RaftGroupId, Uint8Array>()
   private readonly metadata = new Map<string, Uint8Array>()
-  private readonly lost = new Map<GroupId, string>()
-  private readonly brokenStages = new Map<GroupId, string>()
+  private readonly lost = new Map<RaftGroupId, string>()
+  private readonly brokenStages = new Map<RaftGroupId, string>()
   private readonly gaps: TableGap[] = []
   private counts: BatchCounts | undefined
   /** Set while batches may be missing before the next one. */
@@ -91,8 +91,8 @@ class Survey implements SurveyListener {
     const prefix = prefixOf(key)
     const payload = value === undefined ? undefined : this.payloadOf(key, value, owner)
     if (prefix === nodePrefix) this.nodeRow(key, payload)
-    else if (isStagedPrefix(prefix)) this.staged.add(owner as GroupId)
-    else this.seen.add(owner as GroupId)
+    else if (isStagedPrefix(prefix)) this.staged.add(owner as RaftGroupId)
+    else this.seen.add(owner as RaftGroupId)
   }
 
   gap(gap: TableGap): void {
@@ -129,14 +129,14 @@ class Survey implements SurveyListener {
     const metadata = this.intactMetadata()
     const known = new Set(this.seen)
     for (const name of metadata.keys()) {
-      const group = groupOfEntry(name)
+      const group = raftGroupOfEntry(name)
       if (group !== undefined) known.add(group)
     }
     for (const gap of this.gaps) this.loseBetween(gap, known)
     if (this.allProblem !== undefined) {
       for (const group of known) this.lose(group, this.allProblem)
     }
-    const unstaged = new Set<GroupId>()
+    const unstaged = new Set<RaftGroupId>()
     for (const group of this.staged) {
       const problem = this.nodeProblem ?? this.brokenStages.get(group)
       if (problem === undefined) continue
@@ -150,7 +150,7 @@ class Survey implements SurveyListener {
       const what = `${this.allProblem}, and nothing tells whose rows are lost`
       throw new StateDamageError(what, { isFinal: true })
     }
-    const damaged = (sortedNumberKeys(this.lost) as GroupId[]).map((group) => ({
+    const damaged = (sortedNumberKeys(this.lost) as RaftGroupId[]).map((group) => ({
       group,
       reason: this.lost.get(group) ?? '',
     }))
@@ -169,12 +169,12 @@ class Survey implements SurveyListener {
     throw new StateDamageError(what, { isFinal: true })
   }
 
-  private loseBetween({ from, until, what }: TableGap, known: ReadonlySet<GroupId>): void {
+  private loseBetween({ from, until, what }: TableGap, known: ReadonlySet<RaftGroupId>): void {
     const [first, last] = [prefixOf(from), prefixOf(until)]
     // A two-byte boundary is a separator that LevelDB made up; a longer one has a real prefix.
     const borders = [from, until].filter((key) => key.length > 2).map(prefixOf)
     const isLive = (prefix: number): boolean => prefix < nodePrefix && !isStagedPrefix(prefix)
-    for (const group of [...known, ...(borders.filter(isLive) as GroupId[])]) {
+    for (const group of [...known, ...(borders.filter(isLive) as RaftGroupId[])]) {
       if (group >= first && group <= last) this.lose(group, what)
     }
     for (const group of this.staged) {
@@ -197,7 +197,7 @@ class Survey implements SurveyListener {
       this.isIntact = false
       const what = missed ?? 'batches are missing, by the count'
       if (group === nodePrefix) this.nodeProblem ??= what
-      else this.lose(group as GroupId, what)
+      else this.lose(group as RaftGroupId, what)
     }
   }
 
@@ -218,7 +218,7 @@ class Survey implements SurveyListener {
     return payload === undefined ? undefined : decodeCounts(payload)
   }
 
-  private payloadOf(key: Buffer, value: Buffer, owner: GroupId | undefined) {
+  private payloadOf(key: Buffer, value: Buffer, owner: RaftGroupId | undefined) {
     try {
       return openValue(key, value)
     } catch (error) {
@@ -230,7 +230,7 @@ class Survey implements SurveyListener {
     }
   }
 
-  private lose(group: GroupId, reason: string): void {
+  private lose(group: RaftGroupId, reason: string): void {
     if (!this.lost.has(group)) this.lost.set(group, reason)
   }
 }
@@ -316,12 +316,12 @@ class Saver implements SurveyListener {
 }
 
 /** The groups that were lost and have not been erased since. */
-export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly DamagedGroup[] {
-  const damaged: DamagedGroup[] = []
+export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly DamagedRaftGroup[] {
+  const damaged: DamagedRaftGroup[] = []
   for (const [name, value] of metadata) {
     const group = /^damaged\/(\d+)$/.exec(name)?.[1]
     if (group === undefined) continue
-    damaged.push({ group: Number(group) as GroupId, reason: Buffer.from(value).toString() })
+    damaged.push({ group: Number(group) as RaftGroupId, reason: Buffer.from(value).toString() })
   }
   return damaged.sort((a, b) => a.group - b.group)
 }

@@ -10,9 +10,17 @@ import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { Level } from 'level'
-import { groupId, type GroupId } from '#base/brand'
+import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { compareBytes, sortedTextKeys } from '#base/order'
-import { dueKey, groupRange, installKey, metaKey, rowOfKey, stagedKey, taskKey } from './keys.ts'
+import {
+  dueKey,
+  raftGroupRange,
+  installKey,
+  metaKey,
+  rowOfKey,
+  stagedKey,
+  taskKey,
+} from './keys.ts'
 import { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
 import { openStateStore, type Row, stateLimits, type StateStore } from './state-store.ts'
 import {
@@ -162,9 +170,9 @@ test('a flipped bit in a value is found, and the store stays failed (STORAGE-7, 
   assert.throws(() => byScrub.get(row(1).key), StateDamageError)
   await byScrub.close()
   // The store that failed has left word for the next start, which looks at everything.
-  const { damagedGroups } = await openStateStore(directory)
+  const { damagedRaftGroups } = await openStateStore(directory)
   assert.deepEqual(
-    damagedGroups.map(({ group }) => group),
+    damagedRaftGroups.map(({ group }) => group),
     [group1],
   )
 })
@@ -236,10 +244,10 @@ test('a value that stands under another key is damage (STORAGE-7)', async (t) =>
   await moved.close()
   // No block is damaged, so only who looks at each value finds it: the next start does.
   const salvaged = await openStateStore(directory)
-  assert.equal(salvaged.damagedGroups[0]?.group, group1)
+  assert.equal(salvaged.damagedRaftGroups[0]?.group, group1)
   assert.equal(salvaged.get(row(3).key), undefined)
   await salvaged.close()
-  assert.deepEqual((await openStateStore(directory)).damagedGroups, salvaged.damagedGroups)
+  assert.deepEqual((await openStateStore(directory)).damagedRaftGroups, salvaged.damagedRaftGroups)
 })
 
 test('a directory in use is refused with the name of its user', async (t) => {
@@ -272,8 +280,12 @@ test('an erased group leaves nothing behind, and its neighbours whole', async (t
   // group loses rows with a damaged one.
   const directory = temporaryDirectory(t)
   let store = await openStateStore(directory)
-  const groups = [0, 1, 2].map(groupId)
-  const rowsIn = (group: GroupId) => [metaKey(group), taskKey(group, 'a/b'), dueKey(group, 5, 6)]
+  const groups = [0, 1, 2].map(raftGroupId)
+  const rowsIn = (group: RaftGroupId) => [
+    metaKey(group),
+    taskKey(group, 'a/b'),
+    dueKey(group, 5, 6),
+  ]
   const batch = store.batch()
   for (const group of groups) {
     for (const key of rowsIn(group)) batch.put(key, Buffer.from('live'))
@@ -282,13 +294,13 @@ test('an erased group leaves nothing behind, and its neighbours whole', async (t
   }
   await store.write(batch)
   const before = await readAll(store)
-  await store.eraseGroup(group1)
+  await store.eraseRaftGroup(group1)
   await store.close()
   store = await openStateStore(directory)
   const isOfGroup1 = (line: string): boolean => /^[08]001/.test(line)
   assert.equal(before.filter(isOfGroup1).length, 4)
   assert.equal(store.get(installKey(group1)), undefined)
-  assert.ok(store.get(installKey(groupId(2))) !== undefined)
+  assert.ok(store.get(installKey(raftGroupId(2))) !== undefined)
   assert.deepEqual(
     await readAll(store),
     before.filter((line) => !isOfGroup1(line)),
@@ -331,11 +343,11 @@ test('a group is as large as its rows, and others do not count', async (t) => {
     batch.put(taskKey(group1, `k${n}`), Buffer.alloc(1_024, n))
     await store.write(batch)
   }
-  const size = await store.sizeOf(groupRange(group1))
+  const size = await store.sizeOf(raftGroupRange(group1))
   const written = rowCount * 1_024
   assert.ok(size > written / 2, `${size} of ${written} bytes`)
   assert.ok(size < written * 2, `${size} of ${written} bytes`)
-  assert.equal(await store.sizeOf(groupRange(groupId(2))), 0)
+  assert.equal(await store.sizeOf(raftGroupRange(raftGroupId(2))), 0)
 })
 
 test('a store that could not start gives its files back', async (t) => {

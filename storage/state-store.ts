@@ -8,13 +8,13 @@
 import { resolve } from 'node:path'
 import type { Iterator, IteratorOptions } from 'level'
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import { Scratch } from '#base/scratch'
-import type { DamagedGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup } from '#raft/host/ports'
 import {
   countsKey,
-  groupRange,
+  raftGroupRange,
   installKey,
   type KeyRange,
   nodeMetadataKey,
@@ -87,10 +87,10 @@ export interface StateStore {
   sizeOf(range: KeyRange): Promise<number>
   /** Removes a range in synced batches. A crash leaves some of it: call again. */
   clear(range: KeyRange): Promise<void>
-  /** Groups that lost their rows at this or an earlier opening, until {@link eraseGroup}. */
-  readonly damagedGroups: readonly DamagedGroup[]
+  /** Groups that lost their rows at this or an earlier opening, until {@link eraseRaftGroup}. */
+  readonly damagedRaftGroups: readonly DamagedRaftGroup[]
   /** Durably erases a group's rows, staged snapshot and damage record. */
-  eraseGroup(group: GroupId): Promise<void>
+  eraseRaftGroup(group: RaftGroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
   /** Set once (STORAGE-8): the node has to stop. */
@@ -177,7 +177,7 @@ class LevelStateStore implements StateStore {
     if (this.metadataCopyFile !== undefined) await this.reconcileMetadata(this.metadataCopyFile)
   }
 
-  get damagedGroups(): readonly DamagedGroup[] {
+  get damagedRaftGroups(): readonly DamagedRaftGroup[] {
     return damagedIn(this.metadata)
   }
 
@@ -261,14 +261,14 @@ class LevelStateStore implements StateStore {
     }
   }
 
-  async eraseGroup(group: GroupId): Promise<void> {
+  async eraseRaftGroup(group: RaftGroupId): Promise<void> {
     // The marker goes first: without it, staged rows are mere leftovers (STORAGE-15).
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
     const damaged = damagedEntry(group)
     await this.clear(stagedRange(group))
-    await this.clear(groupRange(group))
+    await this.clear(raftGroupRange(group))
     if (!this.metadata.has(damaged)) return
     const last = this.batch()
     last.del(nodeMetadataKey(damaged))

@@ -8,7 +8,7 @@
 
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { groupId, type GroupId } from '#base/brand'
+import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { type FilePort, isLost, type OpenFile } from './files.ts'
 import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import type { Trail } from './wal-format.ts'
@@ -22,7 +22,7 @@ const rowBytes = 12
 /** Where the second slot begins. */
 export const endMarkerSlotBytes = 8 * 1024
 /** With more groups the marker records only the end of the log. */
-export const endMarkerGroupsMax: number = Math.floor(
+export const endMarkerRaftGroupsMax: number = Math.floor(
   (endMarkerSlotBytes - headBytes - 4) / rowBytes,
 )
 
@@ -95,7 +95,8 @@ export class EndMarkerFile {
 }
 
 function encode({ number, crc, frames }: EndMarker): Uint8Array {
-  const rows: Trail = frames !== undefined && frames.size <= endMarkerGroupsMax ? frames : new Map()
+  const rows: Trail =
+    frames !== undefined && frames.size <= endMarkerRaftGroupsMax ? frames : new Map()
   const writer = new WalFieldWriter(headBytes + rows.size * rowBytes + 4)
   writer.raw(magic)
   writer.u32(version)
@@ -120,11 +121,11 @@ function decode(slot: Uint8Array): EndMarker | undefined {
     const number = reader.u64()
     const crc = reader.u32()
     const count = reader.u32()
-    if (count !== noRows && count > endMarkerGroupsMax) return undefined
-    const frames = new Map<GroupId, number>()
+    if (count !== noRows && count > endMarkerRaftGroupsMax) return undefined
+    const frames = new Map<RaftGroupId, number>()
     const rowCount = count === noRows ? 0 : count
     for (let i = 0; i < rowCount; i += 1) {
-      frames.set(groupId(reader.u32()), reader.u64())
+      frames.set(raftGroupId(reader.u32()), reader.u64())
     }
     const end = reader.position
     if (reader.u32() !== crc32(slot.subarray(0, end))) return undefined

@@ -1,6 +1,6 @@
 // The errors of the write-ahead log, worded for operators.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { isDiskFull, messageOf } from './files.ts'
 
 const rebuild =
@@ -15,10 +15,10 @@ export class WalDamageError extends Error {
   readonly file: string
   readonly offset: number
   /** Groups with data in this log, as far as it could be read: one log serves all groups. */
-  readonly groups: readonly GroupId[]
+  readonly groups: readonly RaftGroupId[]
 
   constructor(
-    damage: { file: string; offset: number; groups: readonly GroupId[]; what: string },
+    damage: { file: string; offset: number; groups: readonly RaftGroupId[]; what: string },
     options?: ErrorOptions,
   ) {
     super(

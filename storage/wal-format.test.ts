@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { groupId, logIndex, nodeId, term } from '#base/brand'
-import type { GroupWrite } from '#raft/host/ports'
+import { raftGroupId, logIndex, nodeId, term } from '#base/brand'
+import type { RaftGroupWrite } from '#raft/host/ports'
 import { dumpWal } from './dump-wal.ts'
 import { HandClock } from './testing/log-fixture.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
@@ -43,7 +43,7 @@ async function workedExample(): Promise<SimulatedDisk> {
     payload: new Uint8Array(Buffer.from('hello')),
   }
   const hardState = { term: term(2), vote: nodeId(1), commit: logIndex(0) }
-  const round: GroupWrite[] = [{ group: groupId(3), entries: [entry], hardState }]
+  const round: RaftGroupWrite[] = [{ group: raftGroupId(3), entries: [entry], hardState }]
   await store.write(round)
   return disk
 }
@@ -175,7 +175,7 @@ describe('the format of the log', () => {
 })
 
 function anyPart(): fc.Arbitrary<WalPart> {
-  const group = fc.nat(0xffff_ffff).map(groupId)
+  const group = fc.nat(0xffff_ffff).map(raftGroupId)
   const index = fc.maxSafeNat().map(logIndex)
   const anyTerm = fc.maxSafeNat().map(term)
   const ids = fc.array(fc.integer({ min: 1, max: 0xffff_ffff }).map(nodeId), { maxLength: 5 })

@@ -12,7 +12,7 @@
 
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
-import { groupId, type GroupId } from '#base/brand'
+import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { WalFieldReader, WalFieldWriter, DecodeError } from './wal-bytes.ts'
 import { readPart, type WalPart, writePart } from './wal-parts.ts'
 
@@ -133,7 +133,7 @@ export function frameCrc(frame: Uint8Array): number {
 }
 
 /** For each group, the number of its previous frame, or 0. */
-export type Trail = ReadonlyMap<GroupId, number>
+export type Trail = ReadonlyMap<RaftGroupId, number>
 
 export interface FrameBody {
   readonly parts: readonly WalPart[]
@@ -157,8 +157,8 @@ const trailRowBytes = 12
 function readTrail(reader: WalFieldReader): Trail {
   const count = reader.u32()
   if (count > reader.rest / trailRowBytes) throw new DecodeError(`a trail of ${count} groups`)
-  const trail = new Map<GroupId, number>()
-  for (let i = 0; i < count; i += 1) trail.set(groupId(reader.u32()), reader.u64())
+  const trail = new Map<RaftGroupId, number>()
+  for (let i = 0; i < count; i += 1) trail.set(raftGroupId(reader.u32()), reader.u64())
   if (trail.size !== count) throw new DecodeError('a group is in a trail twice')
   return trail
 }

@@ -4,7 +4,7 @@
 // damage in recovery, so the checks return a problem instead of asserting.
 
 import { assert, unreachable } from '#base/assert'
-import { type GroupId, logIndex, type LogIndex, term } from '#base/brand'
+import { type RaftGroupId, logIndex, type LogIndex, term } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
 import { entryRowBytes } from './values.ts'
@@ -25,8 +25,8 @@ export interface Run {
   readonly bytes: number
 }
 
-export interface GroupLedger {
-  readonly group: GroupId
+export interface RaftGroupLedger {
+  readonly group: RaftGroupId
   hardState: HardState
   snapshot: SnapshotMeta
   /** Ascending and without gaps. */
@@ -50,36 +50,36 @@ export const emptySnapshot: SnapshotMeta = {
   },
 }
 
-export function lastIndexOf(ledger: GroupLedger): LogIndex {
+export function lastIndexOf(ledger: RaftGroupLedger): LogIndex {
   const last = ledger.runs.at(-1)
   return last === undefined ? ledger.snapshot.index : logIndex(last.until - 1)
 }
 
 /** Term of an entry of the log or of its snapshot; undefined where the ledger cannot know. */
-export function termAt(ledger: GroupLedger, index: number): number | undefined {
+export function termAt(ledger: RaftGroupLedger, index: number): number | undefined {
   if (index === ledger.snapshot.index) return ledger.snapshot.term
   const run = runAt(ledger, index)
   return run === undefined || run.segment === missingSegment ? undefined : run.term
 }
 
-export function runAt(ledger: GroupLedger, index: number): Run | undefined {
+export function runAt(ledger: RaftGroupLedger, index: number): Run | undefined {
   // Lookups are nearly always for the newest runs.
   return ledger.runs.findLast((run) => run.from <= index && index < run.until)
 }
 
 export class WalLedger {
-  readonly #groups = new Map<GroupId, GroupLedger>()
+  readonly #groups = new Map<RaftGroupId, RaftGroupLedger>()
 
   /** In ascending order of id. */
-  groups(): readonly GroupLedger[] {
-    return sortedNumberKeys(this.#groups).map((id) => this.of(id as GroupId))
+  groups(): readonly RaftGroupLedger[] {
+    return sortedNumberKeys(this.#groups).map((id) => this.of(id as RaftGroupId))
   }
 
-  find(group: GroupId): GroupLedger | undefined {
+  find(group: RaftGroupId): RaftGroupLedger | undefined {
     return this.#groups.get(group)
   }
 
-  of(group: GroupId): GroupLedger {
+  of(group: RaftGroupId): RaftGroupLedger {
     const found = this.#groups.get(group)
     if (found !== undefined) return found
     const fresh = freshLedger(group)
@@ -87,12 +87,12 @@ export class WalLedger {
     return fresh
   }
 
-  forget(group: GroupId): void {
+  forget(group: RaftGroupId): void {
     this.#groups.delete(group)
   }
 
   /** The trail for a new frame with these groups. */
-  trailOf(groups: readonly GroupId[]): Trail {
+  trailOf(groups: readonly RaftGroupId[]): Trail {
     return new Map(groups.map((group) => [group, this.find(group)?.lastFrame ?? 0]))
   }
 
@@ -102,7 +102,7 @@ export class WalLedger {
   }
 
   /** Records that frame `number` includes these groups. */
-  noteFrame(groups: readonly GroupId[], number: number): void {
+  noteFrame(groups: readonly RaftGroupId[], number: number): void {
     for (const group of groups) {
       const ledger = this.#groups.get(group)
       if (ledger !== undefined) ledger.lastFrame = number
@@ -179,7 +179,7 @@ export class WalLedger {
   }
 }
 
-function freshLedger(group: GroupId): GroupLedger {
+function freshLedger(group: RaftGroupId): RaftGroupLedger {
   return {
     group,
     hardState: emptyHardState,
@@ -191,7 +191,7 @@ function freshLedger(group: GroupId): GroupLedger {
 }
 
 /** A group in a checkpoint. */
-export function checkpointOf(ledger: GroupLedger): WalPart {
+export function checkpointOf(ledger: RaftGroupLedger): WalPart {
   const { group, hardState, snapshot, damage } = ledger
   if (damage !== undefined) return { type: 'damaged', group, reason: damage }
   return { type: 'checkpoint', group, hardState, snapshot, lastIndex: lastIndexOf(ledger) }
@@ -205,7 +205,7 @@ function firstIndexOf(entries: readonly Entry[]): number {
 
 // ------------------------------------------------------------------------------------------- rules
 
-function problemOfPart(ledger: GroupLedger, part: WalPart): string | undefined {
+function problemOfPart(ledger: RaftGroupLedger, part: WalPart): string | undefined {
   if (ledger.damage !== undefined && part.type !== 'erased') {
     return `it is damaged and has to be erased first: ${ledger.damage}`
   }
@@ -231,7 +231,7 @@ function problemOfPart(ledger: GroupLedger, part: WalPart): string | undefined {
   }
 }
 
-function problemOfEntries(ledger: GroupLedger, entries: readonly Entry[]): string | undefined {
+function problemOfEntries(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
   const first = entries[0]
   if (first === undefined) return 'a run of no entries'
   const last = lastIndexOf(ledger)
@@ -266,7 +266,7 @@ function problemOfRun(entries: readonly Entry[]): string | undefined {
   return undefined
 }
 
-function problemOfCopies(ledger: GroupLedger, entries: readonly Entry[]): string | undefined {
+function problemOfCopies(ledger: RaftGroupLedger, entries: readonly Entry[]): string | undefined {
   for (const { index, term } of entries) {
     const run = runAt(ledger, index)
     if (run === undefined) return `copied entry ${index} is not in the log`
@@ -277,7 +277,7 @@ function problemOfCopies(ledger: GroupLedger, entries: readonly Entry[]): string
   return problemOfRun(entries)
 }
 
-function problemOfHardState(ledger: GroupLedger, next: HardState): string | undefined {
+function problemOfHardState(ledger: RaftGroupLedger, next: HardState): string | undefined {
   const known = ledger.hardState
   const last = lastIndexOf(ledger)
   if (next.commit > last) return `commit ${next.commit} is beyond the last entry ${last} (RAFT-3)`
@@ -289,7 +289,7 @@ function problemOfHardState(ledger: GroupLedger, next: HardState): string | unde
   return undefined
 }
 
-function problemOfSnapshot(ledger: GroupLedger, next: SnapshotMeta): string | undefined {
+function problemOfSnapshot(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
   if (next.index < ledger.snapshot.index) {
     return `snapshot ${next.index} is older than snapshot ${ledger.snapshot.index}`
   }
@@ -300,7 +300,7 @@ function problemOfSnapshot(ledger: GroupLedger, next: SnapshotMeta): string | un
   return undefined
 }
 
-function problemOfRelease(ledger: GroupLedger, next: SnapshotMeta): string | undefined {
+function problemOfRelease(ledger: RaftGroupLedger, next: SnapshotMeta): string | undefined {
   if (next.index < ledger.snapshot.index) {
     return `release ${next.index} is older than snapshot ${ledger.snapshot.index}`
   }
@@ -314,7 +314,7 @@ function problemOfRelease(ledger: GroupLedger, next: SnapshotMeta): string | und
 }
 
 function adoptCheckpoint(
-  ledger: GroupLedger,
+  ledger: RaftGroupLedger,
   part: Extract<WalPart, { type: 'checkpoint' }>,
 ): void {
   ledger.hardState = part.hardState

@@ -2,7 +2,7 @@
 //   part = kind u8, 3 zero bytes, group u32, then the fields of the kind
 
 import { assert, unreachable } from '#base/assert'
-import { groupId, type GroupId, logIndex, type LogIndex } from '#base/brand'
+import { raftGroupId, type RaftGroupId, logIndex, type LogIndex } from '#base/brand'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
 import {
   readEntries,
@@ -19,26 +19,26 @@ export const reasonBytesMax = 1000
 
 export type WalPart =
   /** Replace everything from the first index on. */
-  | { readonly type: 'entries'; readonly group: GroupId; readonly entries: readonly Entry[] }
+  | { readonly type: 'entries'; readonly group: RaftGroupId; readonly entries: readonly Entry[] }
   /** The same entries again, moved here so that an old segment can go; changes nothing. */
-  | { readonly type: 'copied'; readonly group: GroupId; readonly entries: readonly Entry[] }
-  | { readonly type: 'hardState'; readonly group: GroupId; readonly hardState: HardState }
+  | { readonly type: 'copied'; readonly group: RaftGroupId; readonly entries: readonly Entry[] }
+  | { readonly type: 'hardState'; readonly group: RaftGroupId; readonly hardState: HardState }
   /** Every entry is dropped; the log starts after this snapshot. */
-  | { readonly type: 'snapshot'; readonly group: GroupId; readonly snapshot: SnapshotMeta }
+  | { readonly type: 'snapshot'; readonly group: RaftGroupId; readonly snapshot: SnapshotMeta }
   /** Entries up to and including this snapshot are dropped. */
-  | { readonly type: 'release'; readonly group: GroupId; readonly snapshot: SnapshotMeta }
+  | { readonly type: 'release'; readonly group: RaftGroupId; readonly snapshot: SnapshotMeta }
   /** The group's state at the start of a segment, without the entries themselves. */
   | {
       readonly type: 'checkpoint'
-      readonly group: GroupId
+      readonly group: RaftGroupId
       readonly hardState: HardState
       readonly snapshot: SnapshotMeta
       readonly lastIndex: LogIndex
     }
   /** The group is forgotten, as if it had never been here. */
-  | { readonly type: 'erased'; readonly group: GroupId }
+  | { readonly type: 'erased'; readonly group: RaftGroupId }
   /** The group's data was damaged and quarantined; the group waits to be erased. */
-  | { readonly type: 'damaged'; readonly group: GroupId; readonly reason: string }
+  | { readonly type: 'damaged'; readonly group: RaftGroupId; readonly reason: string }
 
 const partKinds = [
   'entries',
@@ -87,7 +87,7 @@ export function writePart(
 export function readPart(reader: WalFieldReader): WalPart {
   const type = partKinds[reader.u8() - 1]
   reader.zeros(3)
-  const group = groupId(reader.u32())
+  const group = raftGroupId(reader.u32())
   switch (type) {
     case 'entries':
     case 'copied':
@@ -114,7 +114,7 @@ export function readPart(reader: WalFieldReader): WalPart {
 }
 
 /** The distinct groups of the parts, in order of first appearance. */
-export function groupsOf(parts: readonly WalPart[]): readonly GroupId[] {
+export function raftGroupsOf(parts: readonly WalPart[]): readonly RaftGroupId[] {
   return [...new Set(parts.map((part) => part.group))]
 }
 

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import type { Entry } from '#raft/core'
-import type { RecoveredGroup } from '#raft/host/ports'
+import type { RecoveredRaftGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
 import { formatVersion, FrameEncoder, type SegmentHeader, segmentName } from './wal-format.ts'
 import { type Recovery, sequencesIn } from './wal-recovery.ts'
@@ -39,7 +39,7 @@ export async function restartLog(place: QuarantineOptions, recovery: Recovery): 
   const mark = place.newMark()
   const header: SegmentHeader = { version: formatVersion, mark, sequence, previous, growthBytes }
   const writer = await SegmentWriter.create(place, header, (segment) =>
-    writeIntactGroups(segment, recovery, place.inlineBytesMax),
+    writeIntactRaftGroups(segment, recovery, place.inlineBytesMax),
   )
   await writer.seal()
   await moveToQuarantine(files, directory, old)
@@ -58,7 +58,7 @@ export async function moveToQuarantine(
   if (sequences.length > 0) await files.syncDirectory(directory)
 }
 
-async function writeIntactGroups(
+async function writeIntactRaftGroups(
   segment: SegmentWriter,
   { ledger, groups }: Recovery,
   inlineBytesMax: number,
@@ -74,8 +74,8 @@ async function writeIntactGroups(
 }
 
 function* copiesOf(
-  groups: readonly RecoveredGroup[],
-): Generator<Pick<RecoveredGroup, 'group' | 'entries'>> {
+  groups: readonly RecoveredRaftGroup[],
+): Generator<Pick<RecoveredRaftGroup, 'group' | 'entries'>> {
   for (const { group, entries } of groups) {
     let run: Entry[] = []
     let bytes = 0

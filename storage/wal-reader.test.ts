@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { groupId, logIndex, term } from '#base/brand'
+import { raftGroupId, logIndex, term } from '#base/brand'
 import { SimulatedDisk } from './testing/simulated-files.ts'
 import { FrameEncoder } from './wal-format.ts'
 import { SegmentReader } from './wal-reader.ts'
@@ -16,7 +16,7 @@ async function fileWithFrame(offset: number, noiseBytes: number): Promise<Simula
   const encoder = new FrameEncoder(1000)
   const payload = new Uint8Array(40).fill(9)
   const entry = { index: logIndex(1), term: term(1), kind: 'command' as const, payload }
-  encoder.encode([{ type: 'entries', group: groupId(1), entries: [entry] }], new Map())
+  encoder.encode([{ type: 'entries', group: raftGroupId(1), entries: [entry] }], new Map())
   const { buffers } = encoder.finish({ mark, previousCrc: 0, number: 1, type: 'round' })
   const bytes = Buffer.alloc(noiseBytes, Uint8Array.of(0x51, 0xab, 0x00))
   Buffer.concat(buffers).copy(bytes, offset)

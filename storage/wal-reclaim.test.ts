@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { groupId, logIndex, term } from '#base/brand'
+import { raftGroupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry } from '#raft/core'
 import { walFindings } from './dump-wal.ts'
 import { directory, open, record, restart, segmentsIn, segmentsOf } from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
-import { describeGroups, Workload } from './testing/store-workload.ts'
+import { describeRaftGroups, Workload } from './testing/store-workload.ts'
 import { emptySnapshot } from './wal-ledger.ts'
 import type { WalOptions } from './wal.ts'
 
@@ -64,7 +64,7 @@ async function run(options: {
   await store.close()
   let writtenBytes = 0
   for (const step of disk.steps) if (step.type === 'write') writtenBytes += step.bytes.length
-  const final = describeGroups(model.recovered())
+  const final = describeRaftGroups(model.recovered())
   return { disk, writtenBytes, payloadBytes, final }
 }
 
@@ -84,7 +84,7 @@ describe('reclaiming segments', () => {
     const disk = new SimulatedDisk()
     const store = await open(disk)
     for (let i = 1; i <= 300; i += 1) {
-      const id = groupId(i % 2)
+      const id = raftGroupId(i % 2)
       if (i > 2)
         store.release(id, { ...emptySnapshot, index: logIndex(index(i) - 1), term: term(1) })
       await store.write([{ group: id, entries: [entryAt(index(i))] }])
@@ -108,7 +108,7 @@ describe('reclaiming segments', () => {
     })
     const stuck = [1, 2, 3, 4, 5, 6].map(entryAt)
     for (const entry of stuck) {
-      const write = { group: groupId(9), entries: [entry] }
+      const write = { group: raftGroupId(9), entries: [entry] }
       await store.write([write])
       model.write([write])
     }
@@ -124,7 +124,7 @@ describe('reclaiming segments', () => {
     }
     assert.ok((await countParts(disk, 'copied')) > 0, 'nothing was moved')
     await store.close()
-    assert.equal(await restart(disk), describeGroups(model.recovered()))
+    assert.equal(await restart(disk), describeRaftGroups(model.recovered()))
   })
 
   // Copying what is live anyway: the disk writes everything again and again and frees nothing.

@@ -2,18 +2,18 @@
 // checked.
 
 import { assert, unreachable } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Entry } from '#raft/core'
 import type { WalPart } from './wal-parts.ts'
 
 /** `entries[i]` has index `start + i`; undefined where a checkpoint promised one not seen yet. */
-interface GroupEntries {
+interface RaftGroupEntries {
   start: number
   entries: (Entry | undefined)[]
 }
 
 export class WalReplay {
-  readonly #groups = new Map<GroupId, GroupEntries>()
+  readonly #groups = new Map<RaftGroupId, RaftGroupEntries>()
 
   apply(part: WalPart): void {
     const log = this.#of(part.group)
@@ -52,11 +52,11 @@ export class WalReplay {
     }
   }
 
-  forget(group: GroupId): void {
+  forget(group: RaftGroupId): void {
     this.#groups.delete(group)
   }
 
-  entriesOf(group: GroupId): readonly Entry[] {
+  entriesOf(group: RaftGroupId): readonly Entry[] {
     return this.#of(group).entries.map((entry, i) => {
       assert(entry !== undefined, 'the ledger saw every entry')
       assert(entry.index === this.#of(group).start + i, 'the ledger found no gap (PITFALL-19)')
@@ -64,7 +64,7 @@ export class WalReplay {
     })
   }
 
-  #of(group: GroupId): GroupEntries {
+  #of(group: RaftGroupId): RaftGroupEntries {
     const found = this.#groups.get(group)
     if (found !== undefined) return found
     const fresh = { start: 1, entries: [] }
@@ -73,7 +73,7 @@ export class WalReplay {
   }
 }
 
-function truncateFrom(log: GroupEntries, entries: readonly Entry[]): void {
+function truncateFrom(log: RaftGroupEntries, entries: readonly Entry[]): void {
   const first = entries[0]
   assert(first !== undefined, 'a run of entries is never empty')
   log.entries.length = first.index - log.start

@@ -6,14 +6,14 @@
 // A breach of the log's rules in valid frames damages that group; contradictory files damage all.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
-import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup, RecoveredRaftGroup } from '#raft/host/ports'
 import { DecodeError } from './wal-bytes.ts'
 import type { EndMarker } from './wal-end-marker.ts'
 import { decodeBody, type FrameBody, segmentName, type Trail } from './wal-format.ts'
-import { checkpointOf, type GroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
-import { groupsOf, type WalPart } from './wal-parts.ts'
+import { checkpointOf, type RaftGroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
+import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 import { WalReplay } from './wal-replay.ts'
 import type { Defect, FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
 
@@ -24,8 +24,8 @@ interface Suspicion {
 }
 
 export interface Verdict {
-  readonly groups: readonly RecoveredGroup[]
-  readonly damaged: readonly DamagedGroup[]
+  readonly groups: readonly RecoveredRaftGroup[]
+  readonly damaged: readonly DamagedRaftGroup[]
   /** Covers intact and damaged groups. */
   readonly ledger: WalLedger
   /** The first defect, if any. The log cannot continue in files that have one. */
@@ -37,9 +37,9 @@ export class LogVerifier implements ScanListener {
   readonly #ledger = new WalLedger()
   readonly #replay = new WalReplay()
   readonly #losses: Loss[] = []
-  readonly #suspects = new Map<GroupId, Suspicion>()
+  readonly #suspects = new Map<RaftGroupId, Suspicion>()
   /** By group, the last frame up to which all of its frames are known. */
-  readonly #vouchedUntil = new Map<GroupId, number>()
+  readonly #vouchedUntil = new Map<RaftGroupId, number>()
   /** The last checkpoint: groups that it does not name did not exist. */
   #baseline = -1
   #isBegun = false
@@ -99,7 +99,7 @@ export class LogVerifier implements ScanListener {
 
   #round({ frame, file, sequence }: FoundFrame, { parts, trail }: FrameBody): void {
     const { number } = frame.head
-    const groups = groupsOf(parts)
+    const groups = raftGroupsOf(parts)
     for (const group of groups) {
       const first = parts.find((part) => part.group === group)
       // Erasing a group makes its earlier losses irrelevant.
@@ -117,7 +117,7 @@ export class LogVerifier implements ScanListener {
   }
 
   /** Compares a round's trail with the last frame of the group that was read. */
-  #compare(group: GroupId, recorded: number | undefined, where: string): void {
+  #compare(group: RaftGroupId, recorded: number | undefined, where: string): void {
     if (recorded === (this.#ledger.find(group)?.lastFrame ?? 0)) return
     const loss = this.#lossSince(group)
     if (loss !== undefined) this.#suspect(group, describe(loss), false)
@@ -134,7 +134,7 @@ export class LogVerifier implements ScanListener {
       else this.#compareCheckpoint(part, trail, where, sequence)
       if (!this.#suspects.has(part.group)) this.#vouchedUntil.set(part.group, number)
     }
-    const named = new Set(groupsOf(parts))
+    const named = new Set(raftGroupsOf(parts))
     for (const { group } of this.#ledger.groups())
       if (!named.has(group)) this.#unnamed(group, where)
     this.#baseline = number
@@ -170,7 +170,7 @@ export class LogVerifier implements ScanListener {
   }
 
   /** A known group that the checkpoint omits. A lost frame may have erased it. */
-  #unnamed(group: GroupId, where: string): void {
+  #unnamed(group: RaftGroupId, where: string): void {
     if (this.#suspects.get(group)?.isFinal === true) return
     if (this.#suspects.has(group) || this.#lossSince(group) !== undefined) this.#forget(group)
     else this.#suspect(group, `${where}: the checkpoint does not know the group`, true)
@@ -189,7 +189,7 @@ export class LogVerifier implements ScanListener {
     this.lost({ file, offset: 0, what, from: nextNumber, until: number + 1 })
   }
 
-  #judge(ledger: GroupLedger): void {
+  #judge(ledger: RaftGroupLedger): void {
     const { group, lastFrame, damage } = ledger
     if (damage !== undefined || this.#suspects.has(group)) return
     const hole = ledger.runs.find((run) => run.segment === missingSegment)
@@ -207,23 +207,23 @@ export class LogVerifier implements ScanListener {
   }
 
   /** The marker was written after the lost frames, and shows that none included this group. */
-  #isVouched({ group, lastFrame }: GroupLedger, until: number): boolean {
+  #isVouched({ group, lastFrame }: RaftGroupLedger, until: number): boolean {
     const { number } = this.#endMarker ?? { number: -1 }
     return until - 1 <= number && this.#marked(group) === lastFrame
   }
 
-  #isDenied(lastFrame: number, group: GroupId): boolean {
+  #isDenied(lastFrame: number, group: RaftGroupId): boolean {
     const marked = this.#marked(group)
     if (marked === undefined || this.#endMarker === undefined) return false
     return lastFrame <= this.#endMarker.number && marked !== lastFrame
   }
 
-  #marked(group: GroupId): number | undefined {
+  #marked(group: RaftGroupId): number | undefined {
     return this.#endMarker?.frames?.get(group)
   }
 
   /** A group that appears only in the marker was created in a lost frame. */
-  #judgeUnseen(group: GroupId): void {
+  #judgeUnseen(group: RaftGroupId): void {
     if (this.#ledger.find(group) !== undefined || this.#suspects.has(group)) return
     const frame = this.#marked(group) as number
     const loss = this.#losses.find(({ from, until }) => from <= frame && frame < until)
@@ -231,7 +231,7 @@ export class LogVerifier implements ScanListener {
     if (loss !== undefined && !erasedLater) this.#suspect(group, describe(loss), false)
   }
 
-  #markDamaged(): readonly DamagedGroup[] {
+  #markDamaged(): readonly DamagedRaftGroup[] {
     if (this.#contradiction !== undefined) {
       const known = [...this.#ledger.groups().map(({ group }) => group), ...this.#suspects.keys()]
       for (const group of [...known, ...(this.#endMarker?.frames?.keys() ?? [])]) {
@@ -239,14 +239,14 @@ export class LogVerifier implements ScanListener {
         this.#suspects.set(group, { reason: this.#contradiction, isFinal: true })
       }
     }
-    for (const group of sortedNumberKeys(this.#suspects) as GroupId[]) {
+    for (const group of sortedNumberKeys(this.#suspects) as RaftGroupId[]) {
       const { reason } = this.#suspects.get(group) as Suspicion
       this.#finding ??= reason
       this.#replay.forget(group)
       this.#ledger.forget(group)
       this.#ledger.apply({ type: 'damaged', group, reason }, missingSegment)
     }
-    const damaged: DamagedGroup[] = []
+    const damaged: DamagedRaftGroup[] = []
     for (const { group, damage } of this.#ledger.groups()) {
       if (damage !== undefined) damaged.push({ group, reason: damage })
     }
@@ -255,22 +255,22 @@ export class LogVerifier implements ScanListener {
 
   // --------------------------------------------------------------------------------------- lookups
 
-  #until(group: GroupId): number {
+  #until(group: RaftGroupId): number {
     return this.#vouchedUntil.get(group) ?? this.#baseline
   }
 
   /** The first loss after the last frame that accounted for the group. */
-  #lossSince(group: GroupId): Loss | undefined {
+  #lossSince(group: RaftGroupId): Loss | undefined {
     const known = this.#until(group)
     return this.#losses.find(({ from, until }) => until > from && from > known)
   }
 
-  #suspect(group: GroupId, reason: string, isFinal: boolean): void {
+  #suspect(group: RaftGroupId, reason: string, isFinal: boolean): void {
     if (this.#ledger.find(group)?.damage !== undefined || this.#suspects.has(group)) return
     this.#suspects.set(group, { reason, isFinal })
   }
 
-  #forget(group: GroupId): void {
+  #forget(group: RaftGroupId): void {
     this.#suspects.delete(group)
     this.#ledger.forget(group)
     this.#replay.forget(group)

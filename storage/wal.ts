@@ -7,17 +7,22 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { assert, AssertionFailure } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import type { SnapshotMeta } from '#raft/core'
-import type { DamagedGroup, GroupWrite, LogStore, RecoveredGroup } from '#raft/host/ports'
+import type {
+  DamagedRaftGroup,
+  RaftGroupWrite,
+  LogStore,
+  RecoveredRaftGroup,
+} from '#raft/host/ports'
 import { type FilePort, nodeFiles } from './files.ts'
 import { EndMarkerWriter } from './wal-end-marker-writer.ts'
 import { type EndMarker, EndMarkerFile } from './wal-end-marker.ts'
 import { WalDamageError, WalFormatError, WalReadError, WalWriteError } from './wal-errors.ts'
 import { formatVersion, FrameEncoder, segmentName } from './wal-format.ts'
 import { lastIndexOf, type WalLedger } from './wal-ledger.ts'
-import { groupsOf, type WalPart } from './wal-parts.ts'
+import { raftGroupsOf, type WalPart } from './wal-parts.ts'
 import { moveToQuarantine, restartLog } from './wal-quarantine.ts'
 import { WalReclaimer } from './wal-reclaim.ts'
 import { recover, type Recovery, sequencesIn } from './wal-recovery.ts'
@@ -127,9 +132,9 @@ class Wal implements LogStore {
   readonly #encoder: FrameEncoder
   readonly #endMarkerWriter: EndMarkerWriter
   #segment: SegmentWriter
-  #recovered: readonly RecoveredGroup[] | undefined
-  readonly #damaged: readonly DamagedGroup[]
-  readonly #releases = new Map<GroupId, SnapshotMeta>()
+  #recovered: readonly RecoveredRaftGroup[] | undefined
+  readonly #damaged: readonly DamagedRaftGroup[]
+  readonly #releases = new Map<RaftGroupId, SnapshotMeta>()
   #isWriting = false
   /** The latest write, for `close` to wait for. */
   #lastWrite: Promise<void> = Promise.resolve()
@@ -170,18 +175,18 @@ class Wal implements LogStore {
     return wal
   }
 
-  recovered(): readonly RecoveredGroup[] {
+  recovered(): readonly RecoveredRaftGroup[] {
     const groups = this.#recovered
     assert(groups !== undefined, 'recovered() is valid once')
     this.#recovered = undefined
     return groups
   }
 
-  damagedGroups(): readonly DamagedGroup[] {
+  damagedRaftGroups(): readonly DamagedRaftGroup[] {
     return this.#damaged
   }
 
-  write(round: readonly GroupWrite[]): Promise<void> {
+  write(round: readonly RaftGroupWrite[]): Promise<void> {
     assert(!this.#isClosed, 'write after close')
     assert(!this.#isWriting, 'one write in flight (HOST-2)')
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
@@ -191,7 +196,7 @@ class Wal implements LogStore {
     return this.#lastWrite
   }
 
-  release(group: GroupId, snapshot: SnapshotMeta): void {
+  release(group: RaftGroupId, snapshot: SnapshotMeta): void {
     const waiting = this.#releases.get(group)
     if (waiting !== undefined && waiting.index >= snapshot.index) return
     this.#releases.set(group, snapshot)
@@ -232,7 +237,7 @@ class Wal implements LogStore {
   }
 
   async #writeFrame(parts: readonly WalPart[], type: 'round' | 'closed'): Promise<void> {
-    const groups = groupsOf(parts)
+    const groups = raftGroupsOf(parts)
     this.#encoder.encode(parts, this.#ledger.trailOf(groups))
     const isFull = this.#mustRotate()
     // The checkpoint holds the state before this round, which follows it in the new segment.
@@ -278,7 +283,7 @@ class Wal implements LogStore {
   }
 }
 
-function partsOfRound(round: readonly GroupWrite[]): readonly WalPart[] {
+function partsOfRound(round: readonly RaftGroupWrite[]): readonly WalPart[] {
   const parts: WalPart[] = []
   for (const { group, erase, snapshot, entries, hardState } of round) {
     if (erase === true) parts.push({ type: 'erased', group })

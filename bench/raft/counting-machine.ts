@@ -6,11 +6,11 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex } from '#base/brand'
+import type { RaftGroupId, LogIndex } from '#base/brand'
 import type { Entry } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, StateMachine } from '#raft/host/ports'
-import type { GroupSum } from './protocol.ts'
+import type { RaftGroupSum } from './protocol.ts'
 
 /** Before the commands: how many there are. */
 const headBytes = 4
@@ -31,20 +31,20 @@ export function encodeCommands(first: number, count: number, commandBytes: numbe
 
 export class CountingMachine implements StateMachine {
   appliedIndex = 0 as LogIndex
-  private readonly group: GroupId
+  private readonly group: RaftGroupId
   private readonly path: string
-  private handle: GroupHandle | undefined
+  private handle: RaftGroupHandle | undefined
   private commands = 0
-  private digest = 0
+  private stateHash = 0
   private disorder = 0
   private next = 0
 
-  constructor(group: GroupId, directory: string) {
+  constructor(group: RaftGroupId, directory: string) {
     this.group = group
     this.path = join(directory, `state-${group}`)
   }
 
-  bind(handle: GroupHandle): void {
+  bind(handle: RaftGroupHandle): void {
     this.handle = handle
   }
 
@@ -69,12 +69,12 @@ export class CountingMachine implements StateMachine {
       this.next = number + 1
     }
     this.commands += count
-    this.digest = crc32(payload, this.digest)
+    this.stateHash = crc32(payload, this.stateHash)
   }
 
-  sum(): GroupSum {
-    const { group, appliedIndex: index, commands, digest, disorder } = this
-    return { group, index, commands, digest, disorder }
+  sum(): RaftGroupSum {
+    const { group, appliedIndex: index, commands, stateHash, disorder } = this
+    return { group, index, commands, stateHash, disorder }
   }
 
   /** Makes the state durable, so that the log before it may go. */

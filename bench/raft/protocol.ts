@@ -27,11 +27,11 @@ export type Ask =
   | { readonly type: 'sum' }
   | { readonly type: 'stop' }
 
-export interface GroupSum {
+export interface RaftGroupSum {
   readonly group: number
   readonly index: number
   readonly commands: number
-  readonly digest: number
+  readonly stateHash: number
   /** Commands that came twice or out of the order in which their leader numbered them. */
   readonly disorder: number
 }
@@ -49,4 +49,4 @@ export type Told =
       readonly writes: number
       readonly latencies: CountedLatencies
     }
-  | { readonly type: 'sum'; readonly groups: readonly GroupSum[]; readonly writes: number }
+  | { readonly type: 'sum'; readonly groups: readonly RaftGroupSum[]; readonly writes: number }

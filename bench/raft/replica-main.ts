@@ -3,17 +3,17 @@
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { groupId, type LogIndex, type NodeId, type Term } from '#base/brand'
+import { raftGroupId, type LogIndex, type NodeId, type Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import { tuneHeap } from '#engine/node/heap'
 import { createRaftNode, defaultRaftConfig, type Membership } from '#raft/core'
-import { createHost, type GroupHandle } from '#raft/host'
+import { createHost, type RaftGroupHandle } from '#raft/host'
 import { openWal } from '#storage'
 import { LatencyHistogram } from '../latency-histogram.ts'
 import { CountingMachine } from './counting-machine.ts'
-import { GroupLoad } from './group-load.ts'
-import type { Ask, GroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
+import { RaftGroupLoad } from './raft-group-load.ts'
+import type { Ask, RaftGroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
 
 const tickMs = 50
 const electionTicks = 20
@@ -25,7 +25,7 @@ const pollMs = 5
 const sliceMs = 1
 
 interface Running {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly machine: CountingMachine
   readonly numbers: { next: number }
 }
@@ -78,7 +78,7 @@ const host = createHost({
   },
 })
 const groups = new Map(
-  Array.from({ length: options.groups }, (_, i) => [i + 1, startGroup(i + 1)] as const),
+  Array.from({ length: options.groups }, (_, i) => [i + 1, startRaftGroup(i + 1)] as const),
 )
 host.start()
 void flushNow()
@@ -91,8 +91,8 @@ async function flushNow(): Promise<void> {
   setTimeout(() => void flushNow(), flushMs).unref()
 }
 
-function startGroup(number: number): Running {
-  const id = groupId(number)
+function startRaftGroup(number: number): Running {
+  const id = raftGroupId(number)
   const machine = new CountingMachine(id, options.directory)
   const zero = 0 as LogIndex
   const term = 0 as Term
@@ -107,7 +107,7 @@ function startGroup(number: number): Running {
       membership,
     },
   )
-  const handle = host.addGroup({ id, core, machine, onLeadership: () => {} })
+  const handle = host.addRaftGroup({ id, core, machine, onLeadership: () => {} })
   machine.bind(handle)
   return { handle, machine, numbers: { next: 0 } }
 }
@@ -137,7 +137,7 @@ async function load(shape: LoadShape): Promise<void> {
   const startedMs = performance.now()
   const loads = led.map(
     ({ handle, numbers }) =>
-      new GroupLoad({
+      new RaftGroupLoad({
         handle,
         shape,
         numbers,
@@ -168,7 +168,7 @@ async function load(shape: LoadShape): Promise<void> {
 
 /** Each command begins when it is due, however late the loop is: its latency counts from there. */
 async function openLoop(
-  loads: readonly GroupLoad[],
+  loads: readonly RaftGroupLoad[],
   ratePerSecond: number,
   ms: number,
 ): Promise<void> {
@@ -184,7 +184,7 @@ async function openLoop(
   }
 }
 
-function sums(): GroupSum[] {
+function sums(): RaftGroupSum[] {
   return [...groups.values()].map(({ machine }) => machine.sum())
 }
 

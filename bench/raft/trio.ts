@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { LatencyHistogram } from '../latency-histogram.ts'
 import { added, nothingUsed, type ProcessUsage, since, totalMs, usageOf } from '../process-usage.ts'
-import type { Ask, GroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
+import type { Ask, RaftGroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
 
 const nodes = [1, 2, 3] as const
 /** Replicas have applied the same within this, or the run is invalid. */
@@ -112,7 +112,7 @@ export class RaftTrio {
     }
   }
 
-  private faultsOf(replicas: readonly (readonly GroupSum[])[]): string[] {
+  private faultsOf(replicas: readonly (readonly RaftGroupSum[])[]): string[] {
     const faults: string[] = []
     const [first = []] = replicas
     for (const [node, groups] of replicas.entries()) {
@@ -121,9 +121,9 @@ export class RaftTrio {
         faults.push(`node ${node + 1} has ${commands} of ${this.commands} commands`)
       }
       for (const [i, group] of groups.entries()) {
-        const { digest, disorder } = group
+        const { stateHash, disorder } = group
         if (disorder > 0) faults.push(`group ${group.group}: ${disorder} doubled or out of order`)
-        if (digest !== first[i]?.digest) faults.push(`group ${group.group}: digests differ`)
+        if (stateHash !== first[i]?.stateHash) faults.push(`group ${group.group}: digests differ`)
       }
     }
     return faults

@@ -274,7 +274,8 @@ const haveOf = ({ length }: readonly unknown[]): string => (length === 1 ? 'has'
 
 function shardsNamed(shards: readonly { readonly shardId: number }[]): string {
   const { length } = shards.filter(({ shardId }) => shardId !== 0)
-  if (length <= shardsNamedMax) return shards.map(({ shardId }) => groupName(shardId)).join(', ')
+  if (length <= shardsNamedMax)
+    return shards.map(({ shardId }) => raftGroupName(shardId)).join(', ')
   return `${length < shards.length ? 'the metadata group and ' : ''}${length} shards`
 }
 
@@ -299,7 +300,7 @@ function clocks({ nodes, shards }: Status): Check {
   }
 }
 
-export const groupName = (shardId: number): string =>
+export const raftGroupName = (shardId: number): string =>
   shardId === 0 ? 'the metadata group' : `shard ${shardId}`
 
 const idsOf = (nodes: readonly Node[]): string => nodes.map(({ nodeId }) => nodeId).join(', ')

@@ -8,7 +8,7 @@ import { list, nodeColumns, shardColumns, state } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import { jsonOf } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { groupName, healthCommand, versionsOf } from './cluster-health.ts'
+import { raftGroupName, healthCommand, versionsOf } from './cluster-health.ts'
 import { nodeIdOf } from './node.ts'
 
 const moveOptions = {
@@ -166,7 +166,7 @@ async function recover(
   for (const { shardId, nodeId, empty, rebuiltNodeIds: others, loss } of response.groups) {
     const rebuilt = others.length === 0 ? '' : `, rebuilt on node ${others.join(', ')}`
     const how = empty ? `starts empty on node ${nodeId}` : `continues from node ${nodeId}${rebuilt}`
-    out.line(`${groupName(shardId)}: ${how}; may be lost: ${loss}`)
+    out.line(`${raftGroupName(shardId)}: ${how}; may be lost: ${loss}`)
   }
   if (dryRun) return
   out.note(

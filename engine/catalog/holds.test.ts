@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { type ClusterPause, clusterPauseOf, putClusterPause } from './cluster-pause.ts'
 import { clusterScope, Holds } from './holds.ts'

@@ -2,12 +2,12 @@
 // The handlers are in node/node-call-handlers.ts.
 
 import { pack, unpack } from 'msgpackr'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'
 import type { Call } from '#engine/scheduler/local-shard'
-import type { IndexedDigest } from '#engine/shard/digest-ring'
+import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import type { RevokedLease } from '#machine'
 import type { ArchiveReach } from './backup/archive-progress.ts'
 import type { PartOrder, PartState } from './backup/backup-writer.ts'
@@ -25,7 +25,7 @@ export interface NodeCallTable {
    */
   transfer: Call<{ group: number; target: number }, { leader: number }>
   /** Returns the state hashes that the replica still has, from the log index `from` on. */
-  digests: Call<{ group: number; from: number }, DigestAnswer>
+  digests: Call<{ group: number; from: number }, StateHashAnswer>
   /** Returns these shards' summed activity counts (shard/activity.ts), from a time bucket on. */
   activity: Call<{ groups: readonly number[]; from: number }, ActivityAnswer>
   /**
@@ -61,13 +61,13 @@ export interface NodeCallTable {
    * Asks a node without a replica of the shard to abort attempts that have lost their leases. If
    * the call is lost, the attempts merely run to their end.
    */
-  revoke: Call<{ group: GroupId; leases: readonly RevokedLease[] }, void>
+  revoke: Call<{ group: RaftGroupId; leases: readonly RevokedLease[] }, void>
 }
 
-export interface DigestAnswer {
+export interface StateHashAnswer {
   readonly applied: number
   /** The state hashes, in ascending order of log index. */
-  readonly digests: readonly IndexedDigest[]
+  readonly digests: readonly IndexedStateHash[]
 }
 
 export interface ActivityAnswer {

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack, unpack } from 'msgpackr'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from './node-calls.ts'
 import { remoteShards, serveCall } from './peer-calls.ts'
 import type { WireCall } from './transport/wire.ts'
 
 const [one, two] = [1, 2] as [NodeId, NodeId]
-const group = 3 as GroupId
+const raftGroup = 3 as RaftGroupId
 
 /** A transport to a node with stub handlers; `wire` collects each request and its answer. */
 function connect() {
@@ -22,7 +22,7 @@ function connect() {
   const handlers = { status: () => ({ startedMs: 1 }), pauseBarrier: () => {} }
   const services = {
     node: new NodeCalls(two, {} as never, handlers as never),
-    shards: new Map([[group, shard as never]]),
+    shards: new Map([[raftGroup, shard as never]]),
   }
   const call = async (_to: NodeId, request: WireCall) => {
     const answer = await serveCall(request, services)
@@ -35,7 +35,12 @@ function connect() {
 test('shard calls keep their released names, and every answer has both record lists', async () => {
   const { wire, transport } = connect()
   for (const name of ['steal', 'retained'] as const) {
-    await remoteShards(transport, one)(two, group, { name, request: { count: 1 } as never }, 100)
+    await remoteShards(transport, one)(
+      two,
+      raftGroup,
+      { name, request: { count: 1 } as never },
+      100,
+    )
   }
   assert.deepEqual(wire.flat(), [
     { type: 'takeSurplus', takeSurplus: { count: 1 } }, // released name
@@ -61,7 +66,14 @@ test('a name outside the tables is refused, even if a method has it', async () =
     ['dueNow', 'dueNow'],
     ['cluster', 'toString'],
   ] as const) {
-    const request = { kind, shard: group, body: pack({ type }), deadlineMs: 100, from: 1, hops: 1 }
+    const request = {
+      kind,
+      shard: raftGroup,
+      body: pack({ type }),
+      deadlineMs: 100,
+      from: 1,
+      hops: 1,
+    }
     assert.equal((await connect().call(two, request)).error?.code, 'UNIMPLEMENTED')
   }
 })

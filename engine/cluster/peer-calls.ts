@@ -2,7 +2,7 @@
 // (`ShardCalls`) and their responses.
 
 import { pack, unpack } from 'msgpackr'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type {
   AnswerOf,
@@ -69,7 +69,7 @@ interface Records {
 /** The handlers of incoming calls. A node that is stopping offers only `node`. */
 interface Services {
   readonly node: NodeCalls
-  readonly shards?: ReadonlyMap<GroupId, LocalShard>
+  readonly shards?: ReadonlyMap<RaftGroupId, LocalShard>
   readonly metadata?: MetadataClient | undefined
 }
 
@@ -83,7 +83,7 @@ export async function serveCall(call: WireCall, services: Services): Promise<Wir
       if (kind === 'admission') return { body: await serveCheckIn(metadata, call) }
       return { body: await metadata.serve(body, deadlineMs) }
     }
-    const local = shards?.get(call.shard as GroupId)
+    const local = shards?.get(call.shard as RaftGroupId)
     if (local === undefined) throw notServed(`shard ${call.shard}`)
     return { body: encodeAnswer(await answerLocally(local, decodeRequest(body), deadlineMs)) }
   } catch (error) {
@@ -91,8 +91,8 @@ export async function serveCall(call: WireCall, services: Services): Promise<Wir
   }
 }
 
-export function notServed(group: string): SchedulerError {
-  return new SchedulerError('NO_LEADER', `${group} is not served by this node`)
+export function notServed(raftGroup: string): SchedulerError {
+  return new SchedulerError('NO_LEADER', `${raftGroup} is not served by this node`)
 }
 
 export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {

@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
 import type { LocalShard, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { StateDamageError } from '#storage'
 import {
@@ -18,7 +18,7 @@ import {
   type ShardRequest,
 } from './router.ts'
 
-const shard = 7 as GroupId
+const shard = 7 as RaftGroupId
 const self = 9 as NodeId
 const replicas = [1, 2, 3] as NodeId[]
 const answer: WriteAnswer = { outcomes: [], tasks: [], schedules: [], clockMs: 0 }
@@ -41,12 +41,12 @@ const notLeader = (leader: number): SchedulerError =>
 /** A router of a node that holds no replica; each call to another node takes a millisecond. */
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
-  locals: ReadonlyMap<GroupId, LocalShard> = new Map(),
+  locals: ReadonlyMap<RaftGroupId, LocalShard> = new Map(),
   more: Pick<RouterOptions, 'level'> = {},
 ): { router: Router; asked: Asked[]; clock: StandingClock } {
   const clock = new StandingClock()
   const asked: Asked[] = []
-  const remote: RemoteCall = async (node, _group, request, timeoutMs) => {
+  const remote: RemoteCall = async (node, _raftGroup, request, timeoutMs) => {
     clock.pass(1)
     const call = { node, request, timeoutMs }
     asked.push(call)

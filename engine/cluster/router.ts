@@ -1,7 +1,7 @@
 // Router: sends a shard call to the shard's leader, local or remote, and retries until the
 // deadline. Writes carry a request hash, so a retry after a lost answer is idempotent.
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
 import type {
@@ -33,7 +33,7 @@ export interface ShardRequest<N extends ShardCallName = ShardCallName> {
 /** Calls another node. Rejects with a SchedulerError; NOT_LEADER has the leader in its metadata. */
 export type RemoteCall = (
   node: NodeId,
-  group: GroupId,
+  raftGroup: RaftGroupId,
   call: ShardRequest,
   timeoutMs: number,
 ) => Promise<AnswerOf<ShardCallName>>
@@ -41,9 +41,9 @@ export type RemoteCall = (
 export interface RouterOptions {
   readonly self: NodeId
   readonly clock: Clock
-  readonly shards: ReadonlyMap<GroupId, LocalShard>
+  readonly shards: ReadonlyMap<RaftGroupId, LocalShard>
   /** Returns the nodes that hold a replica of the shard. */
-  readonly replicasOf: (group: GroupId) => readonly NodeId[]
+  readonly replicasOf: (raftGroup: RaftGroupId) => readonly NodeId[]
   readonly remote: RemoteCall
   /** Returns the cluster's feature level. The default is this build's level. */
   readonly level?: () => number
@@ -51,7 +51,7 @@ export interface RouterOptions {
 
 export class Router {
   private readonly options: RouterOptions
-  private readonly hints = new Map<GroupId, NodeId>()
+  private readonly hints = new Map<RaftGroupId, NodeId>()
   private stopped = false
   /** The lease requests in flight. Each may still start attempts when its response arrives. */
   readonly orders = new Set<object>()
@@ -76,12 +76,12 @@ export class Router {
   }
 
   call<N extends ShardCallName>(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     name: N,
     request: RequestOf<N>,
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
-    if (name !== 'write') return this.callWithRetries(group, { name, request }, deadlineMs)
+    if (name !== 'write') return this.callWithRetries(raftGroup, { name, request }, deadlineMs)
     // Downgrade the commands here, since an older leader would log fields that it does not
     // understand.
     const write = request as WriteRequest
@@ -89,11 +89,11 @@ export class Router {
     if (commands instanceof SchedulerError) return Promise.reject(commands)
     if (!isReport(commands)) this.callCount += 1
     const sent = commands === write.commands ? request : { ...request, commands }
-    return this.callWithRetries(group, { name, request: sent }, deadlineMs)
+    return this.callWithRetries(raftGroup, { name, request: sent }, deadlineMs)
   }
 
   private async callWithRetries<N extends ShardCallName>(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     call: ShardRequest<N>,
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
@@ -106,15 +106,15 @@ export class Router {
     for (;;) {
       const leftMs = deadlineMs - this.options.clock.monotonicMs()
       // A node that was stalled must not perform a write that its client has long given up on.
-      if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? tooLate(group)
+      if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? tooLate(raftGroup)
       try {
-        const send = (): Promise<AnswerOf<N>> => this.callOnce(group, call, { leftMs, attempt })
+        const send = (): Promise<AnswerOf<N>> => this.callOnce(raftGroup, call, { leftMs, attempt })
         const answer = await (grantsLeases ? this.order(send) : send())
         return maybeDone === undefined ? answer : { ...answer, isResent: true }
       } catch (error) {
         if (!(error instanceof SchedulerError)) throw error
         attempt += 1
-        const again = this.learn(group, error)
+        const again = this.learn(raftGroup, error)
         if (call.name === 'write' && error.tryAgain === 'sameRequestId') maybeDone = error
         const failure = error.tryAgain === 'no' ? error : (maybeDone ?? error)
         if (!isRetriable(error) || this.stopped) throw failure
@@ -145,50 +145,50 @@ export class Router {
   }
 
   private callOnce<N extends ShardCallName>(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     call: ShardRequest<N>,
     options: { readonly leftMs: number; readonly attempt: number },
   ): Promise<AnswerOf<N>> {
     const timeoutMs = Math.max(1, Math.min(options.leftMs, callTimeoutMaxMs))
-    const local = this.options.shards.get(group)
-    const target = this.targetOf(group, local, options.attempt)
+    const local = this.options.shards.get(raftGroup)
+    const target = this.targetOf(raftGroup, local, options.attempt)
     if (target === this.options.self && local !== undefined)
       return answerLocally(local, call, timeoutMs)
-    if (target === undefined) throw notLeaderError(group, 0)
-    return this.options.remote(target, group, call, timeoutMs)
+    if (target === undefined) throw notLeaderError(raftGroup, 0)
+    return this.options.remote(target, raftGroup, call, timeoutMs)
   }
 
   private targetOf(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     local: LocalShard | undefined,
     attempt: number,
   ): NodeId | undefined {
     if (local?.handle.isLeader === true) return this.options.self
-    const replicas = this.options.replicasOf(group)
+    const replicas = this.options.replicasOf(raftGroup)
     // A replica that is being removed gets no more Raft messages, so its leader may be out of date.
     const isMember = local !== undefined && replicas.includes(this.options.self)
     const known = isMember ? nodeOf(local.handle.leader) : 0
     if (known !== 0) return known
-    const hint = this.hints.get(group)
+    const hint = this.hints.get(raftGroup)
     if (hint !== undefined) return hint
     return isMember ? undefined : replicas[attempt % replicas.length]
   }
 
   /** Stores the leader hint from an error. Returns true if it names a new node to try at once. */
-  private learn(group: GroupId, error: SchedulerError): boolean {
+  private learn(raftGroup: RaftGroupId, error: SchedulerError): boolean {
     const leader = Number(error.metadata['leader'] ?? 0) as NodeId
-    const before = this.hints.get(group)
+    const before = this.hints.get(raftGroup)
     if (leader === 0) {
-      this.hints.delete(group)
+      this.hints.delete(raftGroup)
       return false
     }
-    this.hints.set(group, leader)
+    this.hints.set(raftGroup, leader)
     return before !== leader && leader !== this.options.self
   }
 }
 
-function tooLate(group: GroupId): SchedulerError {
-  const message = `the deadline passed before the call reached shard ${group}; nothing happened`
+function tooLate(raftGroup: RaftGroupId): SchedulerError {
+  const message = `the deadline passed before the call reached shard ${raftGroup}; nothing happened`
   return new SchedulerError('PROPOSAL_DROPPED', message)
 }
 

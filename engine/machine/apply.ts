@@ -51,7 +51,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   state.expiriesLeft = state.bounds.expiriesPerEntryMax
   state.leasesLostLeft = state.bounds.leasesLostPerEntryMax
   state.successes.reset(batch.commands)
-  mix(state.digest, entry.index)
+  mix(state.stateHash, entry.index)
   const outcomes = batch.commands.map((command) => {
     const outcome = applyCommand(state, command)
     settleEnded(state)

@@ -75,8 +75,8 @@ class ShardMachine implements Machine {
     return this.#state.lostPeriod?.untilMs === 0
   }
 
-  get digest(): { readonly high: number; readonly low: number } {
-    return this.#state.digest
+  get stateHash(): { readonly high: number; readonly low: number } {
+    return this.#state.stateHash
   }
 
   get sessions(): ReadonlyMap<number, SessionRecord> {

@@ -5,7 +5,7 @@
 
 import { latestLevel, rulesSince } from '#base/feature-levels'
 import type { Outcome, RaiseLevel } from './command.ts'
-import { type Digest, mix } from './state-hash.ts'
+import { type StateHash, mix } from './state-hash.ts'
 
 export { latestLevel }
 
@@ -15,7 +15,7 @@ export { latestLevel }
  */
 interface State {
   level: number
-  readonly digest: Digest
+  readonly stateHash: StateHash
 }
 
 export function follows(state: State, rule: keyof typeof rulesSince): boolean {
@@ -30,6 +30,6 @@ export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
     )
   }
   state.level = Math.max(state.level, level)
-  mix(state.digest, state.level)
+  mix(state.stateHash, state.level)
   return { ok: true, version: 0, repeated: false }
 }

@@ -175,7 +175,7 @@ export interface Machine {
    */
   readonly isLostPeriodOpen: boolean
   /** A live view of the state hash, which is equal on all replicas at the same `appliedIndex`. */
-  readonly digest: { readonly high: number; readonly low: number }
+  readonly stateHash: { readonly high: number; readonly low: number }
   readonly sessions: ReadonlyMap<number, SessionRecord>
   readonly leaseCount: number
   /** The number of leases that depend on a session, and not on a receiver's report (LEASE-6). */

@@ -52,12 +52,12 @@ function replica(rot: Partial<RecordReader> = {}): Machine {
   return createMachine({ records: reader, meta: records.meta })
 }
 
-function digestAfter(machine: Machine, command: Command): string {
+function stateHashAfter(machine: Machine, command: Command): string {
   machine.beginLoad(2_000)
   machine.endLoad()
   machine.apply({ index: 2, term: 1 }, { atMs: 1_000, commands: [command] })
-  const { digestHigh, digestLow } = machine.meta()
-  return `${digestHigh}-${digestLow}`
+  const { stateHashHigh, stateHashLow } = machine.meta()
+  return `${stateHashHigh}-${stateHashLow}`
 }
 
 const change: Command = { type: 'UpdateTask', key, definition, ...untouched }
@@ -79,7 +79,7 @@ const removal: Command = {
 
 test('replicas that agree have one digest', () => {
   for (const command of [change, pause, removal]) {
-    assert.equal(digestAfter(replica(), command), digestAfter(replica(), command))
+    assert.equal(stateHashAfter(replica(), command), stateHashAfter(replica(), command))
   }
 })
 
@@ -98,34 +98,34 @@ const scheduleRot: readonly Partial<ScheduleRecord>[] = [
 ]
 
 test('a task that differs is seen as soon as an entry touches it', () => {
-  const healthy = digestAfter(replica(), change)
+  const healthy = stateHashAfter(replica(), change)
   for (const rot of taskRot) {
     const record = { ...replica().readTask(key), ...rot } as TaskRecord
     const rotten = replica({ readTask: (name) => (name === key ? { ...record } : undefined) })
-    assert.notEqual(digestAfter(rotten, change), healthy, Object.keys(rot)[0])
+    assert.notEqual(stateHashAfter(rotten, change), healthy, Object.keys(rot)[0])
   }
 })
 
 test('a schedule that differs is seen as soon as an entry touches it', () => {
-  const healthy = digestAfter(replica(), pause)
+  const healthy = stateHashAfter(replica(), pause)
   for (const rot of scheduleRot) {
     const record = { ...replica().readSchedule(key), ...rot } as ScheduleRecord
     const rotten = replica({ readSchedule: () => ({ ...record }) })
-    assert.notEqual(digestAfter(rotten, pause), healthy, Object.keys(rot)[0])
+    assert.notEqual(stateHashAfter(rotten, pause), healthy, Object.keys(rot)[0])
   }
 })
 
 test('a record that is gone already is seen when the others remove it', () => {
-  const healthy = digestAfter(replica(), removal)
+  const healthy = stateHashAfter(replica(), removal)
   const rotten = replica({ readTask: () => undefined })
-  assert.notEqual(digestAfter(rotten, removal), healthy)
+  assert.notEqual(stateHashAfter(rotten, removal), healthy)
 })
 
 test('a schedule stored without run-time state by an older build still steps', () => {
   const old = { ...replica().readSchedule(key), life: undefined, firedCount: 3 } as ScheduleRecord
   const machine = replica({ readSchedule: () => old })
   const times = { nominalMs: 50_000, fireAtMs: 50_000, nextNominalMs: 60_000 }
-  digestAfter(machine, fireOccurrence({ key, expectedVersion: 1, ...times }))
+  stateHashAfter(machine, fireOccurrence({ key, expectedVersion: 1, ...times }))
   const { nextNominalMs, life } = machine.readSchedule(key) as ScheduleRecord
   assert.deepEqual(
     [nextNominalMs, life?.counts.runs, life?.policy.overlap],

@@ -3,22 +3,22 @@
 // replayed the log or were restored from a snapshot. It detects divergence, but is not
 // cryptographic and does not detect tampering.
 
-export interface Digest {
+export interface StateHash {
   high: number
   low: number
 }
 
 /** Mixes in one safe integer. */
-export function mix(digest: Digest, value: number): void {
+export function mix(stateHash: StateHash, value: number): void {
   const lower = value | 0
   const upper = Math.floor(value / 2 ** 32) | 0
-  let low = Math.imul(digest.low ^ lower, 0x85ebca6b)
+  let low = Math.imul(stateHash.low ^ lower, 0x85ebca6b)
   low = ((low << 13) | (low >>> 19)) + 0x165667b1
   low = Math.imul(low ^ upper, 0xc2b2ae35)
   low ^= low >>> 15
-  let high = Math.imul(digest.high + low, 0x9e3779b1)
+  let high = Math.imul(stateHash.high + low, 0x9e3779b1)
   high ^= (high >>> 17) ^ lower
   high = Math.imul(high, 0x27d4eb2f) ^ upper
-  digest.low = low >>> 0
-  digest.high = (high ^ (high >>> 13)) >>> 0
+  stateHash.low = low >>> 0
+  stateHash.high = (high ^ (high >>> 13)) >>> 0
 }

@@ -7,7 +7,7 @@ import { Slab } from '#base/slab'
 import { logBytes } from './attempts/attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './records/counts.ts'
-import { type Digest, mix } from './state-hash.ts'
+import { type StateHash, mix } from './state-hash.ts'
 import { EntrySuccesses } from './attempts/entry-successes.ts'
 import {
   emitChanged,
@@ -68,7 +68,7 @@ export interface State extends QueueState {
   creationsUntilMs: number
   level: number
   lostPeriod: ShardMeta['lostPeriod']
-  readonly digest: Digest
+  readonly stateHash: StateHash
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
@@ -117,7 +117,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     creationsUntilMs: meta.creationsUntilMs ?? 0,
     level: meta.level ?? 0,
     lostPeriod: meta.lostPeriod,
-    digest: { high: meta.digestHigh, low: meta.digestLow },
+    stateHash: { high: meta.stateHashHigh, low: meta.stateHashLow },
     tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(
       {
         type: 'task',
@@ -233,7 +233,7 @@ export function changeTask(
     state.counts.add(task, task.definition.queue, to)
   }
   const timer = state.tasks.afterChange(task)
-  digestTask(state, task)
+  mixTask(state, task)
   touch(state, task.key)
   const before = { state: wasState, lease: wasLease, attempts, nextAttemptAtMs, extra }
   emitChanged(state, task, before)
@@ -275,7 +275,7 @@ export function dropLease(state: State, task: TaskRecord): void {
   task.lease = undefined
   state.stopped.push(task)
   setTimer(state, state.tasks.afterChange(task))
-  digestTask(state, task)
+  mixTask(state, task)
   touch(state, task.key)
   wakeNext(state, tasks.orderOf(task))
 }
@@ -287,7 +287,7 @@ export function extendLease(state: State, task: TaskRecord, lease: Lease): void 
   task.lease = lease
   state.leases.add(task)
   setTimer(state, state.tasks.afterChange(task))
-  digestTask(state, task)
+  mixTask(state, task)
 }
 
 /**
@@ -302,7 +302,7 @@ export function recordLateSuccess(state: State, task: TaskRecord, attempt: Attem
   // it without knowing of the success.
   if (task.state === 'FAILED') task.version += 1
   state.tasks.afterChange(task)
-  digestTask(state, task)
+  mixTask(state, task)
   touch(state, task.key)
 }
 
@@ -314,7 +314,7 @@ export function amendTask(state: State, task: TaskRecord, change: Partial<Family
   const was = state.tasks.beforeChange(task)
   addFamily(task, change)
   const timer = state.tasks.afterChange(task)
-  digestTask(state, task)
+  mixTask(state, task)
   // A sweep (the gradual cancellation of children) may continue with an unchanged due time. Its
   // timer has already been popped, so it must be set again.
   if (timer !== was || change.sweep !== undefined) setTimer(state, timer)
@@ -359,7 +359,7 @@ function addTask(state: State, task: TaskRecord): void {
   const timer = state.tasks.insert(task)
   state.taskCount += 1
   state.counts.add(task, task.definition.queue, task.state)
-  digestTask(state, task)
+  mixTask(state, task)
   touch(state, task.key)
   emitCreated(state, task)
   measureCreated(state, task)
@@ -376,8 +376,8 @@ export function removeTask(state: State, task: TaskRecord): void {
   state.taskCount -= 1
   state.counts.remove(task, task.definition.queue, task.state)
   touch(state, task.key)
-  mix(state.digest, task.number)
-  mix(state.digest, 0)
+  mix(state.stateHash, task.number)
+  mix(state.stateHash, 0)
 }
 
 function touch(state: State, key: string): void {
@@ -442,7 +442,7 @@ export function changeSchedule(
   const isExhausted = schedule.life?.isExhausted === true
   change(schedule)
   const timer = state.schedules.afterChange(schedule)
-  digestSchedule(state, schedule)
+  mixSchedule(state, schedule)
   emitScheduleChanged(state, schedule, { version, paused, isExhausted })
   // If the timer is unchanged, a due schedule must stay in `dueSchedules`. Its timer has already
   // fired, so nothing would queue it again.
@@ -454,7 +454,7 @@ export function changeSchedule(
 export function insertSchedule(state: State, schedule: ScheduleRecord): void {
   assertDefinition(schedule.template)
   const timer = state.schedules.insert(schedule)
-  digestSchedule(state, schedule)
+  mixSchedule(state, schedule)
   emitSchedule(state, schedule, 'SCHEDULE_CREATED')
   if (timer !== undefined) state.timers.set(timer)
 }
@@ -463,23 +463,23 @@ export function removeSchedule(state: State, schedule: ScheduleRecord): void {
   emitSchedule(state, schedule, 'SCHEDULE_DELETED')
   state.schedules.remove(schedule)
   state.dueSchedules.forget(schedule.key)
-  mix(state.digest, schedule.number)
-  mix(state.digest, 0)
+  mix(state.stateHash, schedule.number)
+  mix(state.stateHash, 0)
 }
 
 // ---- sessions
 
 export function putSession(state: State, session: SessionRecord): void {
   state.sessions.put(session)
-  mix(state.digest, session.id)
-  mix(state.digest, session.expiresAtMs)
+  mix(state.stateHash, session.id)
+  mix(state.stateHash, session.expiresAtMs)
 }
 
 export function removeSession(state: State, session: SessionRecord): void {
   assert(state.leases.countOf(session.id) === 0, 'a session goes after its leases')
   state.sessions.remove(session)
-  mix(state.digest, session.id)
-  mix(state.digest, 0)
+  mix(state.stateHash, session.id)
+  mix(state.stateHash, 0)
 }
 
 // ---- helpers
@@ -504,31 +504,31 @@ export function nowMs({ clockMs, atMs }: State): number {
   return Math.max(clockMs, atMs)
 }
 
-function digestTask(state: State, task: TaskRecord): void {
-  const { digest } = state
-  mix(digest, task.number)
-  mix(digest, taskStates[task.state].digest)
-  mix(digest, task.version)
-  mix(digest, task.attemptCount)
-  mix(digest, task.nextAttemptAtMs)
-  mix(digest, task.definition.fireAtMs)
-  mix(digest, tasks.timerDueMs(task))
+function mixTask(state: State, task: TaskRecord): void {
+  const { stateHash } = state
+  mix(stateHash, task.number)
+  mix(stateHash, taskStates[task.state].stateHash)
+  mix(stateHash, task.version)
+  mix(stateHash, task.attemptCount)
+  mix(stateHash, task.nextAttemptAtMs)
+  mix(stateHash, task.definition.fireAtMs)
+  mix(stateHash, tasks.timerDueMs(task))
   const family = task.extra?.family
-  if (family?.before !== undefined) mix(digest, family.before.unfinished)
-  if (family?.started !== undefined) mix(digest, family.started.unfinished)
+  if (family?.before !== undefined) mix(stateHash, family.before.unfinished)
+  if (family?.started !== undefined) mix(stateHash, family.started.unfinished)
 }
 
-function digestSchedule(state: State, schedule: ScheduleRecord): void {
-  const { digest } = state
-  mix(digest, schedule.number)
-  mix(digest, schedule.version)
-  mix(digest, schedule.nextNominalMs)
-  mix(digest, schedule.firedCount)
+function mixSchedule(state: State, schedule: ScheduleRecord): void {
+  const { stateHash } = state
+  mix(stateHash, schedule.number)
+  mix(stateHash, schedule.version)
+  mix(stateHash, schedule.nextNominalMs)
+  mix(stateHash, schedule.firedCount)
   const { life } = schedule
   if (life === undefined) return
-  mix(digest, life.settledMs)
-  mix(digest, life.runningCount)
-  mix(digest, life.buffer.length)
-  mix(digest, life.counts.runs)
-  mix(digest, tasks.scheduleDueMs(schedule))
+  mix(stateHash, life.settledMs)
+  mix(stateHash, life.runningCount)
+  mix(stateHash, life.buffer.length)
+  mix(stateHash, life.counts.runs)
+  mix(stateHash, tasks.scheduleDueMs(schedule))
 }

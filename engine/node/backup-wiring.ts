@@ -28,9 +28,9 @@ export function createArchiver(node: NodeParts): Archiver {
     schedule: () => node.startedMetadata && backupScheduleOf(node.resources.table),
     replicas: () => [
       { handle: node.metadata.handle },
-      ...[...node.shards.locals.values()].map(({ handle, replica: { digests } }) => ({
+      ...[...node.shards.locals.values()].map(({ handle, replica: { stateHashes } }) => ({
         handle,
-        digests,
+        stateHashes,
       })),
     ],
     peers: () => node.nodeIds().filter((id) => id !== self),

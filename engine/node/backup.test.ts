@@ -8,7 +8,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Packr } from 'msgpackr'
-import { type GroupId, logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
+import { type RaftGroupId, logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
 import {
   beginBackup,
   completeBackup,
@@ -33,10 +33,10 @@ const backupId = '20261127T132600Z-1a2b3c4d'
 const begun = { backupId, clusterName: 'old', shards: 2, version: 't', createdMs: 5 }
 const old = membershipOf([1, 2, 3] as NodeId[])
 const storeAt = (location: string) => new DirectoryStore(location)
-const placeOf = (location: string, group: number) => ({
+const placeOf = (location: string, raftGroup: number) => ({
   store: storeAt(location),
   backupId,
-  file: partName(group),
+  file: partName(raftGroup),
 })
 const plain = { writer: 'n', recipients: [], wrote: async () => {} }
 const packr = new Packr({ useRecords: false })
@@ -49,13 +49,13 @@ async function sourceOf(t: TestContext): Promise<StateStore> {
   const batch = store.batch()
   const state = { ...emptyTopology, clusterName: 'old', shards: 2, drains: [{ node: 1 }] }
   const directory = { index: 40, term: 3, membership: old, state }
-  batch.put(keys.metaKey(0 as GroupId), packr.pack(directory))
-  for (const group of [1, 2] as GroupId[]) {
-    const shard = { ...emptyShardMeta, appliedIndex: 70 + group, appliedTerm: 6, clockMs: 9 }
-    const packed = group === 2 ? halfIndexed : {}
-    batch.put(keys.metaKey(group), encodeMeta({ shard, membership: old, ...packed }))
+  batch.put(keys.metaKey(0 as RaftGroupId), packr.pack(directory))
+  for (const raftGroup of [1, 2] as RaftGroupId[]) {
+    const shard = { ...emptyShardMeta, appliedIndex: 70 + raftGroup, appliedTerm: 6, clockMs: 9 }
+    const packed = raftGroup === 2 ? halfIndexed : {}
+    batch.put(keys.metaKey(raftGroup), encodeMeta({ shard, membership: old, ...packed }))
     for (let i = 0; i < 3_000; i += 1) {
-      batch.put(keys.liveKey(group, Buffer.from(`t${i}`)), Buffer.alloc(200, i + group))
+      batch.put(keys.liveKey(raftGroup, Buffer.from(`t${i}`)), Buffer.alloc(200, i + raftGroup))
     }
   }
   await store.write(batch)
@@ -69,13 +69,13 @@ async function backUp(
   const location = temporaryDirectory(t)
   await beginBackup(storeAt(location), begun)
   const parts: PartSummary[] = []
-  for (const group of [0, 1, 2] as GroupId[]) {
+  for (const raftGroup of [0, 1, 2] as RaftGroupId[]) {
     const at = {
-      index: logIndex(group === 0 ? 40 : 70 + group),
-      term: (group === 0 ? 3 : 6) as Term,
+      index: logIndex(raftGroup === 0 ? 40 : 70 + raftGroup),
+      term: (raftGroup === 0 ? 3 : 6) as Term,
     }
-    const cut = snapshotOf({ store, group, meta: { ...at, membership: old } })
-    parts.push(await writePart(placeOf(location, group), { ...plain, chunks: cut.chunks(0) }))
+    const cut = snapshotOf({ store, group: raftGroup, meta: { ...at, membership: old } })
+    parts.push(await writePart(placeOf(location, raftGroup), { ...plain, chunks: cut.chunks(0) }))
     await cut.close()
   }
   return { location, parts }
@@ -187,7 +187,7 @@ test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)'
     for (const { group, snapshot, hardState, entries } of log.recovered()) {
       const bytes = store.get(keys.metaKey(group)) as Uint8Array
       const rows: string[] = []
-      for await (const page of store.scan(keys.groupRange(group))) {
+      for await (const page of store.scan(keys.raftGroupRange(group))) {
         for (const row of page)
           rows.push(`${row.key.toString()}=${Buffer.from(row.value).toString('base64')}`)
       }

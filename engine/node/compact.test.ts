@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from '#engine/cluster/node-calls'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 
 const self = 1 as NodeId
@@ -16,7 +16,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
     self,
     config: { backup: {} },
     clock: new StandingClock(),
-    shards: { locals: new Map([[2 as GroupId, shard as never]]) },
+    shards: { locals: new Map([[2 as RaftGroupId, shard as never]]) },
     host: { write: async () => void done.push('log') },
   }
   return new NodeCalls(self, {} as never, nodeCallHandlers(node as never))

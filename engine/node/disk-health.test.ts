@@ -23,7 +23,7 @@ class HandDisk {
   readonly health = new DiskHealth(this.clock, slowWriteMs)
   private readonly log: LogStore = this.health.watch({
     recovered: () => [],
-    damagedGroups: () => [],
+    damagedRaftGroups: () => [],
     write: async () => {
       this.nowMs += this.tookMs
       if (this.failure !== undefined) throw this.failure
@@ -42,7 +42,7 @@ class HandDisk {
     this.health
       .watch({
         recovered: () => [],
-        damagedGroups: () => [],
+        damagedRaftGroups: () => [],
         write: () => new Promise(() => {}),
         release: () => {},
         close: async () => {},

@@ -49,7 +49,7 @@ export class DiskHealth {
   watch(log: LogStore): LogStore {
     return {
       recovered: () => log.recovered(),
-      damagedGroups: () => log.damagedGroups(),
+      damagedRaftGroups: () => log.damagedRaftGroups(),
       write: async (round) => {
         this.writingSinceMs = this.clock.monotonicMs()
         try {
@@ -59,7 +59,7 @@ export class DiskHealth {
           this.writingSinceMs = undefined
         }
       },
-      release: (group, snapshot) => log.release(group, snapshot),
+      release: (raftGroup, snapshot) => log.release(raftGroup, snapshot),
       close: () => log.close(),
     }
   }

@@ -2,11 +2,11 @@
 // health checks. The node itself does not depend on it.
 
 import type { Logger } from 'pino'
-import { type GroupId, nodeOf } from '#base/brand'
+import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
 import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
 import { retryAtNextRun } from '#engine/kernel/background/scheduler'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import { logEvent } from './log.ts'
 import { addressDifferences, addressesInUse, peersOf, storeOwnAddresses } from './node-addresses.ts'
 import type { SchedNode } from './node.ts'
@@ -42,7 +42,7 @@ export class HealthMonitor {
       },
       isAlive: (peer) => node.isAlive(peer),
       failureOf: (peer) => node.peers.failureOf(peer)?.reason,
-      replicaOf: (group) => this.replicaOf(group),
+      replicaOf: (raftGroup) => this.replicaOf(raftGroup),
       emit: (event) => logEvent(logger, event),
     })
   }
@@ -88,17 +88,19 @@ export class HealthMonitor {
     if (why !== undefined) return why
     const shards = topology.placement.flatMap((nodes, at) => (nodes.includes(self) ? at + 1 : []))
     const deadlineMs = clock.monotonicMs() + catchUpMsMax
-    const groups = [metadataGroupId, ...shards] as GroupId[]
-    const answers = await Promise.all(groups.map((group) => this.hasCaughtUp(group, deadlineMs)))
-    const behind = groups.filter((_, at) => !answers[at])
+    const raftGroups = [metadataGroupId, ...shards] as RaftGroupId[]
+    const answers = await Promise.all(
+      raftGroups.map((raftGroup) => this.hasCaughtUp(raftGroup, deadlineMs)),
+    )
+    const behind = raftGroups.filter((_, at) => !answers[at])
     return behind.length === 0 ? undefined : `behind in shard ${behind.join(', ')}`
   }
 
-  private hasCaughtUp(group: GroupId, deadlineMs: number): Promise<boolean> {
-    const replica = this.replicaOf(group)
+  private hasCaughtUp(raftGroup: RaftGroupId, deadlineMs: number): Promise<boolean> {
+    const replica = this.replicaOf(raftGroup)
     const { self, topology } = this.node
     // Nodes beyond the voters of the metadata group stay learners.
-    const wanted = wantedIn(topology, group).voters.find((member) => nodeOf(member) === self)
+    const wanted = wantedIn(topology, raftGroup).voters.find((member) => nodeOf(member) === self)
     if (replica === undefined || (wanted !== undefined && !replica.voters.includes(wanted))) {
       return Promise.resolve(false)
     }
@@ -107,9 +109,9 @@ export class HealthMonitor {
     })
   }
 
-  private replicaOf(group: GroupId): GroupHandle | undefined {
+  private replicaOf(raftGroup: RaftGroupId): RaftGroupHandle | undefined {
     const { metadata, shards } = this.node
-    return group === metadataGroupId ? metadata.handle : shards.locals.get(group)?.handle
+    return raftGroup === metadataGroupId ? metadata.handle : shards.locals.get(raftGroup)?.handle
   }
 
   private async storeChangedAddresses(): Promise<void> {

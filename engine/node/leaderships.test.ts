@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId } from '#base/brand'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupId } from '#base/brand'
+import type { RaftGroupHandle } from '#raft/host'
 import { leadAlone } from './leaderships.ts'
 
 interface Told {
@@ -15,18 +15,18 @@ interface Told {
 }
 
 /** Which groups campaign; the directory is group 0, each has a log of ten entries. */
-function campaigns(groups: readonly Told[]): readonly number[] {
+function campaigns(raftGroups: readonly Told[]): readonly number[] {
   const campaigning: number[] = []
-  const replicas = groups.map(({ applied = 10, isLeader, isOnlyVoter, role }, id) => ({
+  const replicas = raftGroups.map(({ applied = 10, isLeader, isOnlyVoter, role }, id) => ({
     nodes: [],
     handle: {
-      id: id as GroupId,
+      id: id as RaftGroupId,
       leader: isLeader ? 1 : 0,
       status: () => ({ applied, lastIndex: 10, role: role ?? 'follower' }),
       campaign: () => void campaigning.push(id),
       isLeader,
       isOnlyVoter,
-    } as Partial<GroupHandle> as GroupHandle,
+    } as Partial<RaftGroupHandle> as RaftGroupHandle,
   }))
   leadAlone(replicas)
   return campaigning

@@ -12,7 +12,7 @@ import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { ClockHealth } from './clock-health.ts'
 import { DiskHealth, restMsMin, windowMs } from './disk-health.ts'
 
@@ -26,7 +26,7 @@ const lagEntriesMax = 100
 
 /** A Raft group that has a replica on this node. */
 export interface Replica {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   /** The nodes that hold a replica, preferred leader first. Empty means no preference. */
   readonly nodes: readonly NodeId[]
 }
@@ -140,7 +140,9 @@ export class Leaderships {
     if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
     if (this.isClockWrong) {
       const { aheadMs } = this.options.clockHealth
-      warnings.push(`its clock is ${formatOffset(aheadMs)} the others: it gives its leaderships away`)
+      warnings.push(
+        `its clock is ${formatOffset(aheadMs)} the others: it gives its leaderships away`,
+      )
     }
     return warnings
   }
@@ -191,7 +193,7 @@ export function giveWay(
 
 /** Transfers to the most up-to-date eligible voter, if it lags by at most `lagMax` entries. */
 function handOver(
-  handle: GroupHandle,
+  handle: RaftGroupHandle,
   mayLead: (node: NodeId) => boolean,
   lagMax = lagEntriesMax,
 ): boolean {
@@ -210,6 +212,6 @@ function handOver(
 }
 
 /** Before a stop: transfers every leadership, however far the best follower lags. */
-export function handOverAll(self: NodeId, handles: readonly GroupHandle[]): void {
+export function handOverAll(self: NodeId, handles: readonly RaftGroupHandle[]): void {
   for (const handle of handles) handOver(handle, (node) => node !== self, Infinity)
 }

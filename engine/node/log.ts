@@ -156,7 +156,7 @@ function outageText(event: OutageEvent): string {
     case 'peerBack':
       return `node ${event.peer} is back after ${event.seconds} s`
     case 'leadersLost': {
-      const shards = event.groups.filter((group) => group !== 0)
+      const shards = event.groups.filter((raftGroup) => raftGroup !== 0)
       const names = [
         ...(shards.length < event.groups.length ? ['the metadata group'] : []),
         ...(shards.length > 0 ? [`shard ${shards.join(', ')}`] : []),

@@ -16,7 +16,7 @@ import { Trimmer } from '#engine/api/queues/trimmer'
 import { allWorkers } from '#engine/api/workers/list-workers'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
-import { reportedGroupStatus } from '#engine/cluster/metadata/group-status'
+import { reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { callPeer } from '#engine/cluster/transport/peer-call'
@@ -43,12 +43,12 @@ export function startMetadataGroup(
     onChange,
     cluster: node.config.cluster,
     raftConfig: { ...node.raftConfig, self: id },
-    restore: (durable) => node.restoreGroup(metadataGroupId, durable, bootstrap),
+    restore: (durable) => node.restoreRaftGroup(metadataGroupId, durable, bootstrap),
     askLeader: (to, body, timeoutMs) =>
       callPeer(node.transport, { kind: 'directory', from: self, to, body, timeoutMs }),
     onResources: () => node.shards.resourcesChanged(),
     isAlive: (other) => peers.isAlive(other as NodeId),
-    reportedGroupStatus: (nodes) => reportedGroupStatus(node.cluster, nodes),
+    reportedRaftGroupStatus: (nodes) => reportedRaftGroupStatus(node.cluster, nodes),
     levelOf: (other) => (other === self ? commandLevel : peers.get(other as NodeId)?.commandLevel),
     clockOffsetMs: (other) => node.clocks.peers().find((peer) => peer.node === other)?.offsetMs,
   })
@@ -62,11 +62,11 @@ export interface LeaderWork {
 }
 
 export function createLeaderWork(node: NodeParts): LeaderWork {
-  const { router, cluster, clock, warn, background, metadata: group } = node
-  const { client } = group
+  const { router, cluster, clock, warn, background, metadata: raftGroup } = node
+  const { client } = raftGroup
   const context = {
     store: client,
-    leads: () => !background.isStopped && group.leads(),
+    leads: () => !background.isStopped && raftGroup.leads(),
     background,
     router,
     cluster,
@@ -78,16 +78,16 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     route: node.environment.route,
     openStore: storeOpenerOf(node),
     isChainEnded: () => node.archiver.isChainEnded,
-    shardCount: () => group.state.shards,
+    shardCount: () => raftGroup.state.shards,
     workers: () =>
-      allWorkers({ cluster, nodeIds: () => group.state.nodes.map(({ id }) => id as NodeId) }),
-    emit: (event: LoggedEvent) => group.journal.event(event),
+      allWorkers({ cluster, nodeIds: () => raftGroup.state.nodes.map(({ id }) => id as NodeId) }),
+    emit: (event: LoggedEvent) => raftGroup.journal.event(event),
   }
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
     onCompleted: (backupId, location) => node.emit({ type: 'backupCompleted', backupId, location }),
-    topology: () => group.state,
+    topology: () => raftGroup.state,
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
@@ -96,7 +96,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     { ...context, clock: node.quorumBoundedClock },
     () => node.config.backup,
   )
-  const mayEmit = () => isKnown(group.levels, 'FORECAST_LATE')
+  const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)
   const calendars = new CalendarFollower({ ...context, downloads })
@@ -111,7 +111,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     createRebalanceJob({
       ...context,
       isOn: () => node.config.cluster.autoRebalance,
-      topology: () => group.state,
+      topology: () => raftGroup.state,
       isAlive: (other) => node.peers.isAlive(other),
     }),
     ...new Trimmer(context).backgroundJobs(),
@@ -122,8 +122,8 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     ...new AcknowledgementSweeper(context).backgroundJobs(),
     ...evaluator.backgroundJobs(),
     { name: 'send notifications', run: () => dispatcher.startSending() },
-    ...group.failureDetector.backgroundJobs(),
-    ...group.replacer.backgroundJobs(),
+    ...raftGroup.failureDetector.backgroundJobs(),
+    ...raftGroup.replacer.backgroundJobs(),
   ]
   const abortRequests = (): void => {
     downloads.stop()

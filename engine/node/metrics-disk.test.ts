@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { DiskReport } from '#engine/cluster/metadata/node-status'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { DiskMetrics } from './metrics-disk.ts'
 import { MetricsPage } from './metrics-page.ts'
 

@@ -1,7 +1,11 @@
 // Metrics of replication: this node's replicas by shard, its log, its state store and its peers.
 
 import type { NodeId } from '#base/brand'
-import { clockLagMs, type GroupReport, groupReport } from '#engine/cluster/metadata/node-status'
+import {
+  clockLagMs,
+  type RaftGroupReport,
+  raftGroupReport,
+} from '#engine/cluster/metadata/node-status'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { MetricsPage, Sample } from './metrics-page.ts'
 import { hasLeader } from './outage-watch.ts'
@@ -19,16 +23,19 @@ export function addRaftMetrics(page: MetricsPage, node: NodeParts): void {
 
 function addShards(page: MetricsPage, node: NodeParts): void {
   const { self, shards } = node
-  const groups = [groupReport(self, node.metadata.handle)]
-  for (const shard of shards.locals.values()) groups.push(groupReport(self, shard.handle, shard))
-  const led = groups.filter(({ leads }) => leads)
-  const by = (some: readonly GroupReport[], read: (group: GroupReport) => number): Sample[] =>
-    some.map((group) => [{ shard: group.group }, read(group)])
+  const raftGroups = [raftGroupReport(self, node.metadata.handle)]
+  for (const shard of shards.locals.values())
+    raftGroups.push(raftGroupReport(self, shard.handle, shard))
+  const led = raftGroups.filter(({ leads }) => leads)
+  const by = (
+    some: readonly RaftGroupReport[],
+    read: (raftGroup: RaftGroupReport) => number,
+  ): Sample[] => some.map((raftGroup) => [{ shard: raftGroup.group }, read(raftGroup)])
   const nowMs = node.quorumBoundedClock.wallMs()
   page.gauge(
     'schedd_shard_is_leader',
     '1 if this node leads the shard; shard 0 is the metadata group',
-    by(groups, ({ leads }) => Number(leads)),
+    by(raftGroups, ({ leads }) => Number(leads)),
   )
   const isAlive = (peer: NodeId): boolean => node.peers.isAlive(peer)
   page.gauge(
@@ -41,7 +48,7 @@ function addShards(page: MetricsPage, node: NodeParts): void {
   page.gauge(
     'schedd_shard_replicas_missing',
     'Voters that are absent, unreachable or far behind, as the leader sees it',
-    by(led, (group) => missingReplicas(node, group)),
+    by(led, (raftGroup) => missingReplicas(node, raftGroup)),
   )
   page.gauge(
     'schedd_shard_clock_lag_seconds',
@@ -51,21 +58,21 @@ function addShards(page: MetricsPage, node: NodeParts): void {
   page.gauge(
     'schedd_raft_term',
     "The replica's term, which grows with each election",
-    by(groups, ({ term }) => term),
+    by(raftGroups, ({ term }) => term),
   )
   page.gauge(
     'schedd_raft_commit_index',
     'The last log entry that the replica knows to be committed',
-    by(groups, ({ commit }) => commit),
+    by(raftGroups, ({ commit }) => commit),
   )
   page.gauge(
     'schedd_raft_applied_index',
     'The last log entry that the replica has applied',
-    by(groups, ({ applied }) => applied),
+    by(raftGroups, ({ applied }) => applied),
   )
 }
 
-function missingReplicas(node: NodeParts, { group, members, last }: GroupReport): number {
+function missingReplicas(node: NodeParts, { group, members, last }: RaftGroupReport): number {
   const voters = members.filter(({ votes }) => votes)
   const healthy = voters.filter(
     (voter) =>

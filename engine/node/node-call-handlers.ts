@@ -1,14 +1,18 @@
 // This node's handlers for the node calls (cluster/node-calls.ts).
 
-import { type GroupId, nodeOf } from '#base/brand'
+import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { missingKeyIds } from '#engine/catalog/secrets/secret-records'
 import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
-import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/metadata/node-status'
+import {
+  type DiskReport,
+  raftGroupReport,
+  type NodeReport,
+} from '#engine/cluster/metadata/node-status'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import {
   type ActivityAnswer,
-  type DigestAnswer,
+  type StateHashAnswer,
   type NodeCallHandlers,
   transferTimeoutMs,
 } from '#engine/cluster/node-calls'
@@ -17,9 +21,9 @@ import { storeOrder } from '#engine/cluster/recovery/recovery-order'
 import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
 import { exposuresOf } from '#engine/kernel/exposures'
-import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
+import type { StateHashRing, IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { keyPrefix } from '#machine'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
 import { storeOpenerOf } from './backup-wiring.ts'
 import { pauseBarrier } from './pause-barrier.ts'
@@ -33,7 +37,7 @@ const restartAfterMs = 300
 /** File sizes are measured at most this often. */
 const diskEveryMs = 10_000
 /** Digests in one answer. */
-const digestIndexesMax = 8_192
+const stateHashIndexesMax = 8_192
 
 interface DiskUsage {
   readonly disk: DiskReport
@@ -47,7 +51,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
     () => node.scrubber.hasten(),
   )
-  const replicaOf = (group: number) => shards.locals.get(group as GroupId)?.replica
+  const replicaOf = (raftGroup: number) => shards.locals.get(raftGroup as RaftGroupId)?.replica
   let measured: { atMs: number; usage: Promise<DiskUsage> } | undefined
   return {
     status: async () => {
@@ -59,14 +63,16 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     },
     transfer: ({ group, target }) => transfer(sourceOf(node, group).handle, target, clock),
     digests: async ({ group, from }) => {
-      await shards.locals.get(group as GroupId)?.handle.catchUp()
-      return digestsFrom(replicaOf(group)?.digests, from)
+      await shards.locals.get(group as RaftGroupId)?.handle.catchUp()
+      return listStateHashes(replicaOf(group)?.stateHashes, from)
     },
     activity: ({ groups, from }) =>
-      summedActivity(groups, (group, sums) => replicaOf(group)?.rates.activity.addTo(sums, from)),
+      summedActivity(groups, (raftGroup, sums) =>
+        replicaOf(raftGroup)?.rates.activity.addTo(sums, from),
+      ),
     namespaceActivity: ({ groups, from, namespace }) =>
-      summedActivity(groups, (group, sums) =>
-        replicaOf(group)?.rates.namespaceActivity.addTo(sums, keyPrefix(namespace), from),
+      summedActivity(groups, (raftGroup, sums) =>
+        replicaOf(raftGroup)?.rates.namespaceActivity.addTo(sums, keyPrefix(namespace), from),
       ),
     historyCoverage: ({ tier }) => ({ shards: shards.history.coverageOf(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),
@@ -86,8 +92,9 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
 
 function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
   const { self, shards, leaderships } = node
-  const groups = [groupReport(self, node.metadata.handle)]
-  for (const shard of shards.locals.values()) groups.push(groupReport(self, shard.handle, shard))
+  const raftGroups = [raftGroupReport(self, node.metadata.handle)]
+  for (const shard of shards.locals.values())
+    raftGroups.push(raftGroupReport(self, shard.handle, shard))
   const warnings = leaderships.warnings()
   for (const id of missingKeyIds(node.keyring, node.resources.table)) {
     warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
@@ -109,13 +116,14 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     attempts: shards.executing.status(),
     writeP99Ms: leaderships.disk.times.p99Ms(),
     heard: node.peers.lastHeard(),
-    groups: groups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
+    groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
   }
 }
 
 /** A folder may vanish during the measurement; the rest of the report is still valid. */
 async function measureDisk({ environment, files, shards, store }: NodeParts): Promise<DiskUsage> {
-  const sizeOf = async (id: GroupId) => [id, await store.sizeOf(keys.groupRange(id))] as const
+  const sizeOf = async (id: RaftGroupId) =>
+    [id, await store.sizeOf(keys.raftGroupRange(id))] as const
   const [disk, sizes] = await Promise.all([
     environment.measure(files).catch(() => ({ diskFreeBytes: 0, diskUsedBytes: 0 })),
     Promise.all([metadataGroupId, ...shards.locals.keys()].map(sizeOf)).catch(() => []),
@@ -123,20 +131,20 @@ async function measureDisk({ environment, files, shards, store }: NodeParts): Pr
   return { disk, stateBytes: new Map(sizes) }
 }
 
-function sourceOf(node: NodeParts, group: number): BackupSource {
-  if (group === metadataGroupId) {
+function sourceOf(node: NodeParts, raftGroup: number): BackupSource {
+  if (raftGroup === metadataGroupId) {
     return { handle: node.metadata.handle, cutSnapshot: () => node.metadata.machine.cutSnapshot() }
   }
-  const shard = node.shards.locals.get(group as GroupId)
-  if (shard === undefined) throw notServed(`shard ${group}`)
+  const shard = node.shards.locals.get(raftGroup as RaftGroupId)
+  if (shard === undefined) throw notServed(`shard ${raftGroup}`)
   return { handle: shard.handle, cutSnapshot: () => shard.replica.cutSnapshot() }
 }
 
-/** Lagging followers catch up from memory (raft/host/group.ts), as after any flush. */
-async function compact(node: NodeParts, group: number): Promise<{ index: number }> {
-  const cut = await sourceOf(node, group).cutSnapshot()
+/** Lagging followers catch up from memory (raft/host/raft-group.ts), as after any flush. */
+async function compact(node: NodeParts, raftGroup: number): Promise<{ index: number }> {
+  const cut = await sourceOf(node, raftGroup).cutSnapshot()
   if (cut === undefined) {
-    const message = `the replica of shard ${group} is being replaced by a snapshot; try again`
+    const message = `the replica of shard ${raftGroup} is being replaced by a snapshot; try again`
     throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
   }
   await cut.close()
@@ -147,7 +155,7 @@ async function compact(node: NodeParts, group: number): Promise<{ index: number 
 }
 
 async function transfer(
-  handle: GroupHandle,
+  handle: RaftGroupHandle,
   to: number,
   clock: Clock,
 ): Promise<{ leader: number }> {
@@ -169,21 +177,25 @@ async function transfer(
   return { leader: nodeOf(handle.leader) }
 }
 
-function digestsFrom(ring: DigestRing | undefined, from: number): DigestAnswer {
+function listStateHashes(ring: StateHashRing | undefined, from: number): StateHashAnswer {
   const applied = ring?.latest?.index ?? 0
-  const digests: IndexedDigest[] = []
-  for (let index = Math.max(from, applied - digestIndexesMax + 1); index <= applied; index += 1) {
-    const digest = ring?.at(index)
-    if (digest !== undefined) digests.push(digest)
+  const stateHashes: IndexedStateHash[] = []
+  for (
+    let index = Math.max(from, applied - stateHashIndexesMax + 1);
+    index <= applied;
+    index += 1
+  ) {
+    const stateHash = ring?.at(index)
+    if (stateHash !== undefined) stateHashes.push(stateHash)
   }
-  return { applied, digests }
+  return { applied, digests: stateHashes }
 }
 
 function summedActivity(
-  groups: readonly number[],
-  addTo: (group: number, sums: Map<number, Uint32Array>) => void,
+  raftGroups: readonly number[],
+  addTo: (raftGroup: number, sums: Map<number, Uint32Array>) => void,
 ): ActivityAnswer {
   const sums = new Map<number, Uint32Array>()
-  for (const group of groups) addTo(group, sums)
+  for (const raftGroup of raftGroups) addTo(raftGroup, sums)
   return { steps: [...sums].map(([step, counts]) => [step, [...counts]] as const) }
 }

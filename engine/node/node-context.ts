@@ -1,7 +1,7 @@
 // The view of a node (node.ts) that its wiring code uses. While the node is being constructed,
 // later members are not set yet: read those lazily.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Keyring } from '#engine/catalog/secrets/keyring'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
@@ -72,5 +72,9 @@ export interface NodeContext {
   ownAddress(): NodeConfig['cluster']['nodes'][number]
   /** An operator wants this node to lead nothing and steal no work. */
   isDrained(): boolean
-  restoreGroup(group: GroupId, durable: SnapshotMeta, bootstrap: Membership): Promise<RestoredState>
+  restoreRaftGroup(
+    raftGroup: RaftGroupId,
+    durable: SnapshotMeta,
+    bootstrap: Membership,
+  ): Promise<RestoredState>
 }

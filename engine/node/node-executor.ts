@@ -2,7 +2,7 @@
 //   STEAL-1. A result is reported until a leader records or rejects it: the leader that granted the
 //       lease may be gone.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
 import type { Router } from '#engine/cluster/router'
@@ -34,19 +34,19 @@ export interface NodeExecutorOptions {
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
   /** If so, the local leader scheduler reports the shard's results. */
-  readonly isLedHere: (group: GroupId) => boolean
+  readonly isLedHere: (raftGroup: RaftGroupId) => boolean
   /** An attempt ended: a slot is free. */
-  readonly onResult: (group: GroupId) => void
+  readonly onResult: (raftGroup: RaftGroupId) => void
 }
 
 export class NodeExecutor {
-  readonly sessions = new Map<GroupId, ExecutorSession>()
+  readonly sessions = new Map<RaftGroupId, ExecutorSession>()
   private readonly options: NodeExecutorOptions
   /** Starts attempts, and counts them. */
   private readonly counted: Pick<Executor, 'start'>
   private reserved = 0
-  private readonly gathering = new Set<GroupId>()
-  private readonly reporting = new Set<GroupId>()
+  private readonly gathering = new Set<RaftGroupId>()
+  private readonly reporting = new Set<RaftGroupId>()
   readonly slots: Slots = {
     reserve: (wanted) => {
       const { executor, slowStart, clock } = this.options
@@ -99,8 +99,8 @@ export class NodeExecutor {
   }
 
   /** Aborts the attempts under these leases, or requests their end. */
-  revoke(group: GroupId, leases: readonly RevokedLease[]): void {
-    const session = this.sessions.get(group)
+  revoke(raftGroup: RaftGroupId, leases: readonly RevokedLease[]): void {
+    const session = this.sessions.get(raftGroup)
     for (const { task, sessionId, token, isAsked } of leases) {
       if (sessionId !== this.options.sessionId) continue
       if (isAsked === true) session?.abortReplaced(task, token)
@@ -108,53 +108,54 @@ export class NodeExecutor {
     }
   }
 
-  sessionWith(group: GroupId): ExecutorSession {
-    const known = this.sessions.get(group)
+  sessionWith(raftGroup: RaftGroupId): ExecutorSession {
+    const known = this.sessions.get(raftGroup)
     if (known !== undefined) return known
     const executor = this.counted
     const onResult = (): void => {
-      this.options.onResult(group)
-      if (!this.options.isLedHere(group)) this.reportSoon(group)
+      this.options.onResult(raftGroup)
+      if (!this.options.isLedHere(raftGroup)) this.reportSoon(raftGroup)
     }
-    const session = new ExecutorSession({ ...this.options, group, executor, onResult })
-    this.sessions.set(group, session)
+    const session = new ExecutorSession({ ...this.options, group: raftGroup, executor, onResult })
+    this.sessions.set(raftGroup, session)
     return session
   }
 
-  private reportSoon(group: GroupId): void {
-    if (this.gathering.has(group) || this.reporting.has(group)) return
-    this.gathering.add(group)
+  private reportSoon(raftGroup: RaftGroupId): void {
+    if (this.gathering.has(raftGroup) || this.reporting.has(raftGroup)) return
+    this.gathering.add(raftGroup)
     this.options.clock.after(gatherMs, () => {
-      this.gathering.delete(group)
-      if (!this.options.isLedHere(group)) this.report(group)
+      this.gathering.delete(raftGroup)
+      if (!this.options.isLedHere(raftGroup)) this.report(raftGroup)
     })
   }
 
   /** Renews sessions and retries unacknowledged reports. */
   reportToLeaders(): void {
-    for (const group of this.sessions.keys()) if (!this.options.isLedHere(group)) this.report(group)
+    for (const raftGroup of this.sessions.keys())
+      if (!this.options.isLedHere(raftGroup)) this.report(raftGroup)
   }
 
   /** Sends results and a session renewal to the shard's leader. */
-  private report(group: GroupId): void {
-    const session = this.sessionWith(group)
-    if (!session.hasWork || this.reporting.has(group)) return
+  private report(raftGroup: RaftGroupId): void {
+    const session = this.sessionWith(raftGroup)
+    if (!session.hasWork || this.reporting.has(raftGroup)) return
     const report = session.takeReport(true)
     if (report === undefined) return
-    this.reporting.add(group)
+    this.reporting.add(raftGroup)
     const { commands, bytes } = report
     const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
     const deadlineMs = this.options.clock.monotonicMs() + reportTimeoutMs
     const router = this.options.router()
-    router.call(group, 'write', write, deadlineMs).then(
+    router.call(raftGroup, 'write', write, deadlineMs).then(
       ({ outcomes }) => {
-        this.reporting.delete(group)
+        this.reporting.delete(raftGroup)
         session.reported(report, outcomes)
-        if (session.hasResults) this.reportSoon(group)
+        if (session.hasResults) this.reportSoon(raftGroup)
       },
       () => {
         // The next call of `reportToLeaders` retries.
-        this.reporting.delete(group)
+        this.reporting.delete(raftGroup)
         session.reported(report, undefined)
       },
     )

@@ -1,7 +1,7 @@
 // The composition root. A node starts peers → metadata group → shards, and stops in reverse.
 
 import { defined } from '#base/assert'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
 import { Keyring } from '#engine/catalog/secrets/keyring'
@@ -11,7 +11,7 @@ import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/adm
 import { checkInSender, type SendCheckIn } from '#engine/cluster/membership/admission-handler'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
 import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
-import { restoreGroup } from '#engine/cluster/membership/restore-group'
+import { restoreRaftGroup } from '#engine/cluster/membership/restore-raft-group'
 import { allowsAt, oldestLevel, type ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { rememberUnlistedPeers, unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
@@ -38,7 +38,7 @@ import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
 import type { StateFormat } from '#engine/shard/codec/record-codec'
 import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 import { createHost, type Host } from '#raft/host'
-import type { LogStore, RecoveredGroup } from '#raft/host/ports'
+import type { LogStore, RecoveredRaftGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
 import { createArchiver } from './backup-wiring.ts'
 import { ClockHealth } from './clock-health.ts'
@@ -91,7 +91,7 @@ export class SchedNode implements NodeParts {
   readonly leaderships: Leaderships
   readonly raftConfig: RaftConfig
   /** The log's contents at the start. */
-  private readonly recovered = new Map<GroupId, RecoveredGroup>()
+  private readonly recovered = new Map<RaftGroupId, RecoveredRaftGroup>()
   private readonly records: MemberRecords
   private readonly incarnations: PeerIncarnations
   readonly replicas: ReplicaManager
@@ -167,7 +167,7 @@ export class SchedNode implements NodeParts {
     const log = this.leaderships.disk.watch(this.log)
     const tuning = { ...config.timing, ...config.raft, keptAfter: this.archiver.keptAfter }
     this.host = createHost({ self, log, transport, clock, ...tuning, onFatal })
-    for (const group of this.log.recovered()) this.recovered.set(group.group, group)
+    for (const raftGroup of this.log.recovered()) this.recovered.set(raftGroup.group, raftGroup)
     this.shards = new ShardSet(this)
     this.router = this.createRouter()
     this.members = this.createMembershipDriver()
@@ -194,14 +194,14 @@ export class SchedNode implements NodeParts {
       records: this.records,
       recovered: this.recovered,
       write: (writes) => this.host.write(writes),
-      canRebuild: (group) => this.hasReplicaElsewhere(group),
+      canRebuild: (raftGroup) => this.hasReplicaElsewhere(raftGroup),
       checkIn: (lost) => this.checkIn({ isNew: false, lost }),
-      startShard: (group, nodes, member) => this.shards.start(group, nodes, member),
-      endShard: (group) => this.shards.end(group),
+      startShard: (raftGroup, nodes, member) => this.shards.start(raftGroup, nodes, member),
+      endShard: (raftGroup) => this.shards.end(raftGroup),
       refresh: () => this.resources.refresh(refreshTimeoutMs),
       isStopping: () => this.stopping,
       onFatal: this.onFatal,
-      note: (group, message) => this.emit({ type: 'replica', group, message }),
+      note: (raftGroup, message) => this.emit({ type: 'replica', group: raftGroup, message }),
       warn: this.warn,
     })
   }
@@ -210,20 +210,20 @@ export class SchedNode implements NodeParts {
     return this.config.cluster.replicationFactor > 1 || this.config.node.joinToken !== undefined
   }
 
-  private hasReplicaElsewhere(group: GroupId): boolean {
+  private hasReplicaElsewhere(raftGroup: RaftGroupId): boolean {
     const state = this.startedMetadata?.state ?? storedTopology(this.store)
     if (state === undefined || state.clusterName === '') return this.isReplicated
-    if (group === metadataGroupId) return state.nodes.some(({ id }) => id !== this.self)
-    return (state.placement[group - 1] ?? []).some((node) => node !== this.self)
+    if (raftGroup === metadataGroupId) return state.nodes.some(({ id }) => id !== this.self)
+    return (state.placement[raftGroup - 1] ?? []).some((node) => node !== this.self)
   }
 
-  readonly restoreGroup: NodeParts['restoreGroup'] = (group, durable, bootstrap) =>
-    restoreGroup({
-      group,
+  readonly restoreRaftGroup: NodeParts['restoreRaftGroup'] = (raftGroup, durable, bootstrap) =>
+    restoreRaftGroup({
+      group: raftGroup,
       durable,
       bootstrap,
       store: this.store,
-      recovered: this.recovered.get(group),
+      recovered: this.recovered.get(raftGroup),
       write: (writes) => this.host.write(writes),
     })
 
@@ -231,9 +231,9 @@ export class SchedNode implements NodeParts {
     return new MembershipDriver({
       self: this.self,
       clock: this.clock,
-      wanted: (group) => wantedIn(this.topology, group),
+      wanted: (raftGroup) => wantedIn(this.topology, raftGroup),
       shareMachine: (one, other) => shareMachine(this.topology, one, other),
-      onStep: (group, step) => this.emit({ type: 'members', group, step }),
+      onStep: (raftGroup, step) => this.emit({ type: 'members', group: raftGroup, step }),
       leaving: () => this.topology.leaving ?? [],
       propose: this.propose,
     })
@@ -282,7 +282,7 @@ export class SchedNode implements NodeParts {
       clock,
       level: this.level,
       shards: this.shards.locals,
-      replicasOf: (group) => this.replicasOf(group),
+      replicasOf: (raftGroup) => this.replicasOf(raftGroup),
       remote: remoteShards(this.transport, this.self),
     })
   }
@@ -317,7 +317,10 @@ export class SchedNode implements NodeParts {
   async start(): Promise<void> {
     const { joinToken } = this.config.node
     const invited = joinToken === undefined ? {} : { joinToken }
-    await this.replicas.noteDamage([...this.log.damagedGroups(), ...this.store.damagedGroups])
+    await this.replicas.noteDamage([
+      ...this.log.damagedRaftGroups(),
+      ...this.store.damagedRaftGroups,
+    ])
     await this.transport.listen()
     try {
       await awaitAdmission({
@@ -340,7 +343,7 @@ export class SchedNode implements NodeParts {
         )
       })
       let entries = 0
-      for (const group of this.recovered.values()) entries += group.entries.length
+      for (const raftGroup of this.recovered.values()) entries += raftGroup.entries.length
       this.emit({ type: 'recovered', groups: this.recovered.size, entries })
       await this.follow(this.topology)
       this.host.start()
@@ -408,8 +411,8 @@ export class SchedNode implements NodeParts {
     return this.peers.isAlive(node)
   }
 
-  private replicasOf(group: GroupId): readonly NodeId[] {
-    return (this.topology.placement[group - 1] ?? []) as NodeId[]
+  private replicasOf(raftGroup: RaftGroupId): readonly NodeId[] {
+    return (this.topology.placement[raftGroup - 1] ?? []) as NodeId[]
   }
 
   readonly onFatal = (error: unknown): void => {

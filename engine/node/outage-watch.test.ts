@@ -25,9 +25,9 @@ function watched() {
     peers: () => ids.map((node) => ({ node, address: `host-${node}:1` })),
     isAlive: (node) => !down.has(node),
     failureOf: () => 'refused',
-    replicaOf: (group) => {
-      const leader = leaders[group]
-      return leader === undefined ? undefined : { leader, voters: placement[group - 1] ?? ids }
+    replicaOf: (raftGroup) => {
+      const leader = leaders[raftGroup]
+      return leader === undefined ? undefined : { leader, voters: placement[raftGroup - 1] ?? ids }
     },
     emit: (event) => void events.push(event),
   })

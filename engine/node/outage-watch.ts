@@ -2,9 +2,9 @@
 // the end of each outage, and judges whether the node can serve.
 // It sends nothing, and the cluster does not act on its findings.
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { invitationOf, metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { OutageEvent } from './node-events.ts'
 
 /** An election or a quick restart is over by then, so it is no outage. */
@@ -12,7 +12,7 @@ export const outageAfterMs = 3_000
 /** An outage that lasts is logged again, for whoever reads only the end of the log. */
 export const remindEveryMs = 60_000
 
-export type GroupView = Pick<GroupHandle, 'leader' | 'voters'>
+export type RaftGroupView = Pick<RaftGroupHandle, 'leader' | 'voters'>
 
 export interface Watched {
   readonly self: NodeId
@@ -23,7 +23,7 @@ export interface Watched {
   /** Why the last ping failed. */
   readonly failureOf: (node: NodeId) => string | undefined
   /** Undefined: no replica runs here. */
-  readonly replicaOf: (group: GroupId) => GroupView | undefined
+  readonly replicaOf: (raftGroup: RaftGroupId) => RaftGroupView | undefined
   readonly emit: (event: OutageEvent) => void
 }
 
@@ -35,7 +35,7 @@ interface Outage {
 export class OutageWatch {
   private readonly options: Watched
   private readonly silentPeers = new Map<NodeId, Outage>()
-  private leaderlessSinceMs = new Map<GroupId, number>()
+  private leaderlessSinceMs = new Map<RaftGroupId, number>()
   /** The groups that the last event named. */
   private told: (Outage & { readonly groups: string }) | undefined
   /** It reaches the leaders of most groups: one lost shard must not take all nodes out of use. */
@@ -48,7 +48,7 @@ export class OutageWatch {
   /** Called every fraction of a second, with the monotonic time. */
   look(nowMs: number): void {
     this.lookAtPeers(nowMs)
-    this.lookAtGroups(nowMs)
+    this.lookAtRaftGroups(nowMs)
   }
 
   private lookAtPeers(nowMs: number): void {
@@ -74,43 +74,46 @@ export class OutageWatch {
     }
   }
 
-  private lookAtGroups(nowMs: number): void {
+  private lookAtRaftGroups(nowMs: number): void {
     const { topology, emit } = this.options
-    const all = Array.from({ length: topology().shards + 1 }, (_, group) => group as GroupId)
-    const leaderless = all.filter((group) => !this.isLed(group))
+    const all = Array.from(
+      { length: topology().shards + 1 },
+      (_, raftGroup) => raftGroup as RaftGroupId,
+    )
+    const leaderless = all.filter((raftGroup) => !this.isLed(raftGroup))
     this.leaderlessSinceMs = new Map(
-      leaderless.map((group) => [group, this.leaderlessSinceMs.get(group) ?? nowMs]),
+      leaderless.map((raftGroup) => [raftGroup, this.leaderlessSinceMs.get(raftGroup) ?? nowMs]),
     )
     const lasting = [...this.leaderlessSinceMs].filter(([, ms]) => nowMs - ms >= outageAfterMs)
-    const groups = lasting.map(([group]) => group)
-    this.hasMajority = 2 * groups.length < all.length
+    const raftGroups = lasting.map(([raftGroup]) => raftGroup)
+    this.hasMajority = 2 * raftGroups.length < all.length
     const { told } = this
-    if (groups.length === 0) {
+    if (raftGroups.length === 0) {
       this.told = undefined
       if (told !== undefined) emit({ type: 'leadersBack', seconds: secondsOf(told, nowMs) })
       return
     }
     // Leaders go and return one by one; a line for each would hide the rest of the log.
-    const waitMs = told?.groups === groups.join() ? remindEveryMs : outageAfterMs
+    const waitMs = told?.groups === raftGroups.join() ? remindEveryMs : outageAfterMs
     if (nowMs - (told?.toldMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
     const sinceMs = told?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
-    this.told = { sinceMs, toldMs: nowMs, groups: groups.join() }
-    emit({ type: 'leadersLost', groups, seconds: secondsOf(this.told, nowMs) })
+    this.told = { sinceMs, toldMs: nowMs, groups: raftGroups.join() }
+    emit({ type: 'leadersLost', groups: raftGroups, seconds: secondsOf(this.told, nowMs) })
   }
 
-  private isLed(group: GroupId): boolean {
+  private isLed(raftGroup: RaftGroupId): boolean {
     const { self, topology, replicaOf, isAlive } = this.options
-    const replica = replicaOf(group)
+    const replica = replicaOf(raftGroup)
     if (replica !== undefined && replica.voters.length > 0) return hasLeader(replica, self, isAlive)
-    if (group === metadataGroupId) return false
+    if (raftGroup === metadataGroupId) return false
     // Without a replica of its own, a node knows only whether an election can succeed.
-    return isMajorityAlive((topology().placement[group - 1] ?? []) as NodeId[], isAlive)
+    return isMajorityAlive((topology().placement[raftGroup - 1] ?? []) as NodeId[], isAlive)
   }
 }
 
 /** An idle group sends no heartbeats, so Raft may not know yet that the others are gone. */
 export function hasLeader(
-  { leader, voters }: GroupView,
+  { leader, voters }: RaftGroupView,
   self: NodeId,
   isAlive: (node: NodeId) => boolean,
 ): boolean {

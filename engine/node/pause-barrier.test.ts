@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextTurn } from '#engine/testing/solo-group'
+import { nextTurn } from '#engine/testing/solo-raft-group'
 import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { type BarrierNode, pauseBarrier } from './pause-barrier.ts'
 

@@ -3,16 +3,16 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import { type RaftGroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
 import { emptyTopology, type Topology } from '#engine/cluster/metadata/topology'
 import { createTicker } from '#engine/testing/job-ticker'
-import { StandingClock, until } from '#engine/testing/solo-group'
+import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
-import type { RecoveredGroup } from '#raft/host/ports'
+import type { RecoveredRaftGroup } from '#raft/host/ports'
 import { ReplicaManager, type RunningMember } from './replica-manager.ts'
 
-const shard = 1 as GroupId
+const shard = 1 as RaftGroupId
 const self = 3 as NodeId
 
 const stateOf = (
@@ -28,8 +28,8 @@ const stateOf = (
   ...more,
 })
 
-const logOf = (group: GroupId): RecoveredGroup => ({
-  group,
+const logOf = (raftGroup: RaftGroupId): RecoveredRaftGroup => ({
+  group: raftGroup,
   hardState: { term: 4 as Term, vote: 0, commit: 9 as LogIndex },
   snapshot: { index: 0 as LogIndex, term: 0 as Term, membership: noMembership },
   entries: [],
@@ -39,9 +39,9 @@ const logOf = (group: GroupId): RecoveredGroup => ({
 async function open(t: TestContext) {
   const store = await temporaryStore(t)
   const records = new MemberRecords(store)
-  const recovered = new Map<GroupId, RecoveredGroup>()
+  const recovered = new Map<RaftGroupId, RecoveredRaftGroup>()
   const started: RunningMember[] = []
-  const ended: GroupId[] = []
+  const ended: RaftGroupId[] = []
   const said: string[] = []
   let confirm = (): void => {}
   const isConfirmed = new Promise<void>((resolve) => {
@@ -56,9 +56,9 @@ async function open(t: TestContext) {
     write: async () => {},
     canRebuild: () => true,
     checkIn: async () => undefined,
-    startShard: async (_group, _nodes, member) => void started.push(member),
-    endShard: async (group) => {
-      ended.push(group)
+    startShard: async (_raftGroup, _nodes, member) => void started.push(member),
+    endShard: async (raftGroup) => {
+      ended.push(raftGroup)
       return true
     },
     refresh: () => isConfirmed,

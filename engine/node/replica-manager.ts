@@ -1,7 +1,7 @@
 // Replica lifecycle: starts each replica as the member that the topology names, discards those that
 // moved away, and requests new member numbers for lost ones.
 
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { CheckIn } from '#engine/cluster/membership/admission-handler'
 import {
@@ -14,11 +14,11 @@ import {
 import { readmittedAt } from '#engine/cluster/membership/node-identity'
 import { replacedError } from '#engine/cluster/membership/removal-tombstone'
 import {
-  beginGroup,
+  beginRaftGroup,
   DataLossError,
   unrebuildable,
   type WriteLog,
-} from '#engine/cluster/membership/restore-group'
+} from '#engine/cluster/membership/restore-raft-group'
 import {
   type AdmissionOutcome,
   foundersOf,
@@ -29,7 +29,7 @@ import {
 } from '#engine/cluster/metadata/topology'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { Membership } from '#raft/core'
-import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup, RecoveredRaftGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 
 /** A check-in is retried this often until it is answered. */
@@ -49,34 +49,34 @@ export interface ReplicaManagerOptions {
   readonly store: StateStore
   readonly records: MemberRecords
   /** The log's contents at the start; groups that begin later are added. */
-  readonly recovered: Map<GroupId, RecoveredGroup>
+  readonly recovered: Map<RaftGroupId, RecoveredRaftGroup>
   readonly write: WriteLog
   /** Another node has a replica of the group. */
-  readonly canRebuild: (group: GroupId) => boolean
+  readonly canRebuild: (raftGroup: RaftGroupId) => boolean
   /** Resolves to undefined if no peer could answer. */
   readonly checkIn: (lost: CheckIn['lost']) => Promise<AdmissionOutcome | undefined>
   readonly startShard: (
-    group: GroupId,
+    raftGroup: RaftGroupId,
     nodes: readonly NodeId[],
     member: RunningMember,
   ) => Promise<void>
   /** False: the shard still has results to report. */
-  readonly endShard: (group: GroupId) => Promise<boolean>
+  readonly endShard: (raftGroup: RaftGroupId) => Promise<boolean>
   /** Resolves when the local metadata replica has every acknowledged entry. */
   readonly refresh: () => Promise<void>
   readonly isStopping: () => boolean
   readonly onFatal: (error: unknown) => void
   /** Logs that a replica begins or leaves, which is routine. */
-  readonly note: (group: GroupId, message: string) => void
+  readonly note: (raftGroup: RaftGroupId, message: string) => void
   /** Logs the loss of a replica. */
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
 export class ReplicaManager {
   private readonly options: ReplicaManagerOptions
-  private readonly running = new Map<GroupId, number>()
+  private readonly running = new Map<RaftGroupId, number>()
   /** Lost member numbers that the metadata group has yet to raise. */
-  private readonly lost = new Map<GroupId, number>()
+  private readonly lost = new Map<RaftGroupId, number>()
   /** Since the start. */
   lostCount = 0
   private isKnown = false
@@ -92,7 +92,7 @@ export class ReplicaManager {
   }
 
   /** Records damaged replicas as lost before anything else touches them (NODE-3). */
-  async noteDamage(damaged: readonly DamagedGroup[]): Promise<void> {
+  async noteDamage(damaged: readonly DamagedRaftGroup[]): Promise<void> {
     const { records, canRebuild } = this.options
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
     if (onlyHere.length > 0) throw unrebuildable(onlyHere)
@@ -103,15 +103,17 @@ export class ReplicaManager {
     }
   }
 
-  private async lose(group: GroupId, number: number, reason: string): Promise<void> {
+  private async lose(raftGroup: RaftGroupId, number: number, reason: string): Promise<void> {
     const { records, recovered, canRebuild, warn } = this.options
-    if (!canRebuild(group)) throw unrebuildable([{ group, reason }])
-    await records.lose([{ group, number, reason }])
-    recovered.delete(group)
-    this.lost.set(group, number)
+    if (!canRebuild(raftGroup)) throw unrebuildable([{ group: raftGroup, reason }])
+    await records.lose([{ group: raftGroup, number, reason }])
+    recovered.delete(raftGroup)
+    this.lost.set(raftGroup, number)
     this.lostCount += 1
-    const name = group === metadataGroupId ? 'the metadata group' : `shard ${group}`
-    warn(`the replica of ${name} is lost here and is rebuilt from its peers: ${reason}`, { group })
+    const name = raftGroup === metadataGroupId ? 'the metadata group' : `shard ${raftGroup}`
+    warn(`the replica of ${name} is lost here and is rebuilt from its peers: ${reason}`, {
+      group: raftGroup,
+    })
   }
 
   /** Runs before any shard starts. If the replica is lost, waits for a new member number. */
@@ -119,22 +121,22 @@ export class ReplicaManager {
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
   ): Promise<void> {
-    const group = metadataGroupId
+    const raftGroup = metadataGroupId
     const { records, self } = this.options
     let wanted = 0
     for (let asked = 1; ; asked += 1) {
-      const record = records.find(group)
+      const record = records.find(raftGroup)
       const plan =
         record?.state === 'live'
           ? ({ type: 'goOn', number: record.number } as const)
-          : this.plan(group, wanted, true)
+          : this.plan(raftGroup, wanted, true)
       if (plan.type === 'goOn' || plan.type === 'begin') {
         const first = plan.number === 0 ? bootstrap : noMembership
-        if (await this.tryStart(group, plan, first, start)) return
+        if (await this.tryStart(raftGroup, plan, first, start)) return
       } else {
         const number = record?.number ?? 0
-        const answer = await this.checkIn([{ group, number }])
-        wanted = answer?.numbers.find((each) => each.group === group)?.number ?? 0
+        const answer = await this.checkIn([{ group: raftGroup, number }])
+        wanted = answer?.numbers.find((each) => each.group === raftGroup)?.number ?? 0
         if (wanted <= number && asked % checkInsPerWarning === 0)
           this.options.warn(waitsForMajority, {})
         if (wanted <= number) await pause(this.options.clock, checkInEveryMs)
@@ -164,12 +166,12 @@ export class ReplicaManager {
       const isMetadataCurrent = appliedIndex() >= readmittedAt(this.options.store)
       for (const [position, nodes] of state().placement.entries()) {
         if (this.options.isStopping()) return
-        const group = (position + 1) as GroupId
-        if (!this.isHere(state(), group) || this.running.has(group)) continue
+        const raftGroup = (position + 1) as RaftGroupId
+        if (!this.isHere(state(), raftGroup) || this.running.has(raftGroup)) continue
         // A leaving replica resumes if it exists, but is never created.
         const isWanted = nodes.includes(this.options.self)
-        if (!isWanted && this.options.records.find(group)?.state !== 'live') continue
-        await this.startShard(state(), group, isMetadataCurrent)
+        if (!isWanted && this.options.records.find(raftGroup)?.state !== 'live') continue
+        await this.startShard(state(), raftGroup, isMetadataCurrent)
       }
       const areGone = await this.dismiss(state())
       if (!areGone) this.again = () => this.follow(state, appliedIndex)
@@ -182,30 +184,33 @@ export class ReplicaManager {
     // An unconfirmed topology may be replaying the departure of a replica that has since returned.
     const isSure = this.isConfirmed
     let areGone = true
-    for (const group of new Set([...this.running.keys(), ...recovered.keys()])) {
+    for (const raftGroup of new Set([...this.running.keys(), ...recovered.keys()])) {
       if (isStopping()) return true
-      if (group === metadataGroupId || this.isHere(state, group)) continue
-      if (isSure && (await endShard(group))) await this.discard(group)
+      if (raftGroup === metadataGroupId || this.isHere(state, raftGroup)) continue
+      if (isSure && (await endShard(raftGroup))) await this.discard(raftGroup)
       else areGone = false
     }
     return areGone
   }
 
   /** It is placed here, or may still be needed for a majority (TOPOLOGY-9). */
-  private isHere(state: Topology, group: GroupId): boolean {
+  private isHere(state: Topology, raftGroup: RaftGroupId): boolean {
     const { self: node } = this.options
-    return state.placement[group - 1]?.includes(node) === true || isLeaving(state, { group, node })
+    return (
+      state.placement[raftGroup - 1]?.includes(node) === true ||
+      isLeaving(state, { group: raftGroup, node })
+    )
   }
 
-  private async discard(group: GroupId): Promise<void> {
+  private async discard(raftGroup: RaftGroupId): Promise<void> {
     const { records, recovered, write, store, note } = this.options
-    const number = this.running.get(group) ?? records.find(group)?.number ?? 0
+    const number = this.running.get(raftGroup) ?? records.find(raftGroup)?.number ?? 0
     // If the group returns, it must be under another number (NODE-3).
-    await records.lose([{ group, number, reason: 'it was moved to another node' }])
-    this.running.delete(group)
-    await beginGroup({ group, afresh: true, write, store })
-    recovered.delete(group)
-    note(group, `shard ${group} has left this node`)
+    await records.lose([{ group: raftGroup, number, reason: 'it was moved to another node' }])
+    this.running.delete(raftGroup)
+    await beginRaftGroup({ group: raftGroup, afresh: true, write, store })
+    recovered.delete(raftGroup)
+    note(raftGroup, `shard ${raftGroup} has left this node`)
   }
 
   private async confirm(): Promise<void> {
@@ -215,61 +220,66 @@ export class ReplicaManager {
 
   private async startShard(
     state: Topology,
-    group: GroupId,
+    raftGroup: RaftGroupId,
     isMetadataCurrent: boolean,
   ): Promise<void> {
-    const plan = this.plan(group, numberIn(state, group, this.options.self), isMetadataCurrent)
+    const plan = this.plan(
+      raftGroup,
+      numberIn(state, raftGroup, this.options.self),
+      isMetadataCurrent,
+    )
     if (plan.type === 'wait') return
     if (plan.type === 'lost') {
       const reason = `this node has it as an older member than number ${plan.number}`
-      if (this.options.records.find(group)?.state === 'live')
-        await this.lose(group, plan.number, reason)
-      this.lost.set(group, plan.number)
+      if (this.options.records.find(raftGroup)?.state === 'live')
+        await this.lose(raftGroup, plan.number, reason)
+      this.lost.set(raftGroup, plan.number)
       return
     }
-    const nodes = state.placement[group - 1] as NodeId[]
-    const founders = foundersOf(state, group) as NodeId[]
+    const nodes = state.placement[raftGroup - 1] as NodeId[]
+    const founders = foundersOf(state, raftGroup) as NodeId[]
     const bootstrap = plan.number === 0 ? membershipOf(founders) : noMembership
-    await this.tryStart(group, plan, bootstrap, (member) =>
-      this.options.startShard(group, nodes, member),
+    await this.tryStart(raftGroup, plan, bootstrap, (member) =>
+      this.options.startShard(raftGroup, nodes, member),
     )
   }
 
   /** False if the replica turned out to be lost, which is then recorded. */
   private async tryStart(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     plan: MemberPlan & { readonly type: 'goOn' | 'begin' },
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
   ): Promise<boolean> {
     const { records, recovered, write, store, self } = this.options
     const { number } = plan
-    const first = plan.type === 'goOn' ? (records.find(group)?.bootstrap ?? bootstrap) : bootstrap
+    const first =
+      plan.type === 'goOn' ? (records.find(raftGroup)?.bootstrap ?? bootstrap) : bootstrap
     if (plan.type === 'begin') {
       const { afresh } = plan
       // A crash may have left the group in the log without a record.
-      if (afresh || !recovered.has(group)) {
-        recovered.set(group, await beginGroup({ group, afresh, write, store }))
+      if (afresh || !recovered.has(raftGroup)) {
+        recovered.set(raftGroup, await beginRaftGroup({ group: raftGroup, afresh, write, store }))
       }
-      await records.begin(group, number, first)
-      if (afresh) this.options.note(group, `is rebuilt as member ${memberId(self, number)}`)
+      await records.begin(raftGroup, number, first)
+      if (afresh) this.options.note(raftGroup, `is rebuilt as member ${memberId(self, number)}`)
     }
     try {
       await start({ id: memberId(self, number), bootstrap: first })
     } catch (error) {
       if (!(error instanceof DataLossError)) throw error
-      await this.lose(group, number, error.message)
+      await this.lose(raftGroup, number, error.message)
       return false
     }
-    this.lost.delete(group)
-    this.running.set(group, number)
+    this.lost.delete(raftGroup)
+    this.running.set(raftGroup, number)
     return true
   }
 
-  private plan(group: GroupId, wanted: number, isMetadataCurrent: boolean): MemberPlan {
+  private plan(raftGroup: RaftGroupId, wanted: number, isMetadataCurrent: boolean): MemberPlan {
     const { records, store } = this.options
     const wasReadmitted = readmittedAt(store) > 0
-    return planMember({ record: records.find(group), wanted, isMetadataCurrent, wasReadmitted })
+    return planMember({ record: records.find(raftGroup), wanted, isMetadataCurrent, wasReadmitted })
   }
 
   /**
@@ -277,12 +287,12 @@ export class ReplicaManager {
    * or was replaced. It must stop, and must not resume as the newer member either.
    */
   private async assertCurrent(state: Topology): Promise<void> {
-    for (const [group, number] of this.running) {
-      const wanted = numberIn(state, group, this.options.self)
+    for (const [raftGroup, number] of this.running) {
+      const wanted = numberIn(state, raftGroup, this.options.self)
       if (wanted <= number) continue
-      await this.lose(group, wanted, `it runs under number ${number}, and ${wanted} is wanted`)
+      await this.lose(raftGroup, wanted, `it runs under number ${number}, and ${wanted} is wanted`)
       throw new DataLossError(
-        `group ${group} runs here under an old number: the data directory is an old copy. ` +
+        `group ${raftGroup} runs here under an old number: the data directory is an old copy. ` +
           'Start the node again: the replica is then rebuilt from its peers',
       )
     }
@@ -303,7 +313,9 @@ export class ReplicaManager {
         everyMs: checkInEveryMs,
         isEnabled: () => !this.isKnown || this.lost.size > 0,
         run: async () => {
-          await this.checkIn([...this.lost].map(([group, number]) => ({ group, number })))
+          await this.checkIn(
+            [...this.lost].map(([raftGroup, number]) => ({ group: raftGroup, number })),
+          )
         },
       },
     ]
@@ -314,9 +326,9 @@ export class ReplicaManager {
     if (answer?.admission === 'replaced') throw replacedError(this.options.self)
     if (answer?.admission !== 'welcome') return answer
     this.isKnown = true
-    for (const group of this.lost.keys()) {
+    for (const raftGroup of this.lost.keys()) {
       // The number is never raised for a group that is no longer placed here.
-      if (!answer.numbers.some((each) => each.group === group)) this.lost.delete(group)
+      if (!answer.numbers.some((each) => each.group === raftGroup)) this.lost.delete(raftGroup)
     }
     return answer
   }

@@ -10,7 +10,7 @@
 
 import { hash } from 'node:crypto'
 import { defined } from '#base/assert'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
@@ -36,7 +36,7 @@ import {
   type Row,
   type StateStore,
 } from '#storage'
-import { openMetadataMachine } from './restore/offline-group.ts'
+import { openMetadataMachine } from './restore/offline-raft-group.ts'
 import { replayArchive } from './restore/replay-archive.ts'
 import {
   choosePoint,
@@ -75,7 +75,7 @@ export interface RestoreRequest extends PointRequest {
   /** Called before the restore takes effect. If it rejects, no node starts from the directory. */
   readonly onOutlook?: (outlook: Outlook) => Promise<void>
   /** Sees each batch of rows as the backup has them. */
-  readonly onRows?: (group: GroupId, rows: readonly Row[]) => void
+  readonly onRows?: (raftGroup: RaftGroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
   readonly say?: (message: string) => void
   readonly clock?: Clock
@@ -168,16 +168,16 @@ function nameOf(request: RestoreRequest, point: RestorePoint, topology: Topology
   const reach = archive?.groups.map(({ last, highest }) => [last, highest])
   const members = [topology.placement, metadataMembers(topology.nodes)]
   const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, archive?.endMs, members]
-  const digest = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
-  return `backup ${manifest.backupId} to ${timeText(completeMs)} (fingerprint ${digest})`
+  const fingerprint = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
+  return `backup ${manifest.backupId} to ${timeText(completeMs)} (fingerprint ${fingerprint})`
 }
 
 async function restoreInto(restore: Restore, store: StateStore, log: LogStore): Promise<Restored> {
   const { config, point, reader, topology, nowMs, expireUntilMs, say = () => {} } = restore
   const shards = topology.placement.flatMap((nodes, at) =>
-    nodes.includes(config.node.id) ? [(at + 1) as GroupId] : [],
+    nodes.includes(config.node.id) ? [(at + 1) as RaftGroupId] : [],
   )
-  const groups = [metadataGroupId, ...shards]
+  const raftGroups = [metadataGroupId, ...shards]
   const checkKeys = async (): Promise<string[]> => {
     const lacked = await keysLackedBy(config.secrets, store)
     if (lacked.length > 0 && !restore.allowsLackedKeys) throw lackedKeysError(lacked)
@@ -188,14 +188,14 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
   await checkKeys()
   for (const shard of shards) rows += await copyPart(restore, shard, store)
   if (reader !== undefined) say(`replaying ${point.archive?.segments.length} segments`)
-  const entries = reader ? await replayArchive({ ...point, store, reader, groups }) : 0
+  const entries = reader ? await replayArchive({ ...point, store, reader, groups: raftGroups }) : 0
   const lackedKeys = await checkKeys()
   const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
   const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
   for (const shard of shards) await passOverTasks(shard, pass)
-  const found = { point, groups, tasks: outlook, lackedKeys }
+  const found = { point, groups: raftGroups, tasks: outlook, lackedKeys }
   await restore.onOutlook?.(found)
-  for (const group of groups) await foundGroup(restore, group, { store, log })
+  for (const raftGroup of raftGroups) await foundRaftGroup(restore, raftGroup, { store, log })
   return { ...found, clusterName: config.cluster.name, rows, entries }
 }
 
@@ -285,29 +285,33 @@ function refuseTimes(request: RestoreRequest, point: RestorePoint, nowMs: number
 }
 
 /** Returns the number of rows. */
-async function copyPart(restore: Restore, group: GroupId, store: StateStore): Promise<number> {
+async function copyPart(
+  restore: Restore,
+  raftGroup: RaftGroupId,
+  store: StateStore,
+): Promise<number> {
   const { source, point, identities, onRows, say } = restore
-  const part = point.manifest.parts[group]
-  if (part === undefined) throw new RestoreError(`the backup has no part of group ${group}`)
-  say?.(`group ${group}: ${part.rows} rows, ${part.bytes} bytes`)
+  const part = point.manifest.parts[raftGroup]
+  if (part === undefined) throw new RestoreError(`the backup has no part of group ${raftGroup}`)
+  say?.(`group ${raftGroup}: ${part.rows} rows, ${part.bytes} bytes`)
   let batch = store.batch()
   const take = async (rows: readonly Row[]): Promise<void> => {
-    onRows?.(group, rows)
-    for (const { key, value } of rows) batch.put(keys.liveKey(group, key), value)
+    onRows?.(raftGroup, rows)
+    for (const { key, value } of rows) batch.put(keys.liveKey(raftGroup, key), value)
     if (batch.size < rowsPerBatch) return
     await store.write(batch)
     batch = store.batch()
   }
   await verifyPart(source, point.manifest, part, { identities, take })
   await store.write(batch)
-  if (store.get(keys.metaKey(group)) !== undefined) return part.rows
-  throw new RestoreError(`the part of group ${group} has no head`)
+  if (store.get(keys.metaKey(raftGroup)) !== undefined) return part.rows
+  throw new RestoreError(`the part of group ${raftGroup} has no head`)
 }
 
 /** Makes the restored state the first snapshot of the new cluster's group. */
-async function foundGroup(
+async function foundRaftGroup(
   restore: Restore,
-  id: GroupId,
+  id: RaftGroupId,
   { store, log }: { readonly store: StateStore; readonly log: LogStore },
 ): Promise<void> {
   const { point, topology: state, isPaused = false } = restore

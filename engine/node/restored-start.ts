@@ -6,7 +6,7 @@
 import type { NodeId } from '#base/brand'
 import { readValue, writeValues } from '#engine/cluster/membership/node-identity'
 import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
-import { DataLossError } from '#engine/cluster/membership/restore-group'
+import { DataLossError } from '#engine/cluster/membership/restore-raft-group'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
 import { keys, openStateStore, StateDamageError } from '#storage'
 import { Scrubber } from './scrub.ts'
 

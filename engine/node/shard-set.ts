@@ -1,6 +1,6 @@
 // The shards on this node: wires each replica to its leader scheduler and the shared executor.
 
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { DisabledTargets } from '#engine/catalog/disabled-targets'
 import { Holds } from '#engine/catalog/holds'
 import type { ResourceReader } from '#engine/catalog/resource-store'
@@ -36,7 +36,7 @@ import { asMembership, ShardReplica } from '#engine/shard/replica'
 import { type RevokedLease, type TaskRecord, waitListKey } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { BurstPace } from './burst-pace.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -68,8 +68,8 @@ export interface RunningShard {
 }
 
 export class ShardSet {
-  readonly locals = new Map<GroupId, LocalShard>()
-  readonly shards = new Map<GroupId, RunningShard>()
+  readonly locals = new Map<RaftGroupId, LocalShard>()
+  readonly shards = new Map<RaftGroupId, RunningShard>()
   private readonly options: NodeContext
   private readonly holds: Holds
   private readonly schedules: ScheduleCache
@@ -140,8 +140,8 @@ export class ShardSet {
       tracer: options.environment.tracer,
       targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
       random: this.jitter,
-      isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
-      onResult: (group) => this.onResult(group),
+      isLedHere: (raftGroup) => this.shards.get(raftGroup)?.scheduler.active === true,
+      onResult: (raftGroup) => this.onResult(raftGroup),
     })
     this.pace = paceSteps(options, {
       slots: this.executing.slots,
@@ -156,10 +156,10 @@ export class ShardSet {
     this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
-      isLedHere: (group) => this.locals.get(group)?.handle.isLeader === true,
-      isSettled: (group) => this.shards.get(group)?.scheduler.isSettled !== false,
+      isLedHere: (raftGroup) => this.locals.get(raftGroup)?.handle.isLeader === true,
+      isSettled: (raftGroup) => this.shards.get(raftGroup)?.scheduler.isSettled !== false,
       isBusy: () => options.stopping || options.isDrained() || this.waitingCount() > 0,
-      newest: (group, task) => this.newest(group, task),
+      newest: (raftGroup, task) => this.newest(raftGroup, task),
       onFatal: options.onFatal,
     })
     this.limits = new LimitView({ table })
@@ -182,39 +182,39 @@ export class ShardSet {
 
   /** Throws DataLossError if the replica has lost data. */
   async start(
-    group: GroupId,
+    raftGroup: RaftGroupId,
     nodes: readonly NodeId[],
     { id, bootstrap }: RunningMember,
   ): Promise<void> {
     const { options } = this
     const { clock, store } = options
-    const replica = await this.openReplica(group, bootstrap)
+    const replica = await this.openReplica(raftGroup, bootstrap)
     const restored = await this.restore(replica, bootstrap)
     // No await from here on, so no leadership is announced before the scheduler exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && options.wakeups.soon(parts.scheduler)
     const countTerm = this.counters.watch(replica)
-    const handle = options.host.addGroup({
-      id: group,
+    const handle = options.host.addRaftGroup({
+      id: raftGroup,
       core: this.coreOf(id, restored),
       machine: replica,
       followsLazily: true,
-      mayPostpone: () => replica.isPostponed && !this.executing.sessionWith(group).hasWork,
+      mayPostpone: () => replica.isPostponed && !this.executing.sessionWith(raftGroup).hasWork,
       onLeadership: ({ role, term }) => {
         const leading = role === 'leader'
-        this.locals.get(group)?.leadershipChanged()
+        this.locals.get(raftGroup)?.leadershipChanged()
         if (leading) countTerm(term)
         if (leading) replica.ledTerm = term
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
-        options.emit({ type: 'leader', group, leading, term })
-        if (leading) options.metadata.recordLeader(group, term)
+        options.emit({ type: 'leader', group: raftGroup, leading, term })
+        if (leading) options.metadata.recordLeader(raftGroup, term)
         pump()
       },
     })
     const proposer = this.proposerOf(handle, replica)
-    const session = this.executing.sessionWith(group)
-    const grants = this.limitsOf(group, replica, pump)
+    const session = this.executing.sessionWith(raftGroup)
+    const grants = this.limitsOf(raftGroup, replica, pump)
     const hosts = this.queuesFor(this.hostBreakers)
     const keys = this.queuesFor(this.keyBreakers, concurrencyKeys)
     const sources = this.workSourcesOf(handle, replica, { pump, limits: grants, keys })
@@ -233,7 +233,7 @@ export class ShardSet {
       limits: grants,
       hosts,
       keys,
-      archive: options.archiver.ofGroup(group),
+      archive: options.archiver.ofRaftGroup(raftGroup),
       agingMsOf: this.agingMsOf,
       clusterLevel: options.level,
       stepGapMsMax: chooseStepGapMsMax(clock),
@@ -261,16 +261,24 @@ export class ShardSet {
       bounds: new RetentionCounts(this.queues),
       reasons: this.reasonsOf(replica, grants, hosts),
     })
-    this.locals.set(group, local)
-    this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
+    this.locals.set(raftGroup, local)
+    this.shards.set(raftGroup, { local, scheduler, session, stealing: sources.stealing })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === options.self) handle.campaign()
   }
 
-  private openReplica(group: GroupId, bootstrap: Membership): Promise<ShardReplica> {
+  private openReplica(raftGroup: RaftGroupId, bootstrap: Membership): Promise<ShardReplica> {
     const { options, flushScheduler } = this
     const { clock, store, onFatal, stateFormat, background } = options
-    const parts = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
+    const parts = {
+      group: raftGroup,
+      store,
+      clock,
+      bootstrap,
+      onFatal,
+      flushScheduler,
+      stateFormat,
+    }
     return ShardReplica.open({ ...parts, background, tracer: options.environment.tracer })
   }
 
@@ -286,45 +294,45 @@ export class ShardSet {
     )
   }
 
-  private listenTo(replica: ShardReplica, handle: GroupHandle, work: WorkerMatcher): void {
+  private listenTo(replica: ShardReplica, handle: RaftGroupHandle, work: WorkerMatcher): void {
     replica.listen({ revoked: (leases) => this.onRevoked(handle, work, leases) })
     this.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
   }
 
-  private proposerOf(handle: GroupHandle, replica: ShardReplica): Proposer {
+  private proposerOf(handle: RaftGroupHandle, replica: ShardReplica): Proposer {
     // After a start, the shard may know of a level before this node's metadata does.
     const level = (): number => Math.max(this.options.level(), replica.machine.level)
     return new Proposer(handle, this.options.quorumBoundedClock, level, replica.entries.encode)
   }
 
   /** Stops a replica that has left its group. False while it has unrecorded attempts. */
-  async end(group: GroupId): Promise<boolean> {
-    const shard = this.shards.get(group)
+  async end(raftGroup: RaftGroupId): Promise<boolean> {
+    const shard = this.shards.get(raftGroup)
     if (shard === undefined) return true
     if (shard.session.hasWork) return false
-    this.shards.delete(group)
-    this.locals.delete(group)
-    this.history.unfollow(group)
+    this.shards.delete(raftGroup)
+    this.locals.delete(raftGroup)
+    this.history.unfollow(raftGroup)
     shard.scheduler.follow()
     this.options.wakeups.remove(shard.scheduler)
-    await this.options.host.removeGroup(group)
+    await this.options.host.removeRaftGroup(raftGroup)
     await shard.local.replica.stop()
     return true
   }
 
-  private limitsOf(group: GroupId, replica: ShardReplica, pump: () => void): GrantLimits {
+  private limitsOf(raftGroup: RaftGroupId, replica: ShardReplica, pump: () => void): GrantLimits {
     const { options } = this
     const { clock } = options
     return new GrantLimits({
       view: this.limits,
       clock,
-      homeOf: (scope) => shardOf('', scope, options.topology.shards) as GroupId,
+      homeOf: (scope) => shardOf('', scope, options.topology.shards) as RaftGroupId,
       used: (scope) => replica.machine.leasesAt(scope),
       waiting: (scope) => replica.machine.heldCount(waitListKey({ type: 'limit', scope })),
       setLeaseScope: (scopeOf) => replica.machine.setLeaseScope(scopeOf),
       request: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
-        const request = { shard: group, asks }
+        const request = { shard: raftGroup, asks }
         return (await options.router.call(home, 'allowances', request, deadlineMs)).allowances
       },
       onAllowance: pump,
@@ -333,7 +341,7 @@ export class ShardSet {
 
   /** The sources of due tasks for workers and for other nodes' executors. */
   private workSourcesOf(
-    handle: GroupHandle,
+    handle: RaftGroupHandle,
     replica: ShardReplica,
     of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
   ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
@@ -354,7 +362,7 @@ export class ShardSet {
     return { work, stealing }
   }
 
-  handles(): GroupHandle[] {
+  handles(): RaftGroupHandle[] {
     return [...this.shards.values()].map(({ local }) => local.handle)
   }
 
@@ -366,7 +374,7 @@ export class ShardSet {
       membership: asMembership(membership),
     }
     try {
-      return await this.options.restoreGroup(replica.group, durable, bootstrap)
+      return await this.options.restoreRaftGroup(replica.group, durable, bootstrap)
     } catch (error) {
       await replica.stop()
       throw error
@@ -374,10 +382,10 @@ export class ShardSet {
   }
 
   /** Shards that are led here and have more due than this node can run. */
-  backlogged(): GroupId[] {
+  backlogged(): RaftGroupId[] {
     return [...this.shards]
       .filter(([, { stealing }]) => stealing.hasBacklog)
-      .map(([group]) => group)
+      .map(([raftGroup]) => raftGroup)
   }
 
   /** Tasks that are due in the shards that are led here, and that nothing holds back. */
@@ -390,25 +398,25 @@ export class ShardSet {
   }
 
   /** A task that another leader granted to this node, as it is known here by now. */
-  private newest(group: GroupId, granted: TaskRecord): TaskRecord | undefined {
+  private newest(raftGroup: RaftGroupId, granted: TaskRecord): TaskRecord | undefined {
     const token = granted.lease?.token ?? 0
-    const replica = this.shards.get(group)?.local.replica
+    const replica = this.shards.get(raftGroup)?.local.replica
     if (replica === undefined || replica.appliedIndex < token) return granted
     const task = replica.machine.readTask(granted.key)
     return task?.lease?.token === token ? task : undefined
   }
 
   private onRevoked(
-    handle: GroupHandle,
+    handle: RaftGroupHandle,
     work: WorkerMatcher,
     leases: readonly RevokedLease[],
   ): void {
-    const group = handle.id
+    const raftGroup = handle.id
     work.revoked(leases.map(({ sessionId }) => sessionId))
-    this.executing.revoke(group, leases)
+    this.executing.revoke(raftGroup, leases)
     if (!handle.isLeader) return
     // Remote executors are notified directly; their own replicas, if any, may learn of it late.
-    const sessions = this.locals.get(group)?.replica.machine.sessions
+    const sessions = this.locals.get(raftGroup)?.replica.machine.sessions
     const byNode = new Map<NodeId, RevokedLease[]>()
     for (const lease of leases) {
       const node = (sessions?.get(lease.sessionId)?.nodeId ?? 0) as NodeId
@@ -416,12 +424,12 @@ export class ShardSet {
       byNode.set(node, [...(byNode.get(node) ?? []), lease])
     }
     for (const [node, theirs] of byNode)
-      void this.options.cluster.tryCall(node, 'revoke', { group, leases: theirs })
+      void this.options.cluster.tryCall(node, 'revoke', { group: raftGroup, leases: theirs })
   }
 
   /** A slot is free: wakes the result's shard first, then all with ready tasks. */
-  private onResult(group: GroupId): void {
-    const own = this.shards.get(group)
+  private onResult(raftGroup: RaftGroupId): void {
+    const own = this.shards.get(raftGroup)
     if (own !== undefined) this.options.wakeups.soon(own.scheduler)
     this.onSlotFree()
   }
@@ -508,9 +516,9 @@ export class ShardSet {
 
   /** Finds this node's leases that have no attempt, because the answer to their grant was lost. */
   sweepLeases(): void {
-    for (const [group, { scheduler, session, local }] of this.shards) {
+    for (const [raftGroup, { scheduler, session, local }] of this.shards) {
       if (scheduler.active) scheduler.sweep()
-      else if (session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
+      else if (session.hasIdleLease(local.replica.machine)) this.stealer.doubt(raftGroup)
     }
   }
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { SlowStart, slowStartMs, slowStartPerSecond } from './slow-start.ts'
 
 test('behind a pause attempts begin slowly, twice as many each second, then as they can', () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { pack } from 'msgpackr'
-import { type GroupId, logIndex, type Term } from '#base/brand'
+import { type RaftGroupId, logIndex, type Term } from '#base/brand'
 import { beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName, type PartSummary, writePart } from '#engine/cluster/backup/part-file'
@@ -24,7 +24,7 @@ import { keys, openStateStore } from '#storage'
 import { wholeBackup } from './restore/restore-point.ts'
 import { verifyByRestoring } from './verify-backup.ts'
 
-const shard = 1 as GroupId
+const shard = 1 as RaftGroupId
 const made = { key: 'default/a', definition: anyDefinition, requests: [], origin: undefined }
 const task = initialTask(made, { number: 1, atMs: 1 })
 
@@ -40,7 +40,7 @@ async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask
   const meta = { index: logIndex(9), term: 2 as Term, membership: membershipOf([]) }
   const counted = { ...emptyShardMeta, taskCount: 1, counts: countsIn(anyDefinition.queue) }
   const batch = store.batch()
-  batch.put(keys.metaKey(0 as GroupId), pack({ ...meta, state: emptyTopology }))
+  batch.put(keys.metaKey(0 as RaftGroupId), pack({ ...meta, state: emptyTopology }))
   batch.put(keys.metaKey(shard), encodeMeta({ shard: { ...counted, ...head }, ...meta }))
   batch.put(keys.taskKey(shard, task.key), row)
   await store.write(batch)
@@ -49,10 +49,10 @@ async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask
   const begun = { backupId, clusterName: 'scratch', shards: 1, version: 't', createdMs: 5 }
   await beginBackup(source, begun)
   const parts: PartSummary[] = []
-  for (const group of [0 as GroupId, shard]) {
-    const cut = snapshotOf({ store, group, meta })
+  for (const raftGroup of [0 as RaftGroupId, shard]) {
+    const cut = snapshotOf({ store, group: raftGroup, meta })
     const content = { chunks: cut.chunks(0), writer: 'n', recipients: [], wrote: async () => {} }
-    parts.push(await writePart({ store: source, backupId, file: partName(group) }, content))
+    parts.push(await writePart({ store: source, backupId, file: partName(raftGroup) }, content))
     await cut.close()
   }
   await store.close()

@@ -7,7 +7,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { crc32 } from 'node:zlib'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { surveyArchive } from '#engine/cluster/backup/archive-reader'
 import type { Manifest } from '#engine/cluster/backup/backup-folder'
@@ -24,7 +24,7 @@ import { TallyRecount, TaskCounts } from '#machine'
 import type { LogStore } from '#raft/host/ports'
 import { keys, type Row, type StateStore } from '#storage'
 import { realEnvironment } from './environment.ts'
-import { openMetadataMachine } from './restore/offline-group.ts'
+import { openMetadataMachine } from './restore/offline-raft-group.ts'
 import { timeText } from './restore/restore-point.ts'
 import { indexRaise, restoreBackup, type RestoreRequest } from './restore-backup.ts'
 
@@ -85,8 +85,8 @@ async function verifyParts(
 ): Promise<Verified> {
   const { config } = restore
   const read = parts.map(() => new RowChecksum())
-  const onRows = (group: GroupId, rows: readonly Row[]): void => {
-    for (const row of rows) read[group]?.add(group, row)
+  const onRows = (raftGroup: RaftGroupId, rows: readonly Row[]): void => {
+    for (const row of rows) read[raftGroup]?.add(raftGroup, row)
   }
   const { lackedKeys } = await restoreBackup({ ...restore, ignoresArchive: true, onRows })
   const directory = realEnvironment.openDirectory({
@@ -104,10 +104,14 @@ async function verifyParts(
     const logged = new Map([...log.recovered()].map((one) => [one.group, one.snapshot.index]))
     const contents = { rows: 0, tasks: 0, tasksByState: {}, schedules: 0, namespaces: 0, queues: 0 }
     for (const part of parts) {
-      const group = part.group as GroupId
-      const expected = { part, checksum: read[group]?.value, loggedIndex: logged.get(group) }
-      await compareGroup(store, expected, contents).catch((error: Error) => {
-        throw flaw(`group ${group} of backup ${backupId}`, error.message)
+      const raftGroup = part.group as RaftGroupId
+      const expected = {
+        part,
+        checksum: read[raftGroup]?.value,
+        loggedIndex: logged.get(raftGroup),
+      }
+      await compareRaftGroup(store, expected, contents).catch((error: Error) => {
+        throw flaw(`group ${raftGroup} of backup ${backupId}`, error.message)
       })
     }
     return { ...contents, uncheckedKeys: lackedKeys }
@@ -138,21 +142,21 @@ interface Expected {
   readonly loggedIndex: number | undefined
 }
 
-async function compareGroup(store: StateStore, expected: Expected, contents: BackupContents) {
+async function compareRaftGroup(store: StateStore, expected: Expected, contents: BackupContents) {
   const { part, checksum, loggedIndex } = expected
-  const group = part.group as GroupId
-  const found = await scanGroup(store, group, contents)
+  const raftGroup = part.group as RaftGroupId
+  const found = await scanRaftGroup(store, raftGroup, contents)
   compare('the number of rows', found.rows, part.rows)
   compare('the checksum of the rows', found.checksum, checksum)
   compare('the index of the log', loggedIndex, part.index + indexRaise)
-  if (group === metadataGroupId) {
+  if (raftGroup === metadataGroupId) {
     const { resources, appliedIndex } = await openMetadataMachine(store)
     compare('the applied index', appliedIndex, loggedIndex)
     contents.namespaces = resources.countOf('namespace')
     contents.queues = resources.countOf('queue')
     return
   }
-  const { machine, durable } = await openShard(store, group)
+  const { machine, durable } = await openShard(store, raftGroup)
   compare('the applied index', machine.appliedIndex, loggedIndex)
   compare('the number of tasks', found.tasks, machine.taskCount)
   if (durable.shard.counts === undefined) return
@@ -160,14 +164,14 @@ async function compareGroup(store: StateStore, expected: Expected, contents: Bac
 }
 
 /** Decodes every record, and counts the tasks and the members of each group anew. */
-async function scanGroup(store: StateStore, group: GroupId, contents: BackupContents) {
+async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents: BackupContents) {
   const sum = new RowChecksum()
   const counts = new TaskCounts([])
   const tallies = new TallyRecount()
   const before = { ...contents }
-  for await (const page of store.scan(keys.groupRange(group))) {
+  for await (const page of store.scan(keys.raftGroupRange(raftGroup))) {
     for (const { key, value } of page) {
-      sum.add(group, { key: keys.rowOfKey(key), value })
+      sum.add(raftGroup, { key: keys.rowOfKey(key), value })
       contents.rows += 1
       const type = keys.parseKey(key)?.type
       if (type === 'task') {
@@ -188,11 +192,17 @@ async function scanGroup(store: StateStore, group: GroupId, contents: BackupCont
   return { rows, tasks, counts, checksum: sum.value }
 }
 
-async function openShard(store: StateStore, group: GroupId): Promise<ShardReplica> {
+async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<ShardReplica> {
   const failures: unknown[] = []
   const onFatal = (error: unknown): void => void failures.push(error)
   const bootstrap = membershipOf([])
-  const replica = await ShardReplica.open({ group, store, clock: systemClock, bootstrap, onFatal })
+  const replica = await ShardReplica.open({
+    group: raftGroup,
+    store,
+    clock: systemClock,
+    bootstrap,
+    onFatal,
+  })
   await replica.stop()
   if (failures.length > 0) throw failures[0]
   return replica
@@ -210,8 +220,8 @@ class RowChecksum {
   value = 0
   private head: Uint8Array | undefined
 
-  add(group: GroupId, { key, value }: Row): void {
-    this.head ??= keys.rowOfKey(keys.metaKey(group))
+  add(raftGroup: RaftGroupId, { key, value }: Row): void {
+    this.head ??= keys.rowOfKey(keys.metaKey(raftGroup))
     if (Buffer.compare(key, this.head) !== 0) this.value = crc32(value, crc32(key, this.value))
   }
 }

@@ -5,7 +5,7 @@
 //   STEAL-4. Local shards come first: nothing is stolen while their tasks wait for a slot, and some
 //       slots stay reserved for them.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { StealAnswer } from '#engine/scheduler/steal-calls'
@@ -27,23 +27,23 @@ export const stealLimits = {
 export interface WorkStealerOptions
   extends Pick<NodeExecutorOptions, 'nodeId' | 'sessionId' | 'ttlMs' | 'clock' | 'router'> {
   readonly executor: NodeExecutor
-  readonly isLedHere: (group: GroupId) => boolean
+  readonly isLedHere: (raftGroup: RaftGroupId) => boolean
   /** This node's proposals as the shard's former leader are applied, or never will be. */
-  readonly isSettled: (group: GroupId) => boolean
+  readonly isSettled: (raftGroup: RaftGroupId) => boolean
   /** Due tasks of shards that are led here wait for slots; or this node is to take no more. */
   readonly isBusy: () => boolean
   /** The task as this node knows it by now; undefined: its lease is gone already. */
-  readonly newest: (group: GroupId, task: TaskRecord) => TaskRecord | undefined
+  readonly newest: (raftGroup: RaftGroupId, task: TaskRecord) => TaskRecord | undefined
   readonly onFatal: (error: unknown) => void
 }
 
 export class WorkStealer {
   private readonly options: WorkStealerOptions
   /** When each advertised backlog expires. */
-  private readonly backlogs = new Map<GroupId, number>()
-  private readonly doubts = new Set<GroupId>()
-  private readonly looping = new Set<GroupId>()
-  private readonly ordering = new Set<GroupId>()
+  private readonly backlogs = new Map<RaftGroupId, number>()
+  private readonly doubts = new Set<RaftGroupId>()
+  private readonly looping = new Set<RaftGroupId>()
+  private readonly ordering = new Set<RaftGroupId>()
   private isStopped = false
   /** Attempts that were taken since the start. */
   takenCount = 0
@@ -53,45 +53,45 @@ export class WorkStealer {
   }
 
   /** A peer advertises the shards in which it has a backlog. */
-  hear(groups: readonly number[]): void {
+  hear(raftGroups: readonly number[]): void {
     const untilMs = this.options.clock.monotonicMs() + stealLimits.heardForMs
-    for (const group of groups as readonly GroupId[]) {
-      this.backlogs.set(group, untilMs)
-      this.startLoop(group)
+    for (const raftGroup of raftGroups as readonly RaftGroupId[]) {
+      this.backlogs.set(raftGroup, untilMs)
+      this.startLoop(raftGroup)
     }
   }
 
   /** The session seems to hold idle leases; ignored if their grant may still be in flight. */
-  doubt(group: GroupId): void {
-    if (this.ordering.has(group)) return
-    this.doubts.add(group)
-    this.startLoop(group)
+  doubt(raftGroup: RaftGroupId): void {
+    if (this.ordering.has(raftGroup)) return
+    this.doubts.add(raftGroup)
+    this.startLoop(raftGroup)
   }
 
   stop(): void {
     this.isStopped = true
   }
 
-  private startLoop(group: GroupId): void {
-    if (this.looping.has(group)) return
-    this.looping.add(group)
-    this.stealLoop(group)
+  private startLoop(raftGroup: RaftGroupId): void {
+    if (this.looping.has(raftGroup)) return
+    this.looping.add(raftGroup)
+    this.stealLoop(raftGroup)
       .catch((error: unknown) => this.options.onFatal(error))
-      .finally(() => this.looping.delete(group))
+      .finally(() => this.looping.delete(raftGroup))
   }
 
   /** Sends one request at a time while there is a backlog or a doubt to resolve. */
-  private async stealLoop(group: GroupId): Promise<void> {
-    while (!this.isStopped && !this.options.isLedHere(group)) {
-      const hasBacklog = (this.backlogs.get(group) ?? 0) > this.options.clock.monotonicMs()
-      const isInDoubt = this.doubts.has(group) && this.options.isSettled(group)
-      if (!hasBacklog) this.backlogs.delete(group)
+  private async stealLoop(raftGroup: RaftGroupId): Promise<void> {
+    while (!this.isStopped && !this.options.isLedHere(raftGroup)) {
+      const hasBacklog = (this.backlogs.get(raftGroup) ?? 0) > this.options.clock.monotonicMs()
+      const isInDoubt = this.doubts.has(raftGroup) && this.options.isSettled(raftGroup)
+      if (!hasBacklog) this.backlogs.delete(raftGroup)
       if (!hasBacklog && !isInDoubt) return
       const count = hasBacklog ? this.room : 0
-      if (count > 0 || isInDoubt) await this.order(group, count, isInDoubt)
+      if (count > 0 || isInDoubt) await this.order(raftGroup, count, isInDoubt)
       await pause(this.options.clock, stealLimits.orderEveryMs)
     }
-    this.doubts.delete(group)
+    this.doubts.delete(raftGroup)
   }
 
   /** The share of free slots for one shard with a backlog. */
@@ -102,47 +102,47 @@ export class WorkStealer {
     return Math.min(Math.ceil(spare / Math.max(1, this.backlogs.size)), stealLimits.orderMax)
   }
 
-  private async order(group: GroupId, wanted: number, isInDoubt: boolean): Promise<void> {
+  private async order(raftGroup: RaftGroupId, wanted: number, isInDoubt: boolean): Promise<void> {
     const { nodeId, sessionId, ttlMs, clock, router, executor } = this.options
     const { slots } = executor
-    const session = executor.sessionWith(group)
+    const session = executor.sessionWith(raftGroup)
     const { settledCount } = session
     const count = slots.reserve(wanted)
     const askedAtMs = clock.monotonicMs()
     const deadlineMs = askedAtMs + stealLimits.orderTimeoutMs
     const order = { nodeId, sessionId, ttlMs, count, isInDoubt }
-    this.ordering.add(group)
+    this.ordering.add(raftGroup)
     try {
-      const answer = await router().call(group, 'steal', order, deadlineMs)
+      const answer = await router().call(raftGroup, 'steal', order, deadlineMs)
       if (answer.tasks.length > 0) session.renewed(askedAtMs)
       if (session.settledCount === settledCount) {
-        this.begin(group, answer)
-        if (isInDoubt) this.doubts.delete(group)
+        this.begin(raftGroup, answer)
+        if (isInDoubt) this.doubts.delete(raftGroup)
       } else {
         // This node led in the meantime and may have released these leases as idle (STEAL-2).
         for (const { number, lease } of answer.tasks)
           session.releaseLease(number, lease?.token ?? 0)
       }
-      if (!answer.hasMore) this.backlogs.delete(group)
+      if (!answer.hasMore) this.backlogs.delete(raftGroup)
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error
-      this.backlogs.delete(group)
-      if (error.tryAgain === 'sameRequestId') this.doubts.add(group)
+      this.backlogs.delete(raftGroup)
+      if (error.tryAgain === 'sameRequestId') this.doubts.add(raftGroup)
       // After a final refusal, idle leases are left to expire.
-      else if (error.tryAgain === 'no') this.doubts.delete(group)
+      else if (error.tryAgain === 'no') this.doubts.delete(raftGroup)
     } finally {
-      this.ordering.delete(group)
+      this.ordering.delete(raftGroup)
       slots.release(count)
     }
   }
 
-  private begin(group: GroupId, { tasks, standing, clockMs }: StealAnswer): void {
-    const session = this.options.executor.sessionWith(group)
+  private begin(raftGroup: RaftGroupId, { tasks, standing, clockMs }: StealAnswer): void {
+    const session = this.options.executor.sessionWith(raftGroup)
     for (const { task, token } of standing) {
       if (!session.isRunning(task, token)) session.releaseLease(task, token)
     }
     for (const task of tasks) {
-      const now = this.options.newest(group, task)
+      const now = this.options.newest(raftGroup, task)
       if (now === undefined) continue
       session.start(now, clockMs)
       this.takenCount += 1

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { decodeAnswer, encodeAnswer } from '#engine/cluster/peer-calls'
 import { answerLocally, Router } from '#engine/cluster/router'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
@@ -18,7 +18,7 @@ import { WaitReports } from '#engine/scheduler/wait-reports'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { nextTurn, soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { nextTurn, soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command, TaskRecord } from '#machine'
 import { NodeExecutor } from './node-executor.ts'
@@ -133,7 +133,7 @@ async function start(t: TestContext): Promise<Fixture> {
     holds: unheld,
     limits: unlimited,
     session: new ExecutorSession({
-      group: soloGroup,
+      group: soloRaftGroup,
       sessionId: leaderSession,
       nodeId: soloNode,
       ttlMs,
@@ -158,7 +158,7 @@ async function start(t: TestContext): Promise<Fixture> {
     clock,
     shards: new Map(),
     replicasOf: () => [soloNode],
-    remote: async (_node, _group, request, timeoutMs) => {
+    remote: async (_node, _raftGroup, request, timeoutMs) => {
       if (request.name === 'steal') fixture.orders.push(request.request)
       if (request.name === 'write' && fixture.refusals > 0) {
         fixture.refusals -= 1
@@ -188,14 +188,14 @@ async function start(t: TestContext): Promise<Fixture> {
     isLedHere,
     isSettled: () => true,
     isBusy: () => fixture.isBusy,
-    newest: (_group: GroupId, task: TaskRecord) => task,
+    newest: (_raftGroup: RaftGroupId, task: TaskRecord) => task,
     onFatal: (error) => shard.fatal.push(error),
   })
   t.after(() => {
     taker.stop()
     router.stop()
   })
-  const session = executor.sessionWith(soloGroup)
+  const session = executor.sessionWith(soloRaftGroup)
   const task = (id: string): TaskRecord => replica.machine.readTask(`default/${id}`) as TaskRecord
   const state = { onAnswer: () => true, orders: [], refusals: 0, isBusy: false }
   const fixture: Fixture = { ...shard, ...state, own, elsewhere, taker, executor, session, task }
@@ -215,7 +215,7 @@ async function createTasks(fixture: Fixture, ids: readonly string[], more = {}):
   assert.equal(error, undefined)
 }
 
-const hear = ({ taker }: Fixture): void => taker.hear([soloGroup])
+const hear = ({ taker }: Fixture): void => taker.hear([soloRaftGroup])
 
 test('what its leader has no room for is run elsewhere, and its result counts', async (t) => {
   const fixture = await start(t)

@@ -4,7 +4,7 @@
 import { nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
 import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { LeaderContext, WorkPlan } from './work-plan.ts'
 
 export interface PendingCall<Request, Answer> {
@@ -74,6 +74,6 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
   }
 }
 
-export function notLeading(handle: GroupHandle): SchedulerError {
+export function notLeading(handle: RaftGroupHandle): SchedulerError {
   return notLeaderError(handle.id, handle.isLeader ? 0 : nodeOf(handle.leader))
 }

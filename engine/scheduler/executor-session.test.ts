@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
@@ -45,7 +45,7 @@ function makeSession(): {
     stop: async () => {},
   }
   const session = new ExecutorSession({
-    group: 1 as GroupId,
+    group: 1 as RaftGroupId,
     sessionId,
     nodeId: 1,
     ttlMs,

@@ -5,7 +5,7 @@
 //       can reassign the leases. To ensure that, trust counts on the monotonic clock from when the
 //       renewal was proposed.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import type { DisabledTargets, TargetName } from '#engine/catalog/disabled-targets'
@@ -59,7 +59,7 @@ export interface SessionReport {
 export type TargetGuard = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
 interface ExecutorSessionOptions {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly sessionId: number
   readonly nodeId: number
   readonly ttlMs: number
@@ -76,7 +76,7 @@ interface ExecutorSessionOptions {
 }
 
 export class ExecutorSession {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly sessionId: number
   readonly ttlMs: number
   private readonly options: ExecutorSessionOptions

@@ -8,7 +8,7 @@ import { CircuitBreakers, hostLimits } from '#engine/delivery/circuit-breaker'
 import { hostOfTask } from '#engine/shard/task-host'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { nextTurn, soloGroup, soloNode } from '#engine/testing/solo-group'
+import { nextTurn, soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ClockQuorum } from './clock-quorum.ts'
@@ -66,7 +66,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
     proposer,
     clock,
     session: new ExecutorSession({
-      group: soloGroup,
+      group: soloRaftGroup,
       sessionId: 5,
       nodeId: soloNode,
       ttlMs: 60_000,

@@ -4,7 +4,7 @@ import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Holds } from '#engine/catalog/holds'
 import type { ShardReplica } from '#engine/shard/replica'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
 import type { ShardArchive } from './limits/archive-wait.ts'
@@ -23,7 +23,7 @@ export interface Slots {
 }
 
 export interface LeaderSchedulerOptions {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
   readonly proposer: Proposer
   readonly session: ExecutorSession

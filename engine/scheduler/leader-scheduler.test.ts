@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import { nextTurn, soloNode, until } from '#engine/testing/solo-group'
+import { nextTurn, soloNode, until } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { plainDefinition } from '#machine'

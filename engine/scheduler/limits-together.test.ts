@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AttemptReport, Executor } from '#engine/delivery/attempt'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { nextTurn, soloGroup, soloNode } from '#engine/testing/solo-group'
+import { nextTurn, soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { waitListKey } from '#machine'
 import { apiCodec } from '#proto'
@@ -94,7 +94,7 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
   const view = viewOf(limits)
   const limiterHome = new RateLimiterHome(view, clock)
   const { machine } = replica
-  const session = { group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000 }
+  const session = { group: soloRaftGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000 }
   return new LeaderScheduler({
     handle,
     replica,
@@ -123,8 +123,8 @@ function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): Lead
       used: (place) => machine.leasesAt(place),
       waiting: (scope) => machine.heldCount(waitListKey({ type: 'limit', scope })),
       setLeaseScope: (pausedScopeOf) => machine.setLeaseScope(pausedScopeOf),
-      homeOf: () => soloGroup,
-      request: async (group, asks) => limiterHome.answer({ shard: group, asks }),
+      homeOf: () => soloRaftGroup,
+      request: async (raftGroup, asks) => limiterHome.answer({ shard: raftGroup, asks }),
       onAllowance: () => {},
     }),
     agingMsOf: () => 60_000,

@@ -3,7 +3,7 @@
 // Several optional fields are missing from the responses of nodes with an older release.
 
 import { defined } from '#base/assert'
-import { type GroupId, nodeOf } from '#base/brand'
+import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
@@ -37,7 +37,7 @@ import type { ShardReplica } from '#engine/shard/replica'
 import { taskViews } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
 import { childKey, joinKey, type Outcome, type ScheduleRecord, type TaskRecord } from '#machine'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
   type ForecastQuery,
@@ -230,7 +230,7 @@ const noReasons: WaitReasons = {
 }
 
 interface LocalShardOptions {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
   readonly proposer: Proposer
   readonly store: StateStore
@@ -250,8 +250,8 @@ interface LocalShardOptions {
 }
 
 export class LocalShard implements ShardHandlers {
-  readonly group: GroupId
-  readonly handle: GroupHandle
+  readonly group: RaftGroupId
+  readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
   private readonly options: LocalShardOptions
   private readonly waits: TaskWaits
@@ -551,7 +551,7 @@ export class LocalShard implements ShardHandlers {
   }
 }
 
-function readRefused(handle: GroupHandle, reason: string, leader: number): SchedulerError {
+function readRefused(handle: RaftGroupHandle, reason: string, leader: number): SchedulerError {
   if (reason !== 'tooManyReads') return notLeaderError(handle.id, leader)
   return overloaded('pendingReadsMax', `shard ${handle.id} has too many reads waiting`, 50)
 }

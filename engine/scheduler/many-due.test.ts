@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { ClockQuorum } from './clock-quorum.ts'
 import { ExecutorSession } from './executor-session.ts'
@@ -37,7 +37,7 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
     clock,
     clocks: new ClockQuorum(soloNode, clock),
     session: new ExecutorSession({
-      group: soloGroup,
+      group: soloRaftGroup,
       sessionId: 5,
       nodeId: soloNode,
       ttlMs: 3_000,
@@ -60,7 +60,7 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
       clock,
       used: () => 0,
       waiting: () => 0,
-      homeOf: () => soloGroup,
+      homeOf: () => soloRaftGroup,
       request: async () => assert.fail(),
       onAllowance: () => {},
     }),

@@ -7,7 +7,12 @@ import fc from 'fast-check'
 import type { LogIndex } from '#base/brand'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { commandToFields, decodeBatch } from '#engine/shard/codec/command-codec'
-import { nextTurn, type SoloGroup, startSoloGroup, until } from '#engine/testing/solo-group'
+import {
+  nextTurn,
+  type SoloRaftGroup,
+  startSoloRaftGroup,
+  until,
+} from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command, Outcome } from '#machine'
 import type { Entry } from '#raft/core'
@@ -60,20 +65,20 @@ class NumberedAnswers implements StateMachine {
   async installSnapshot(): Promise<void> {}
 }
 
-interface Fixture extends SoloGroup {
+interface Fixture extends SoloRaftGroup {
   readonly machine: NumberedAnswers
   readonly proposer: Proposer
 }
 
 async function start(t: TestContext, options: { readonly leads: boolean }): Promise<Fixture> {
   const machine = new NumberedAnswers()
-  const group = startSoloGroup(machine)
-  t.after(() => group.stop())
+  const raftGroup = startSoloRaftGroup(machine)
+  t.after(() => raftGroup.stop())
   if (options.leads) {
-    group.handle.campaign()
-    await until(() => group.handle.isLeader && machine.appliedIndex === 1)
+    raftGroup.handle.campaign()
+    await until(() => raftGroup.handle.isLeader && machine.appliedIndex === 1)
   }
-  return { ...group, machine, proposer: new Proposer(group.handle, group.clock) }
+  return { ...raftGroup, machine, proposer: new Proposer(raftGroup.handle, raftGroup.clock) }
 }
 
 interface Answer {

@@ -10,7 +10,7 @@ import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/error
 import { type CommandFields, encodeBatch, isReport } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import type { Outcome } from '#machine'
-import type { GroupHandle, ProposalOutcome } from '#raft/host'
+import type { RaftGroupHandle, ProposalOutcome } from '#raft/host'
 
 /** The maximum number of commands in one entry. It limits the work of applying the entry. */
 export const batchCommandsMax = 1_000
@@ -40,7 +40,7 @@ interface Waiting extends ProposeOptions {
 }
 
 export class Proposer {
-  private readonly handle: GroupHandle
+  private readonly handle: RaftGroupHandle
   private readonly clock: Clock
   private readonly level: () => number
   private readonly encode: typeof encodeBatch
@@ -59,7 +59,7 @@ export class Proposer {
    * every node can apply them (TOPOLOGY-17).
    */
   constructor(
-    handle: GroupHandle,
+    handle: RaftGroupHandle,
     clock: Clock,
     level: () => number = () => Number.POSITIVE_INFINITY,
     encode: typeof encodeBatch = encodeBatch,
@@ -186,7 +186,7 @@ export class Proposer {
 }
 
 function proposalError(
-  { id }: GroupHandle,
+  { id }: RaftGroupHandle,
   outcome: Exclude<ProposalOutcome, { type: 'applied' }>,
 ): SchedulerError {
   if (outcome.type === 'dropped') {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { latestLevel } from '#machine'
 import { StallWatch } from './stall-watch.ts'

@@ -5,10 +5,10 @@ import type { Clock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import type { Command, Machine, Outcome, TaskRecord } from '#machine'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 
 export interface LeaderContext {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   /**
    * Returns the shard's state machine. It is a function because a snapshot replaces the machine.
    */

@@ -7,7 +7,7 @@ import { completed, failed, notBegun, snoozed } from '#engine/api/workers/worker
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { Violations } from '#engine/kernel/violations'
 import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { createWork, type SoloMatcher, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'

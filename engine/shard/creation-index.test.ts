@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, isOfCreationIndex } from '#engine/testing/driven-replica'
-import { soloGroup, StandingClock } from '#engine/testing/solo-group'
+import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -54,7 +54,7 @@ async function open(t: TestContext): Promise<DrivenReplica> {
 
 /** Undefined: the shard refused. */
 async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
-  const source = { group: soloGroup, store, machine: replica.machine }
+  const source = { group: soloRaftGroup, store, machine: replica.machine }
   const found: string[] = []
   for (let before = 0; ; ) {
     const query = { namespace, filter: {}, before, limit: 300, scanMax: 400 }
@@ -68,15 +68,15 @@ async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
 
 /** INDEX-4, of what is on disk. */
 async function assertEntries({ store }: DrivenReplica, what: string): Promise<void> {
-  const { format, backfill } = decodeMeta(store.get(keys.metaKey(soloGroup)) as Uint8Array)
+  const { format, backfill } = decodeMeta(store.get(keys.metaKey(soloRaftGroup)) as Uint8Array)
   const [expected, actual]: [string[], string[]] = [[], []]
-  for await (const rows of store.scan(keys.taskRange(soloGroup))) {
+  for await (const rows of store.scan(keys.taskRange(soloRaftGroup))) {
     for (const { key, number } of rows.map(({ value }) => decodeTask(value))) {
       const isLeft = backfill && number < backfill.belowNumber && key > backfill.afterKey
       if (format === 3 && !isLeft) expected.push(`${number} ${key}`)
     }
   }
-  for await (const entries of scanIndex(store, keys.indexEntriesRange(soloGroup))) {
+  for await (const entries of scanIndex(store, keys.indexEntriesRange(soloRaftGroup))) {
     for (const { key, value } of entries.filter(isOfCreationIndex)) {
       actual.push(`${keys.indexEntryOf(key)?.number} ${keys.decodeLeaseValue(value)}`)
     }
@@ -134,7 +134,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     for (const one of namespaces) assert.deepEqual(await newestOf(driven, one), tasks.newest(one))
     assert.deepEqual(driven.fatal, [])
   }
-  assert.equal(pair[0].digest, pair[1].digest)
+  assert.equal(pair[0].stateHash, pair[1].stateHash)
 }
 
 /** Returns the number of steps. */
@@ -185,7 +185,7 @@ test('without the index, few tasks are sorted although other namespaces have man
   append(tasks.log, [...others, tasks.create('shop/a'), tasks.create('shop/b')])
   await driven.follow(tasks.log)
   const { store, replica } = driven
-  const source = { group: soloGroup, store, machine: replica.machine }
+  const source = { group: soloRaftGroup, store, machine: replica.machine }
   const filter = { nextAttemptTime: { fromMs: 0 } }
   const query = { namespace: 'shop', filter, before: 0, limit: 10, scanMax: 10 }
   const page = await findNewest(source, query, () => replica.written())

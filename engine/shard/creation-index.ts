@@ -6,7 +6,7 @@
 //       the meta row's `backfill` has not reached. Entries and progress are written in one batch.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { namespaceOf } from '#machine'
 import { IndexWriter, keys, type StateBatch, type StateStore } from '#storage'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
@@ -28,7 +28,7 @@ export const backfillLimits = {
 
 interface ShardStore {
   readonly store: StateStore
-  readonly group: GroupId
+  readonly group: RaftGroupId
 }
 
 /** Whether the index has every stored task. */

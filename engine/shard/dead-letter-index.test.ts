@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { soloGroup, StandingClock } from '#engine/testing/solo-group'
+import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -83,7 +83,7 @@ async function listed(
   { store, replica }: DrivenReplica,
   asked: { readonly namespace: string; readonly queue: string; readonly limit: number },
 ): Promise<string[]> {
-  const source = { group: soloGroup, store, machine: replica.machine }
+  const source = { group: soloRaftGroup, store, machine: replica.machine }
   const found: string[] = []
   let from: DeadCursor | undefined
   do {
@@ -97,7 +97,7 @@ async function listed(
 
 async function countsOf({ store }: DrivenReplica): Promise<{ rows: number; entries: number }> {
   const counts = { rows: 0, entries: 0 }
-  const range = keys.allDeadRange(soloGroup)
+  const range = keys.allDeadRange(soloRaftGroup)
   for await (const rows of store.scan(range)) counts.rows += rows.length
   for await (const entries of scanIndex(store, range)) counts.entries += entries.length
   return counts

@@ -3,7 +3,7 @@
 // so after a mass failure many index entries can share one row, called a page.
 
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { hash53 } from '#engine/kernel/hash'
 import { type DeadRow, deadRowOf, joinKey, type RecordChange } from '#machine'
 import { IndexWriter, keys, type StateStore } from '#storage'
@@ -31,10 +31,10 @@ export class DeadLetterWriter {
   private readonly positions = new Map<string, number>()
   private last: { readonly row: DeadRow; readonly positions: readonly number[] } | undefined
 
-  constructor(store: StateStore, group: GroupId, format: StateFormat) {
+  constructor(store: StateStore, raftGroup: RaftGroupId, format: StateFormat) {
     const keyOf = (position: number, number: number): Uint8Array => {
       const { queueHash, endedMs } = defined(this.prefixes[position], 'a prefix was noted')
-      return keys.deadKey(group, { queueHash, endedMs, number })
+      return keys.deadKey(raftGroup, { queueHash, endedMs, number })
     }
     this.index = new IndexWriter({ store, keyOf, makesPages: format >= pagedFormat })
   }

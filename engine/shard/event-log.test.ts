@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { soloGroup as group } from '#engine/testing/solo-group'
+import { soloRaftGroup as group } from '#engine/testing/solo-raft-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { StateStore } from '#storage'

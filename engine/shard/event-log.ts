@@ -5,7 +5,7 @@
 //       snapshots. A reader that resumes from a position gets every later event, or learns that
 //       some are no longer retained.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { MachineEvent } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
 import {
@@ -70,7 +70,7 @@ export interface SievedEvents {
 
 export class EventLog {
   private readonly store: StateStore
-  private readonly group: GroupId
+  private readonly group: RaftGroupId
   /**
    * The unflushed events, in order. Most are never read, so their positions are added on demand.
    */
@@ -84,14 +84,18 @@ export class EventLog {
   private floor = 0
   private readonly waiters = new Set<() => void>()
 
-  private constructor(store: StateStore, group: GroupId) {
+  private constructor(store: StateStore, raftGroup: RaftGroupId) {
     this.store = store
-    this.group = group
+    this.group = raftGroup
   }
 
-  static async open(store: StateStore, group: GroupId, appliedIndex: number): Promise<EventLog> {
-    const log = new EventLog(store, group)
-    for await (const page of store.scan(keys.eventsRange(group))) {
+  static async open(
+    store: StateStore,
+    raftGroup: RaftGroupId,
+    appliedIndex: number,
+  ): Promise<EventLog> {
+    const log = new EventLog(store, raftGroup)
+    for await (const page of store.scan(keys.eventsRange(raftGroup))) {
       for (const row of page) {
         const key = keys.parseKey(row.key)
         if (key?.type !== 'events') continue

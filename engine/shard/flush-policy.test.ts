@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import type { Term } from '#base/brand'
 import { Peak, peakLimits } from '#engine/kernel/background/peak'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
@@ -139,7 +139,7 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   assert.equal(driven.replica.machine.dirtyCount, taskCount)
   const seen = async () => {
     const events = await driven.replica.events.after({ index: 0, place: 0 }, Infinity)
-    return driven.digest + events.map((one) => [one.index, one.place, one.type, one.key]).join()
+    return driven.stateHash + events.map((one) => [one.index, one.place, one.type, one.key]).join()
   }
   const before = await seen()
   await driven.restart()

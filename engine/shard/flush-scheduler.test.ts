@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextTurn } from '#engine/testing/solo-group'
+import { nextTurn } from '#engine/testing/solo-raft-group'
 import { FlushScheduler } from './flush-scheduler.ts'
 
 test('one begins when the one before it has ended, in the order in which they came', async () => {

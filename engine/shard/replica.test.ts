@@ -8,7 +8,7 @@ import { defined } from '#base/assert'
 import type { Term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import { keys } from '#storage'
@@ -32,7 +32,7 @@ async function disturb(prng: Prng, driven: DrivenReplica): Promise<void> {
 }
 
 async function assertSame(a: DrivenReplica, b: DrivenReplica, what: string): Promise<void> {
-  assert.equal(b.digest, a.digest, what)
+  assert.equal(b.stateHash, a.stateHash, what)
   await a.replica.flush()
   await b.replica.flush()
   assert.deepEqual(await b.rows(), await a.rows(), `${what}: on disk`)
@@ -54,13 +54,13 @@ test('a replica that crashes at any moment comes back to the same state', async 
       await disturb(prng, leader)
       if (oneIn(prng, 3)) {
         await other.follow(log)
-        assert.equal(other.digest, leader.digest, `seed ${seed}, entry ${log.length}`)
+        assert.equal(other.stateHash, leader.stateHash, `seed ${seed}, entry ${log.length}`)
       }
       await disturb(prng, other)
       if (!oneIn(prng, 12)) continue
       await other.restart()
-      const { appliedIndex, digests } = other.replica
-      assert.equal(digests.latest?.index ?? 0, appliedIndex, 'it can be compared at once')
+      const { appliedIndex, stateHashes } = other.replica
+      assert.equal(stateHashes.latest?.index ?? 0, appliedIndex, 'it can be compared at once')
       crashes += 1
       assert.equal(other.replica.appliedIndex, other.replica.durable.shard.appliedIndex)
     }
@@ -89,7 +89,7 @@ test('a snapshot at any moment makes the follower what the leader was', async (t
       // What waits to be flushed is replaced, not written over what replaces it.
       other.startBackgroundWork()
       assert.ok(await other.install(leader))
-      assert.equal(other.digest, leader.digest, `seed ${seed}, snapshot at ${log.length}`)
+      assert.equal(other.stateHash, leader.stateHash, `seed ${seed}, snapshot at ${log.length}`)
       other.replica.machine.checkInvariants()
       await assertSame(leader, other, `seed ${seed}, installed at ${log.length}`)
       if (oneIn(prng, 2)) await other.restart()
@@ -106,7 +106,7 @@ test('a snapshot that was altered on its way is refused, and nothing changes', a
   const log: Entry[] = []
   append(log, [{ type: 'CreateTask', key: 'default/a', definition: anyDefinition, requestHash: 1 }])
   await leader.follow(log)
-  const { digest } = other
+  const { stateHash } = other
   const cut = defined(await leader.replica.cutSnapshot(), 'nothing is swapped in')
   async function* altered(): AsyncGenerator<Uint8Array> {
     for await (const chunk of cut.chunks(0)) {
@@ -119,7 +119,7 @@ test('a snapshot that was altered on its way is refused, and nothing changes', a
   const answer = await other.replica.stageSnapshot({ ...stream, chunks: altered() })
   assert.deepEqual(answer, { staged: false, chunks: 0 })
   await cut.close()
-  assert.equal(other.digest, digest)
+  assert.equal(other.stateHash, stateHash)
   await other.follow(log)
   await assertSame(leader, other, 'goes on by the log')
 })
@@ -134,7 +134,7 @@ test('a snapshot shows one moment, whatever is applied while it is read', async 
     append(log, nextCommands(prng, leader))
     await leader.follow(log)
   }
-  const { digest } = leader
+  const { stateHash } = leader
   const cut = defined(await leader.replica.cutSnapshot(), 'nothing is swapped in')
   async function* slowly(): AsyncGenerator<Uint8Array> {
     for await (const chunk of cut.chunks(0)) {
@@ -148,7 +148,7 @@ test('a snapshot shows one moment, whatever is applied while it is read', async 
   assert.ok((await other.replica.stageSnapshot({ ...stream, chunks: slowly() })).staged)
   await cut.close()
   await other.replica.installSnapshot(stream.meta)
-  assert.equal(other.digest, digest)
+  assert.equal(other.stateHash, stateHash)
   await other.follow(log)
   await assertSame(leader, other, 'after the snapshot')
 })

@@ -10,7 +10,7 @@
 //       their tasks have started.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
@@ -24,7 +24,7 @@ import {
   type TaskTransition,
 } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
 import {
@@ -35,7 +35,7 @@ import {
   type StoredMeta,
 } from './codec/record-codec.ts'
 import { backfillInto, formatAfter } from './creation-index.ts'
-import { DigestRing } from './digest-ring.ts'
+import { StateHashRing } from './state-hash-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
@@ -55,7 +55,7 @@ const collectPerEntryMax = 500
 const collectPerTurnMax = 2_000
 
 export interface ReplicaOptions {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly store: StateStore
   readonly clock: Clock
   /** The membership that the Raft group was created with. */
@@ -91,7 +91,7 @@ interface EncodedFlush {
 }
 
 export class ShardReplica implements StateMachine {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   private readonly store: StateStore
   private readonly clock: Clock
   private readonly onFatal: (error: unknown) => void
@@ -107,7 +107,7 @@ export class ShardReplica implements StateMachine {
   private current!: Machine
   private window!: DueIndexLoader
   private stored!: StoredMeta
-  private handle: GroupHandle | undefined
+  private handle: RaftGroupHandle | undefined
   private resume: () => void = () => {}
   private eventLog!: EventLog
   private onApplied: () => void = () => {}
@@ -118,7 +118,7 @@ export class ShardReplica implements StateMachine {
   private term = 0 as Term
   flushCount = 0
   /** The state hashes after the latest entries, by which replicas are compared. */
-  readonly digests: DigestRing = new DigestRing()
+  readonly stateHashes: StateHashRing = new StateHashRing()
   /** The rates at which each queue's attempts start and fail. Installing a snapshot keeps them. */
   readonly rates: QueueRateTracker
   readonly endedRuns: EndedRuns = new EndedRuns()
@@ -189,7 +189,7 @@ export class ShardReplica implements StateMachine {
     }
     const { appliedIndex } = this.stored.shard
     // A restored state can be compared at once, without waiting for the next entry.
-    if (appliedIndex > 0) this.digests.note(appliedIndex, this.current.digest)
+    if (appliedIndex > 0) this.stateHashes.note(appliedIndex, this.current.stateHash)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
     this.window = new DueIndexLoader({
       store: this.store,
@@ -210,7 +210,7 @@ export class ShardReplica implements StateMachine {
     this.stored = { ...this.stored, payloadBytes }
   }
 
-  bind(handle: GroupHandle, onApplied: () => void): void {
+  bind(handle: RaftGroupHandle, onApplied: () => void): void {
     this.handle = handle
     this.onApplied = onApplied
   }
@@ -239,7 +239,7 @@ export class ShardReplica implements StateMachine {
         this.tracer && term === this.ledTerm ? [] : undefined
       results.push(this.current.apply({ index, term }, batch, transitions))
       if (transitions !== undefined) this.tracer?.record(transitions, this.clock.wallMs())
-      this.digests.note(entry.index, this.current.digest)
+      this.stateHashes.note(entry.index, this.current.stateHash)
       const revoked = this.current.revoked()
       if (revoked.length > 0) for (const listener of this.listeners) listener.revoked?.(revoked)
       const events = this.current.takeEvents()
@@ -354,7 +354,7 @@ export class ShardReplica implements StateMachine {
     if (this.stored.shard.appliedTerm !== this.term) await this.written()
   }
 
-  private async flushNow(handle: GroupHandle, onDurable: () => void): Promise<void> {
+  private async flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
     const turn = this.flushScheduler.begin()
     if (turn !== undefined) await turn
     const machine = this.current
@@ -378,7 +378,7 @@ export class ShardReplica implements StateMachine {
   }
 
   /** Encodes the unflushed changes as a batch. Returns undefined if nothing may be written now. */
-  private async encodeFlush(handle: GroupHandle): Promise<EncodedFlush | undefined> {
+  private async encodeFlush(handle: RaftGroupHandle): Promise<EncodedFlush | undefined> {
     const machine = this.current
     const applied = handle.appliedMeta()
     // A snapshot is being installed: the outgoing machine's changes must not overwrite it.

@@ -1,7 +1,7 @@
 // Streams a shard's state as a snapshot, and stages and installs a received one.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { SnapshotMeta } from '#raft/core'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream } from '#raft/host/ports'
 import {
@@ -17,7 +17,7 @@ import {
 /** Opens a snapshot of the stored state. Its read view stays open until the snapshot is closed. */
 export function snapshotOf(options: {
   readonly store: StateStore
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly meta: SnapshotMeta
 }): SnapshotCut {
   const { store, group, meta } = options
@@ -36,38 +36,39 @@ export function snapshotOf(options: {
 
 export async function stageStream(
   store: StateStore,
-  group: GroupId,
+  raftGroup: RaftGroupId,
   stream: SnapshotStream,
 ): Promise<SnapshotAnswer> {
-  const { isWhole, chunks } = await stageRange(store, group, stream)
-  if (!isWhole || isOf(stream.meta, readStaged(store, group))) return { staged: isWhole, chunks }
-  await discardStaged(store, group)
+  const { isWhole, chunks } = await stageRange(store, raftGroup, stream)
+  if (!isWhole || isOf(stream.meta, readStaged(store, raftGroup)))
+    return { staged: isWhole, chunks }
+  await discardStaged(store, raftGroup)
   return { staged: false, chunks: 0 }
 }
 
 /** Installs the staged snapshot, which must be the announced one. */
 export async function installStream(
   store: StateStore,
-  group: GroupId,
+  raftGroup: RaftGroupId,
   meta: SnapshotMeta,
 ): Promise<void> {
-  assert(isOf(meta, readStaged(store, group)), 'the staged snapshot is the announced one')
+  assert(isOf(meta, readStaged(store, raftGroup)), 'the staged snapshot is the announced one')
   // Record the snapshot's index first. After a crash during the install, the Raft log may end
   // before the state's index, and startup would otherwise report that as data loss.
   const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(meta.index)))
+  batch.put(keys.nodeMetadataKey(installName(raftGroup)), Buffer.from(String(meta.index)))
   await store.write(batch)
-  await installStaged(store, group)
+  await installStaged(store, raftGroup)
 }
 
 function isOf(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolean {
   return staged?.index === meta.index && staged.term === meta.term
 }
 
-export const installName = (group: GroupId): string => `installed/${group}`
+export const installName = (raftGroup: RaftGroupId): string => `installed/${raftGroup}`
 
 /** Reads the index of the last snapshot that was installed, or 0 if there was none. */
-export function lastInstall(store: StateStore, group: GroupId): number {
-  const bytes = store.get(keys.nodeMetadataKey(installName(group)))
+export function lastInstall(store: StateStore, raftGroup: RaftGroupId): number {
+  const bytes = store.get(keys.nodeMetadataKey(installName(raftGroup)))
   return bytes === undefined ? 0 : Number(Buffer.from(bytes).toString())
 }

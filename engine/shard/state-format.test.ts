@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { soloGroup, StandingClock } from '#engine/testing/solo-group'
+import { soloRaftGroup, StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
@@ -23,7 +23,7 @@ async function open(t: TestContext, clock: StandingClock): Promise<DrivenReplica
 /** What format 1 lacks, of the rows on disk. */
 async function newForms({ store }: DrivenReplica): Promise<string[]> {
   const rows: Row[] = []
-  for await (const page of store.scan(keys.groupRange(soloGroup))) rows.push(...page)
+  for await (const page of store.scan(keys.raftGroupRange(soloRaftGroup))) rows.push(...page)
   const forms = rows.flatMap(({ key, value }) => {
     const type = keys.parseKey(key)?.type
     const isPacked = (type === 'task' || type === 'meta') && (value[0] ?? 0) <= latestStateFormat
@@ -57,7 +57,7 @@ test('FORMAT-1: a replica that changes its format between crashes agrees with on
         await driven.follow(log)
         if (round === 50 || round === 80 || prng.range(0, 5) === 0) await driven.replica.flush()
       }
-      assert.equal(upgraded.digest, old.digest, `seed: ${seed}, round ${round}`)
+      assert.equal(upgraded.stateHash, old.stateHash, `seed: ${seed}, round ${round}`)
       if (prng.range(0, 12) === 0) await upgraded.restart()
     }
     await upgraded.follow(log)
@@ -110,7 +110,7 @@ test('an entry that removes one task from each of many pages is flushed', async 
   await flush(firsts.map((key) => ({ type: 'DeleteTask', key, ...guards })))
   assert.deepEqual(driven.fatal, [])
   let entryCount = 0
-  for await (const page of scanIndex(driven.store, keys.indexEntriesRange(soloGroup))) {
+  for await (const page of scanIndex(driven.store, keys.indexEntriesRange(soloRaftGroup))) {
     entryCount += page.length
   }
   // One term for each label, and that of the creation index.

@@ -1,6 +1,6 @@
 // Maps a shard's records to rows of the state store: reads them, and encodes change sets.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import {
   type ChangeSet,
   isHolder,
@@ -27,23 +27,23 @@ import { indexChange } from './task-index.ts'
 
 /** A shard's state: the store holds the flushed records, the machine the newer changes. */
 export interface TaskSource {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly store: StateStore
   readonly machine: Machine
 }
 
-export function recordReader(store: StateStore, group: GroupId): RecordReader {
+export function recordReader(store: StateStore, raftGroup: RaftGroupId): RecordReader {
   return {
     readTask(key) {
-      const bytes = store.get(keys.lendTaskKey(group, key))
+      const bytes = store.get(keys.lendTaskKey(raftGroup, key))
       return bytes === undefined ? undefined : decodeTask(bytes, key)
     },
     readSchedule(key) {
-      const bytes = store.get(keys.scheduleKey(group, key))
+      const bytes = store.get(keys.scheduleKey(raftGroup, key))
       return bytes === undefined ? undefined : decodeSchedule(bytes)
     },
     readReservation(key) {
-      const bytes = store.get(keys.reservationKey(group, key))
+      const bytes = store.get(keys.reservationKey(raftGroup, key))
       return bytes === undefined ? undefined : decodeReservation(bytes)
     },
   }
@@ -62,7 +62,7 @@ const blocksPerTurnMin = 250
 const flushTurnsMax = 16
 
 interface FlushOptions {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   /** The store, which must already contain every earlier flush of the shard. */
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
@@ -79,7 +79,7 @@ interface FlushOptions {
 /** Where the changes of one flush go. */
 interface Flush {
   readonly batch: StateBatch
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly format: StateFormat
   readonly due: IndexWriter
   readonly terms: IndexWriter

@@ -20,9 +20,9 @@ import { EntryCoder } from '#engine/shard/entry-coder'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import { type AttemptResult, type Command, namespaceOf, type TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import { keys, type Row, scanIndex, type StateStore } from '#storage'
-import { soloGroup, soloMembership, StandingClock } from './solo-group.ts'
+import { soloRaftGroup, soloMembership, StandingClock } from './solo-raft-group.ts'
 import { anyDefinition } from './solo-shard.ts'
 
 const term = 1 as Term
@@ -60,7 +60,7 @@ export class DrivenReplica {
     await this.store.write(this.store.batch())
     const store = this.storeOfLife()
     const replica = await ShardReplica.open({
-      group: soloGroup,
+      group: soloRaftGroup,
       store,
       clock,
       bootstrap: soloMembership,
@@ -70,7 +70,7 @@ export class DrivenReplica {
       },
       stateFormat: () => this.stateFormat,
     })
-    const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = {
+    const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
       appliedMeta: () => {
         if (this.installing) return undefined
         const { membership } = replica.durable
@@ -80,7 +80,7 @@ export class DrivenReplica {
     }
     Object.defineProperty(handle, 'isLeader', { get: () => this.isLeader })
     // The replica uses no other member of its Raft handle.
-    replica.bind(handle as GroupHandle, () => {})
+    replica.bind(handle as RaftGroupHandle, () => {})
     this.replica = replica
   }
 
@@ -136,9 +136,9 @@ export class DrivenReplica {
     return true
   }
 
-  get digest(): string {
-    const { appliedIndex, digestHigh, digestLow } = this.replica.machine.meta()
-    return `${appliedIndex}: ${digestHigh}-${digestLow}`
+  get stateHash(): string {
+    const { appliedIndex, stateHashHigh, stateHashLow } = this.replica.machine.meta()
+    return `${appliedIndex}: ${stateHashHigh}-${stateHashLow}`
   }
 
   /** Returns all retained events as JSON strings. */
@@ -155,15 +155,18 @@ export class DrivenReplica {
     // Event rows depend on when flushes happened, so `events` compares their content instead. The
     // indexes are added below, entry by entry.
     const leftOut = ['events', 'page', 'due', 'dead', 'index']
-    for await (const page of this.store.scan(keys.groupRange(soloGroup))) {
+    for await (const page of this.store.scan(keys.raftGroupRange(soloRaftGroup))) {
       const own = page.filter(({ key }) => !leftOut.includes(keys.parseKey(key)?.type ?? ''))
       rows.push(...own.map(inFirstFormat).map(text))
     }
     const allTimes = { fromMs: 0, untilMs: Number.MAX_SAFE_INTEGER }
-    for (const range of [keys.dueRange(soloGroup, allTimes), keys.allDeadRange(soloGroup)]) {
+    for (const range of [
+      keys.dueRange(soloRaftGroup, allTimes),
+      keys.allDeadRange(soloRaftGroup),
+    ]) {
       for await (const page of scanIndex(this.store, range)) rows.push(...page.map(text))
     }
-    for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloGroup))) {
+    for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloRaftGroup))) {
       rows.push(...page.filter((entry) => !isOfCreationIndex(entry)).map(text))
     }
     return rows

@@ -12,7 +12,7 @@ import { WorkerMatcher } from '#engine/scheduler/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { type Command, plainDefinition, type TaskDefinition } from '#machine'
-import { soloGroup, soloNode } from './solo-group.ts'
+import { soloRaftGroup, soloNode } from './solo-raft-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
 const unheld: LeaderSchedulerOptions['holds'] = {
@@ -60,7 +60,7 @@ export async function startSoloMatcher(
     agingMsOf: () => 60_000,
   })
   const session = new ExecutorSession({
-    group: soloGroup,
+    group: soloRaftGroup,
     sessionId: 5,
     nodeId: soloNode,
     ttlMs: 3_000,

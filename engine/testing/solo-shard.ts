@@ -16,13 +16,13 @@ import type { TaskDefinition } from '#machine'
 import type { RestoredState } from '#raft/core'
 import { openStateStore, type StateStore } from '#storage'
 import {
-  soloGroup,
-  type SoloGroup,
+  soloRaftGroup,
+  type SoloRaftGroup,
   soloMembership,
   StandingClock,
-  startSoloGroup,
+  startSoloRaftGroup,
   until,
-} from './solo-group.ts'
+} from './solo-raft-group.ts'
 
 /** Creates an empty directory that is deleted when the test ends. */
 export function temporaryDirectory(t: TestContext): string {
@@ -39,7 +39,7 @@ export async function temporaryStore(t: TestContext): Promise<StateStore> {
   return store
 }
 
-export interface SoloShard extends SoloGroup {
+export interface SoloShard extends SoloRaftGroup {
   /** The limits on how many finished tasks queues and schedules retain, if there are any. */
   readonly bounds: RetentionCounts | undefined
   readonly store: StateStore
@@ -94,26 +94,26 @@ async function openShard(
   const { store, clock, bounds, leads = true } = options
   const failures: unknown[] = []
   const replica = await ShardReplica.open({
-    group: soloGroup,
+    group: soloRaftGroup,
     store,
     clock,
     bootstrap: soloMembership,
     onFatal: (error) => failures.push(error),
     stateFormat: () => latestStateFormat,
   })
-  const group = startSoloGroup(replica, options)
-  replica.bind(group.handle, () => {})
-  const proposer = new Proposer(group.handle, clock, undefined, replica.entries.encode)
-  const { handle } = group
+  const raftGroup = startSoloRaftGroup(replica, options)
+  replica.bind(raftGroup.handle, () => {})
+  const proposer = new Proposer(raftGroup.handle, clock, undefined, replica.entries.encode)
+  const { handle } = raftGroup
   const parts = { handle, replica, proposer, store, clock }
   const local = new LocalShard(bounds === undefined ? parts : { ...parts, bounds })
   const last = options.restored?.entries.length ?? 0
   if (leads) {
-    group.handle.campaign()
-    await until(() => group.handle.isLeader && replica.appliedIndex > last)
+    raftGroup.handle.campaign()
+    await until(() => raftGroup.handle.isLeader && replica.appliedIndex > last)
   }
-  t.after(() => group.stop())
-  return { ...group, fatal: failures, bounds, store, replica, proposer, local }
+  t.after(() => raftGroup.stop())
+  return { ...raftGroup, fatal: failures, bounds, store, replica, proposer, local }
 }
 
 export const anyDefinition: TaskDefinition = {

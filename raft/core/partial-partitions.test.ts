@@ -14,7 +14,7 @@ import { describeStatus } from './testing/describe.ts'
 const roundsMax = 40 * defaultRaftConfig.electionTicks
 const stableRounds = 10 * defaultRaftConfig.electionTicks
 
-function startGroup(count: number, seed: number): readonly RaftNode[] {
+function startRaftGroup(count: number, seed: number): readonly RaftNode[] {
   const voters = Array.from({ length: count }, (_, i) => nodeId(i + 1))
   const membership: Membership = {
     voters,
@@ -115,7 +115,7 @@ function checkMask(options: {
   readonly seed: number
 }): void {
   const { count, mask, first, seed } = options
-  const nodes = startGroup(count, seed)
+  const nodes = startRaftGroup(count, seed)
   nodes[first - 1]?.step({ type: 'Campaign' })
   settle(nodes, new Set())
   assert.equal(nodes[first - 1]?.role, 'leader')

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { applySliceBytes } from './group.ts'
+import { applySliceBytes } from './raft-group.ts'
 import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read } from './testing/trio.ts'
 

@@ -7,7 +7,7 @@
 
 import type { Clock } from '#base/clock'
 import { BacklogBudget } from './backlog-budget.ts'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 
 /** Time that one turn spends on lazy followers, beyond the first slice. */
 const lazyMsPerTurn = 1
@@ -16,19 +16,19 @@ export const sampleEveryTicks = 8
 
 export class Applier {
   readonly #clock: Clock
-  readonly #onApplied: (group: Group) => void
-  readonly #awaited = new Set<Group>()
+  readonly #onApplied: (group: RaftGroup) => void
+  readonly #awaited = new Set<RaftGroup>()
   /** Lazy followers before and after their tick. */
-  readonly #lazy = new Set<Group>()
-  readonly #due = new Set<Group>()
+  readonly #lazy = new Set<RaftGroup>()
+  readonly #due = new Set<RaftGroup>()
   /** A follower stays in here until its queue is empty, also when it may postpone no longer. */
-  readonly #backlogged = new Set<Group>()
+  readonly #backlogged = new Set<RaftGroup>()
   readonly #budget = new BacklogBudget()
   /** The bytes that each of those followers may leave in its queue. */
-  #shares = new Map<Group, number>()
+  #shares = new Map<RaftGroup, number>()
   #tickCount = 0
 
-  constructor(clock: Clock, onApplied: (group: Group) => void) {
+  constructor(clock: Clock, onApplied: (group: RaftGroup) => void) {
     this.#clock = clock
     this.#onApplied = onApplied
   }
@@ -37,12 +37,12 @@ export class Applier {
     return this.#awaited.size > 0 || this.#due.size > 0
   }
 
-  hasBacklog(group: Group): boolean {
+  hasBacklog(group: RaftGroup): boolean {
     return this.#backlogged.has(group) && !group.applyQueue.isEmpty
   }
 
   /** The group has queued entries. */
-  add(group: Group): void {
+  add(group: RaftGroup): void {
     if (group.isAwaited) this.#awaited.add(group)
     else this.#lazy.add(group)
   }
@@ -81,7 +81,7 @@ export class Applier {
   }
 
   /** Groups take turns slice by slice, so that a long queue holds up neither calls nor others. */
-  #apply(groups: Set<Group>, untilMs: number): void {
+  #apply(groups: Set<RaftGroup>, untilMs: number): void {
     for (const group of groups) {
       groups.delete(group)
       if (this.applySlice(group)) groups.add(group)
@@ -90,14 +90,14 @@ export class Applier {
   }
 
   /** Returns whether another slice must follow. */
-  applySlice(group: Group): boolean {
+  applySlice(group: RaftGroup): boolean {
     if (group.installing || group.isClosed) return false
     const hasMore = this.hasBacklog(group) ? this.#applyFromBacklog(group) : group.applySlice()
     this.#onApplied(group)
     return hasMore
   }
 
-  #applyFromBacklog(group: Group): boolean {
+  #applyFromBacklog(group: RaftGroup): boolean {
     const { bytes } = group.applyQueue
     const fromMs = this.#clock.monotonicMs()
     // A whole backlog is applied in slices of the smallest size. A fixed share of it would make

@@ -5,7 +5,7 @@
 //       owner lets it postpone entries.
 
 import { nodeOf } from '#base/brand'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 
 export const backlogLimits = {
   /**
@@ -36,10 +36,10 @@ export class BacklogBudget {
   }
 
   /** Divides the budget among the groups that have a backlog, and returns the bytes for each. */
-  divide(groups: ReadonlySet<Group>): Map<Group, number> {
+  divide(groups: ReadonlySet<RaftGroup>): Map<RaftGroup, number> {
     const { perLeaderMsMax, totalMsMax, groupBytesMax, totalBytesMax } = backlogLimits
     const bytesMax = Math.min(groupBytesMax, totalBytesMax / groups.size)
-    const shares = new Map<Group, number>()
+    const shares = new Map<RaftGroup, number>()
     for (const ofLeader of Map.groupBy(groups, ({ core }) => nodeOf(core.leader)).values()) {
       const ms = Math.min(perLeaderMsMax / ofLeader.length, totalMsMax / groups.size)
       for (const group of ofLeader)

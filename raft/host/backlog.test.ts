@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { sampleEveryTicks } from './applier.ts'
 import { BacklogBudget, backlogLimits } from './backlog-budget.ts'
-import { applySliceBytes, type Group } from './group.ts'
+import { applySliceBytes, type RaftGroup } from './raft-group.ts'
 import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read } from './testing/trio.ts'
 
@@ -65,7 +65,7 @@ test('HOST-12: the bound is the time to take over from one leader, or from all',
   const divide = (bytesPerMs: number, leaders: number[]): number[] => {
     const budget = new BacklogBudget()
     for (let i = 0; i < 50; i += 1) budget.noteApplied(1e6, 1e6 / bytesPerMs)
-    const groups = new Set(leaders.map((leader) => ({ core: { leader } }) as Group))
+    const groups = new Set(leaders.map((leader) => ({ core: { leader } }) as RaftGroup))
     return [...new Set(budget.divide(groups).values())].map(Math.round)
   }
   assert.deepEqual(divide(100, [1]), [100 * perLeaderMsMax])
@@ -90,7 +90,7 @@ test('a reader does not wait for ever if the replica is removed', async (t) => {
   const { handle, host } = trio.node(2)
   let hasEnded = false
   void handle.catchUp().then(() => (hasEnded = true))
-  await host.removeGroup(handle.id)
+  await host.removeRaftGroup(handle.id)
   await trio.settle()
   assert.ok(hasEnded)
 })

@@ -5,7 +5,7 @@
 //       voters with a live leader ignore.
 
 import { type NodeId, nodeOf, type Term } from '#base/brand'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 
 /**
  * Campaigns per voter before the next voter's turn. Peers may notice the failure slightly later and
@@ -24,15 +24,15 @@ interface Orphan {
 }
 
 export class FastFailover {
-  private readonly wake: (group: Group) => void
-  private readonly orphans = new WeakMap<Group, Orphan>()
+  private readonly wake: (group: RaftGroup) => void
+  private readonly orphans = new WeakMap<RaftGroup, Orphan>()
 
-  constructor(wake: (group: Group) => void) {
+  constructor(wake: (group: RaftGroup) => void) {
     this.wake = wake
   }
 
   /** Called for every connection attempt that `node` refuses. */
-  refused(groups: Iterable<Group>, node: NodeId): void {
+  refused(groups: Iterable<RaftGroup>, node: NodeId): void {
     for (const group of groups) {
       if (group.installing) continue
       // Process the mailbox first: there may be a new leader already.
@@ -42,7 +42,7 @@ export class FastFailover {
     }
   }
 
-  private succeed(group: Group, node: NodeId): void {
+  private succeed(group: RaftGroup, node: NodeId): void {
     const { core } = group
     if (core.leader !== 0 && nodeOf(core.leader) === node) {
       this.orphans.set(group, { node, refusals: 0, term: core.term })

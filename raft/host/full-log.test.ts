@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { LogIndex } from '#base/brand'
-import { logBytesMax } from './group.ts'
+import { logBytesMax } from './raft-group.ts'
 import type { ProposalOutcome } from './pending.ts'
 import { group1, until } from './testing/memory-ports.ts'
 import { propose, Trio } from './testing/trio.ts'

@@ -1,16 +1,16 @@
 // What the owner of a group may ask of its replica.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex, NodeId } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
 import type { Entry, MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import type { LogStore } from './ports.ts'
 import type { Quiescence } from './quiescence.ts'
 import type { RoundRunner } from './round.ts'
 
-export interface GroupHandle {
-  readonly id: GroupId
+export interface RaftGroupHandle {
+  readonly id: RaftGroupId
   readonly isLeader: boolean
   readonly leader: NodeId | 0
   readonly voters: readonly NodeId[]
@@ -48,17 +48,17 @@ interface HostParts {
   readonly runner: RoundRunner
   readonly log: LogStore
   readonly sleep: Quiescence
-  readonly keptAfter: (group: GroupId) => number
+  readonly keptAfter: (group: RaftGroupId) => number
 }
 
-export class HostedGroup implements GroupHandle {
-  readonly id: GroupId
-  readonly #group: Group
+export class HostedRaftGroup implements RaftGroupHandle {
+  readonly id: RaftGroupId
+  readonly #group: RaftGroup
   readonly #host: HostParts
   #durable: SnapshotMeta | undefined
   #releasedIndex = 0
 
-  constructor(group: Group, host: HostParts) {
+  constructor(group: RaftGroup, host: HostParts) {
     this.id = group.id
     this.#group = group
     this.#host = host
@@ -173,7 +173,7 @@ export class HostedGroup implements GroupHandle {
   }
 
   /** Ends the group's sleep and enters it for the next round, which finds the caller's input. */
-  #rouse(): Group {
+  #rouse(): RaftGroup {
     this.#host.sleep.rouse(this.#group)
     this.#host.runner.wake(this.#group)
     return this.#group

@@ -2,16 +2,16 @@
 // peer.
 
 import { assert } from '#base/assert'
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
 import { FastFailover } from './fast-failover.ts'
-import { Group, type GroupOptions, retainedBytesMin } from './group.ts'
-import { type GroupHandle, HostedGroup } from './handle.ts'
+import { RaftGroup, type RaftGroupOptions, retainedBytesMin } from './raft-group.ts'
+import { type RaftGroupHandle, HostedRaftGroup } from './handle.ts'
 import { Outgoing } from './outgoing.ts'
 import type {
-  GroupMessage,
-  GroupWrite,
+  RaftGroupMessage,
+  RaftGroupWrite,
   LogStore,
   NodeBeat,
   SnapshotAnswer,
@@ -39,7 +39,7 @@ export interface HostOptions {
   /** Log bytes retained per group; defaults to `retainedBytesMin`. */
   readonly retainedBytes?: number
   /** A group's log after this index is kept, in memory and on disk, though its state is durable. */
-  readonly keptAfter?: (group: GroupId) => number
+  readonly keptAfter?: (group: RaftGroupId) => number
   /** Disk or assertion failure: the process has to end. Called once. */
   readonly onFatal: (error: unknown) => void
 }
@@ -67,8 +67,8 @@ export class Host {
   private readonly transport: Transport
   private readonly clock: Clock
   private readonly retainedBytes: number
-  private readonly keptAfter: (group: GroupId) => number
-  private readonly groups = new Map<GroupId, Group>()
+  private readonly keptAfter: (group: RaftGroupId) => number
+  private readonly groups = new Map<RaftGroupId, RaftGroup>()
   private readonly runner: RoundRunner
   private readonly snapshots: SnapshotMover
   private readonly sleep: Quiescence
@@ -89,7 +89,7 @@ export class Host {
       options.onFatal(error)
     }
     const { transport, clock, log, electionTicks, heartbeatTicks } = options
-    const wake = (group: Group): void => this.runner.wake(group)
+    const wake = (group: RaftGroup): void => this.runner.wake(group)
     const snapshots = new SnapshotMover({ transport, clock, wake, onFatal })
     const outgoing = new Outgoing(transport)
     this.snapshots = snapshots
@@ -98,7 +98,7 @@ export class Host {
       electionTicks,
       heartbeatTicks,
       outgoing,
-      groupOf: ({ group }) => this.groups.get(group),
+      raftGroupOf: ({ group }) => this.groups.get(group),
       wake,
     })
     this.failover = new FastFailover(wake)
@@ -109,10 +109,10 @@ export class Host {
     })
   }
 
-  addGroup(options: GroupOptions): GroupHandle {
+  addRaftGroup(options: RaftGroupOptions): RaftGroupHandle {
     assert(!this.groups.has(options.id), 'a group is added once')
     const nowMs = (): number => this.clock.monotonicMs()
-    const group = new Group({ ...options, nowMs, retainedBytes: this.retainedBytes })
+    const group = new RaftGroup({ ...options, nowMs, retainedBytes: this.retainedBytes })
     this.groups.set(options.id, group)
     group.machine.attach(() => {
       group.applySlice()
@@ -120,11 +120,11 @@ export class Host {
     })
     this.runner.wake(group)
     const { runner, log, sleep, keptAfter } = this
-    return new HostedGroup(group, { runner, log, sleep, keptAfter })
+    return new HostedRaftGroup(group, { runner, log, sleep, keptAfter })
   }
 
   /** Once this resolves the replica sends, writes and applies nothing; its data may be erased. */
-  async removeGroup(id: GroupId): Promise<void> {
+  async removeRaftGroup(id: RaftGroupId): Promise<void> {
     const group = this.groups.get(id)
     if (group === undefined) return
     this.groups.delete(id)
@@ -136,7 +136,7 @@ export class Host {
   }
 
   /** Writes outside a round: the first record of a group, or its reset. */
-  write(writes: readonly GroupWrite[]): Promise<void> {
+  write(writes: readonly RaftGroupWrite[]): Promise<void> {
     return this.runner.write(writes)
   }
 
@@ -183,7 +183,7 @@ export class Host {
     this.runner.tick()
   }
 
-  private receive(messages: readonly GroupMessage[]): void {
+  private receive(messages: readonly RaftGroupMessage[]): void {
     for (const { group: id, message } of messages) {
       const group = this.groups.get(id)
       if (group === undefined) continue
@@ -221,6 +221,6 @@ export class Host {
 }
 
 /** Heartbeat replies arrive whenever a group is awake, so they must not keep it awake. */
-function isRoutine({ core }: Group, { type, term }: PeerMessage): boolean {
+function isRoutine({ core }: RaftGroup, { type, term }: PeerMessage): boolean {
   return type === 'HeartbeatReply' && term === core.term
 }

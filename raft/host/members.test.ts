@@ -51,7 +51,7 @@ function startMember(t: TestContext, self: NodeId, membership: Membership) {
       membership,
     },
   )
-  const handle = host.addGroup({ id: group1, core, machine, onLeadership: () => {} })
+  const handle = host.addRaftGroup({ id: group1, core, machine, onLeadership: () => {} })
   machine.bind(handle)
   host.start()
   t.after(() => host.stop())

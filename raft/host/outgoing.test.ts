@@ -4,17 +4,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { type GroupId, memberId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
 import { Outgoing } from './outgoing.ts'
-import { beatMessagesMax, type GroupMessage, type NodeBeat, type Transport } from './ports.ts'
+import { beatMessagesMax, type RaftGroupMessage, type NodeBeat, type Transport } from './ports.ts'
 
 /** A port that keeps what leaves, flush by flush. */
 class Port {
-  readonly flushes: { to: NodeId; messages: GroupMessage[]; isBeat: boolean }[][] = []
-  private queued: { to: NodeId; messages: GroupMessage[]; isBeat: boolean }[] = []
+  readonly flushes: { to: NodeId; messages: RaftGroupMessage[]; isBeat: boolean }[][] = []
+  private queued: { to: NodeId; messages: RaftGroupMessage[]; isBeat: boolean }[] = []
   readonly transport = {
-    send: (to: NodeId, group: GroupId, message: PeerMessage): void => {
+    send: (to: NodeId, group: RaftGroupId, message: PeerMessage): void => {
       this.queued.push({ to: nodeOf(to), messages: [{ group, message }], isBeat: false })
     },
     sendBeat: (to: NodeId, { messages }: NodeBeat): void => {
@@ -51,7 +51,10 @@ test('what arrives is what each core sent, in its order: one beat per node and r
       const port = new Port()
       const outgoing = new Outgoing(port.transport)
       for (const [at, round] of rounds.entries()) {
-        const sent = round.map((one) => ({ group: one.group as GroupId, message: messageOf(one) }))
+        const sent = round.map((one) => ({
+          group: one.group as RaftGroupId,
+          message: messageOf(one),
+        }))
         for (const { group, message } of sent) outgoing.send({ id: group }, message)
         outgoing.flush()
         const left = port.flushes[at] ?? []
@@ -78,7 +81,7 @@ test('more groups than a beat may have travel in several', () => {
   const count = 2 * beatMessagesMax + 3
   for (let i = 0; i < count; i += 1) {
     const at = { from: 1, to: 2, term: 1, commit: 0, readContext: i }
-    outgoing.send({ id: 1 as GroupId }, { type: 'Heartbeat', ...at } as PeerMessage)
+    outgoing.send({ id: 1 as RaftGroupId }, { type: 'Heartbeat', ...at } as PeerMessage)
   }
   outgoing.flush()
   const [left] = port.flushes

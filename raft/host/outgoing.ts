@@ -1,7 +1,7 @@
 // Heartbeat coalescing: heartbeats, their replies and sleep notices travel in one beat per peer.
 //   HOST-4. A beat is only an envelope: each core's messages arrive unchanged and unmerged.
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
 import { type BeatMessage, beatMessagesMax, type SleepNotice, type Transport } from './ports.ts'
 
@@ -21,7 +21,7 @@ export class Outgoing {
     this.transport = transport
   }
 
-  send(group: { readonly id: GroupId }, message: PeerMessage): void {
+  send(group: { readonly id: RaftGroupId }, message: PeerMessage): void {
     if (message.type === 'Heartbeat' || message.type === 'HeartbeatReply') {
       this.gather(nodeOf(message.to)).messages.push({ group: group.id, message })
     } else this.transport.send(message.to, group.id, message)

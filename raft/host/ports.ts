@@ -1,6 +1,6 @@
 // The host's ports: the disk (LogStore), the peers (Transport) and the StateMachine.
 
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import type {
   Entry,
   HardState,
@@ -13,8 +13,8 @@ import type {
 // -------------------------------------------------------------------------------------------- disk
 
 /** One group's writes in one round. The fields take effect in this order. */
-export interface GroupWrite {
-  readonly group: GroupId
+export interface RaftGroupWrite {
+  readonly group: RaftGroupId
   /**
    * First erases the group, including its term, vote and damage record. Only for a replica that
    * restarts under a member id that has never voted.
@@ -28,8 +28,8 @@ export interface GroupWrite {
 }
 
 /** One group's log after a restart. */
-export interface RecoveredGroup {
-  readonly group: GroupId
+export interface RecoveredRaftGroup {
+  readonly group: RaftGroupId
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta
   readonly entries: readonly Entry[]
@@ -39,8 +39,8 @@ export interface RecoveredGroup {
  * A group that may have lost acknowledged data on this disk. It must not restart under the same
  * member id: it could vote twice in a term, or count in a quorum for entries that it lost.
  */
-export interface DamagedGroup {
-  readonly group: GroupId
+export interface DamagedRaftGroup {
+  readonly group: RaftGroupId
   /** For operators: file, offset and finding. */
   readonly reason: string
 }
@@ -52,18 +52,18 @@ export interface DamagedGroup {
  */
 export interface LogStore {
   /** All groups found on disk, in ascending order of id. Valid once, right after opening. */
-  recovered(): readonly RecoveredGroup[]
+  recovered(): readonly RecoveredRaftGroup[]
   /**
    * Groups quarantined at this or an earlier opening. `recovered` omits them and `write` refuses
    * them until an `erase`. An expected group that is in neither list is damaged too.
    */
-  damagedGroups(): readonly DamagedGroup[]
-  write(round: readonly GroupWrite[]): Promise<void>
+  damagedRaftGroups(): readonly DamagedRaftGroup[]
+  write(round: readonly RaftGroupWrite[]): Promise<void>
   /**
    * The group's state up to `snapshot.index` is durable elsewhere: its entries up to there may go.
    * Takes effect with the next write; space returns when no group needs a segment any more.
    */
-  release(group: GroupId, snapshot: SnapshotMeta): void
+  release(group: RaftGroupId, snapshot: SnapshotMeta): void
   close(): Promise<void>
 }
 
@@ -102,14 +102,14 @@ export interface SnapshotAnswer {
 }
 
 export interface SnapshotRoute {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly from: NodeId
   readonly to: NodeId
 }
 
 export interface TransportHandler {
   /** All messages of one frame, in the order in which they were sent. */
-  onMessages(from: NodeId, messages: readonly GroupMessage[]): void
+  onMessages(from: NodeId, messages: readonly RaftGroupMessage[]): void
   /** Before the messages of the frame that it came in. */
   onBeat(from: NodeId, beat: NodeBeat): void
   /**
@@ -123,8 +123,8 @@ export interface TransportHandler {
   onSnapshotAsked(route: SnapshotRoute, head: SnapshotHead): number | undefined
 }
 
-export interface GroupMessage {
-  readonly group: GroupId
+export interface RaftGroupMessage {
+  readonly group: RaftGroupId
   readonly message: PeerMessage
 }
 
@@ -132,13 +132,13 @@ export interface GroupMessage {
 export const beatMessagesMax = 4_096
 
 export interface BeatMessage {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly message: Heartbeat | HeartbeatReply
 }
 
 /** A sleep notice: the group is idle in this term, with its whole log committed up to `index`. */
 export interface SleepNotice {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly term: Term
   readonly index: LogIndex
 }
@@ -156,7 +156,7 @@ export interface NodeBeat {
 export interface Transport {
   start(handler: TransportHandler): void
   /** Queues for `to` until `flush()`. */
-  send(to: NodeId, group: GroupId, message: PeerMessage): void
+  send(to: NodeId, group: RaftGroupId, message: PeerMessage): void
   /** Queues for the node `to` until `flush()`. */
   sendBeat(to: NodeId, beat: NodeBeat): void
   /** Sends what is queued, one frame per peer. */

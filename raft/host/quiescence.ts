@@ -20,7 +20,7 @@
 
 import { type NodeId, nodeOf } from '#base/brand'
 import { members } from '#raft/core'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { NodeBeat, SleepNotice } from './ports.ts'
 
@@ -28,8 +28,8 @@ export interface QuiescenceOptions {
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly outgoing: Outgoing
-  readonly groupOf: (note: SleepNotice) => Group | undefined
-  readonly wake: (group: Group) => void
+  readonly raftGroupOf: (note: SleepNotice) => RaftGroup | undefined
+  readonly wake: (group: RaftGroup) => void
 }
 
 export class Quiescence {
@@ -46,7 +46,7 @@ export class Quiescence {
   }
 
   /** Ticks all groups and queues their sleep notices. */
-  tick(groups: Iterable<Group>, nowMs: number): void {
+  tick(groups: Iterable<RaftGroup>, nowMs: number): void {
     this.now += 1
     const isBeat = this.now % this.options.heartbeatTicks === 0
     for (const group of groups) {
@@ -56,7 +56,7 @@ export class Quiescence {
     if (this.now % this.noteTicks === 0) this.sendNotes(groups)
   }
 
-  private tickOne(group: Group, nowMs: number, isBeat: boolean): void {
+  private tickOne(group: RaftGroup, nowMs: number, isBeat: boolean): void {
     // Process received messages before counting the time that has passed (PITFALL-34).
     if (!group.installing) group.stepInputs()
     group.expire(nowMs)
@@ -71,7 +71,7 @@ export class Quiescence {
   }
 
   /** Counts how long a leader has had nothing to do. True: it may sleep, all members agree. */
-  private rests(group: Group): boolean {
+  private rests(group: RaftGroup): boolean {
     const { core } = group
     const isAtRest = group.isIdle && core.isQuiet() && group.restIndex === core.lastIndex
     if (!isAtRest) {
@@ -86,12 +86,12 @@ export class Quiescence {
   }
 
   /** A leader proposes sleep after being idle for an election timeout. */
-  private proposesSleep(group: Group): boolean {
+  private proposesSleep(group: RaftGroup): boolean {
     return group.restTicks >= this.options.electionTicks
   }
 
   /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
-  private silentTicks(group: Group): number {
+  private silentTicks(group: RaftGroup): number {
     const { core, heard, self } = group
     if (core.role !== 'leader') return this.now - (heard.get(nodeOf(core.leader) as NodeId) ?? 0)
     let most = 0
@@ -104,12 +104,12 @@ export class Quiescence {
   }
 
   /** A sleeping replica whose leader or members fell silent wakes. */
-  private watch(group: Group): void {
+  private watch(group: RaftGroup): void {
     if (this.silentTicks(group) >= this.options.electionTicks) this.rouse(group)
   }
 
   /** Wakes a group. Call before giving it any input (HOST-8). */
-  rouse(group: Group): void {
+  rouse(group: RaftGroup): void {
     group.restTicks = 0
     if (!group.isAsleep) return
     const slept = Math.min(this.silentTicks(group), this.options.electionTicks)
@@ -119,11 +119,11 @@ export class Quiescence {
   }
 
   /** The connection to `node` broke: wakes the groups that depend on it, without a timeout. */
-  broken(groups: Iterable<Group>, node: NodeId): void {
+  broken(groups: Iterable<RaftGroup>, node: NodeId): void {
     for (const group of groups) if (group.isAsleep && countsOn(group, node)) this.rouse(group)
   }
 
-  private sendNotes(groups: Iterable<Group>): void {
+  private sendNotes(groups: Iterable<RaftGroup>): void {
     const { outgoing } = this.options
     for (const group of groups) {
       const { core, id, agreed, self } = group
@@ -142,18 +142,18 @@ export class Quiescence {
 
   heard(from: NodeId, { sleeps, asleep }: NodeBeat): void {
     for (const note of sleeps) {
-      const group = this.options.groupOf(note)
+      const group = this.options.raftGroupOf(note)
       if (group !== undefined && !group.installing) this.sleepUnder(group, from, note)
     }
     for (const note of asleep) {
-      const group = this.options.groupOf(note)
+      const group = this.options.raftGroupOf(note)
       if (group?.core.role !== 'leader') continue
       if (note.term !== group.core.term || note.index !== group.core.lastIndex) continue
       group.heard.set(from, this.now)
     }
   }
 
-  private sleepUnder(group: Group, from: NodeId, note: SleepNotice): void {
+  private sleepUnder(group: RaftGroup, from: NodeId, note: SleepNotice): void {
     const { core } = group
     if (core.role !== 'follower' || core.leader === 0 || nodeOf(core.leader) !== from) return
     if (core.term !== note.term || core.lastIndex !== note.index) return
@@ -165,7 +165,7 @@ export class Quiescence {
   }
 }
 
-function countsOn({ core }: Group, node: NodeId): boolean {
+function countsOn({ core }: RaftGroup, node: NodeId): boolean {
   if (core.role !== 'leader') return nodeOf(core.leader) === node
   return members(core.membership).some((member) => nodeOf(member) === node)
 }

@@ -8,9 +8,9 @@ import { assert } from '#base/assert'
 import { type Clock, nextTurn } from '#base/clock'
 import type { EntryId, PeerMessage, RaftOutput } from '#raft/core'
 import { Applier } from './applier.ts'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 import type { Outgoing } from './outgoing.ts'
-import type { GroupWrite, LogStore } from './ports.ts'
+import type { RaftGroupWrite, LogStore } from './ports.ts'
 import type { SnapshotMover } from './snapshots.ts'
 
 /** Consecutive rounds before the host yields to the event loop. */
@@ -19,7 +19,7 @@ const roundsPerTurnMax = 4
 const turnMsMax = 5
 
 interface Promised {
-  readonly group: Group
+  readonly group: RaftGroup
   readonly mark: EntryId | undefined
   readonly messages: readonly PeerMessage[]
 }
@@ -46,12 +46,12 @@ export class RoundRunner {
   private readonly onFatal: (error: unknown) => void
 
   readonly applier: Applier
-  private readonly dirty = new Set<Group>()
+  private readonly dirty = new Set<RaftGroup>()
   private before: (() => void)[] = []
   private scheduled = false
   private stopped = false
   private writing: Promise<void> | undefined
-  private writes: GroupWrite[] = []
+  private writes: RaftGroupWrite[] = []
   private promised: Promised[] = []
   private direct: DirectWrite[] = []
   roundCount = 0
@@ -75,7 +75,7 @@ export class RoundRunner {
   }
 
   /** The group has something to do: it takes part in the next round. */
-  wake(group: Group): void {
+  wake(group: RaftGroup): void {
     this.dirty.add(group)
     this.flushSoon()
   }
@@ -171,7 +171,7 @@ export class RoundRunner {
     this.applier.applyAwaited(untilMs)
   }
 
-  private handleOutput(group: Group, output: RaftOutput): void {
+  private handleOutput(group: RaftGroup, output: RaftOutput): void {
     for (const message of output.sendNow) this.outgoing.send(group, message)
     if (output.snapshot !== undefined) {
       this.install(group, output)
@@ -184,7 +184,7 @@ export class RoundRunner {
     if (output.leadership !== undefined) group.onLeadership(output.leadership)
   }
 
-  private queueWrite(group: Group, output: RaftOutput): void {
+  private queueWrite(group: RaftGroup, output: RaftOutput): void {
     const { hardState, entries, sendAfterPersist, persistMark } = output
     const persists = hardState !== undefined || entries.length > 0
     if (persists) {
@@ -204,7 +204,7 @@ export class RoundRunner {
   }
 
   /** Queues a write from outside a round (HOST-2). A failure stops the node. */
-  write(writes: readonly GroupWrite[]): Promise<void> {
+  write(writes: readonly RaftGroupWrite[]): Promise<void> {
     if (this.stopped) return Promise.reject(new Error('the log is not written any more'))
     return new Promise((resolve, reject) => {
       this.writes.push(...writes)
@@ -252,7 +252,7 @@ export class RoundRunner {
   }
 
   /** Installs a staged snapshot: state first, then log. The state reveals a crash between them. */
-  private install(group: Group, output: RaftOutput): void {
+  private install(group: RaftGroup, output: RaftOutput): void {
     const snapshot = output.snapshot
     assert(snapshot !== undefined, 'called with a snapshot')
     assert(output.committed.length === 0, 'nothing is applied together with a snapshot')
@@ -283,7 +283,7 @@ export class RoundRunner {
     )
   }
 
-  private async installed(group: Group, output: RaftOutput): Promise<void> {
+  private async installed(group: RaftGroup, output: RaftOutput): Promise<void> {
     // Writes of this group that are under way belong to the log that the snapshot replaces. Other
     // groups go on writing meanwhile.
     while (group.writesInFlight > 0) {

@@ -5,7 +5,7 @@
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
-import type { Group } from './group.ts'
+import type { RaftGroup } from './raft-group.ts'
 import type {
   SnapshotAnswer,
   SnapshotCut,
@@ -25,14 +25,14 @@ export const snapshotResumeMs = 500
 export const fruitlessResumesMax = 20
 
 interface Job {
-  readonly group: Group
+  readonly group: RaftGroup
   readonly peer: NodeId
 }
 
 interface MoverOptions {
   readonly transport: Transport
   readonly clock: Clock
-  readonly wake: (group: Group) => void
+  readonly wake: (group: RaftGroup) => void
   readonly onFatal: (error: unknown) => void
 }
 
@@ -55,7 +55,7 @@ export class SnapshotMover {
   }
 
   /** The core needs a snapshot sent to `peer`. */
-  send(group: Group, peer: NodeId): void {
+  send(group: RaftGroup, peer: NodeId): void {
     if (this.waiting.some((job) => job.group === group && job.peer === peer)) return
     if (this.waiting.length >= snapshotsWaitingMax) {
       this.options.clock.soon(() => this.ended({ group, peer }, false))
@@ -140,7 +140,7 @@ export class SnapshotMover {
 
   /** The number of chunks staged here. Undefined: retry, another transfer is running. */
   asked(
-    group: Group | undefined,
+    group: RaftGroup | undefined,
     route: SnapshotRoute,
     { name }: SnapshotHead,
   ): number | undefined {
@@ -151,7 +151,7 @@ export class SnapshotMover {
 
   /** Stages an incoming snapshot for the core. Undefined: another transfer is running. */
   async receive(
-    group: Group | undefined,
+    group: RaftGroup | undefined,
     route: SnapshotRoute,
     stream: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
@@ -189,12 +189,12 @@ export class SnapshotMover {
 }
 
 /** A staged snapshot must not be overwritten before it is installed. */
-function isBusy(group: Group): boolean {
+function isBusy(group: RaftGroup): boolean {
   return group.staging || group.announced || group.installing
 }
 
 /** Breaks off when the sender is deposed: the next leader does not have to wait for its end. */
-async function* ofLeader(group: Group, { term, chunks }: SnapshotStream) {
+async function* ofLeader(group: RaftGroup, { term, chunks }: SnapshotStream) {
   for await (const chunk of chunks) {
     if (group.core.term > term) throw new Error('the sender of the snapshot is deposed')
     yield chunk

@@ -10,7 +10,7 @@ import { segmentSequence } from '../wal-format.ts'
 import { openWal, type WalOptions } from '../wal.ts'
 import { LogModel } from './memory-store.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
-import { describeGroups, Workload } from './store-workload.ts'
+import { describeRaftGroups, Workload } from './store-workload.ts'
 
 export const directory = '/log'
 export const growthBytes = 512
@@ -60,7 +60,7 @@ export function open(disk: SimulatedDisk, options: Partial<WalOptions> = {}): Pr
 /** What a restart finds; the node goes on and writes, so the log must also be usable. */
 export async function restart(disk: SimulatedDisk): Promise<string> {
   const store = await open(disk)
-  const text = describeGroups(store.recovered())
+  const text = describeRaftGroups(store.recovered())
   await store.close()
   return text
 }
@@ -95,7 +95,7 @@ export async function record(options: RunOptions): Promise<Run> {
   const model = new LogModel()
   const clock = new HandClock()
   const store = await open(disk, { clock, ...options.wal })
-  const states = [describeGroups(model.recovered())]
+  const states = [describeRaftGroups(model.recovered())]
   const acknowledgedAt = [disk.steps.length]
   for (let i = 0; i < options.rounds; i += 1) {
     const { releases, round } = workload.next()
@@ -105,7 +105,7 @@ export async function record(options: RunOptions): Promise<Run> {
     }
     await store.write(round)
     model.write(round)
-    states.push(describeGroups(model.recovered()))
+    states.push(describeRaftGroups(model.recovered()))
     acknowledgedAt.push(disk.steps.length)
   }
   if (options.rest === true) {

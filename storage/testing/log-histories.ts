@@ -2,15 +2,15 @@
 // the end, and what was on it at earlier moments.
 // Owns: the shapes.  Does not: damage anything (log-rot.ts).
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { nextTurn } from '#base/clock'
 import { createPrng } from '#base/prng'
-import type { RecoveredGroup } from '#raft/host/ports'
+import type { RecoveredRaftGroup } from '#raft/host/ports'
 import { openWal, type WalOptions } from '../wal.ts'
 import { directory, HandClock } from './log-fixture.ts'
 import { LogModel } from './memory-store.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
-import { describeGroups, Workload, type WorkloadOptions } from './store-workload.ts'
+import { describeRaftGroups, Workload, type WorkloadOptions } from './store-workload.ts'
 
 export interface LogShape extends WorkloadOptions {
   readonly name: string
@@ -111,7 +111,7 @@ export interface LogHistory {
   /** The disk as it was after some of the rounds, oldest first. */
   readonly earlier: readonly DiskImage[]
   /** By group, what was acknowledged: the last of these is the truth. */
-  readonly states: readonly ReadonlyMap<GroupId, string>[]
+  readonly states: readonly ReadonlyMap<RaftGroupId, string>[]
   /** The state that the end marker knows: it and later ones may be the end of a log. */
   readonly calledAt: number
   /** How to open a disk that holds it. */
@@ -170,6 +170,6 @@ async function rest(clock: HandClock): Promise<void> {
   for (let i = 0; i < 8; i += 1) await nextTurn(clock)
 }
 
-export function byGroup(groups: readonly RecoveredGroup[]): ReadonlyMap<GroupId, string> {
-  return new Map(groups.map((group) => [group.group, describeGroups([group])]))
+export function byGroup(groups: readonly RecoveredRaftGroup[]): ReadonlyMap<RaftGroupId, string> {
+  return new Map(groups.map((group) => [group.group, describeRaftGroups([group])]))
 }

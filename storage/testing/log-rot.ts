@@ -8,9 +8,9 @@
 // nothing valid is left behind them. Of a log that came to rest there are none.
 
 import { basename } from 'node:path'
-import { groupId, type GroupId, logIndex, term } from '#base/brand'
+import { raftGroupId, type RaftGroupId, logIndex, term } from '#base/brand'
 import type { Prng } from '#base/prng'
-import type { GroupWrite } from '#raft/host/ports'
+import type { RaftGroupWrite } from '#raft/host/ports'
 import { endMarkerName } from '../wal-end-marker.ts'
 import { openWal } from '../wal.ts'
 import { segmentsIn } from './log-fixture.ts'
@@ -176,14 +176,14 @@ export type RotOutcome =
 
 /** One start. Throws when the promise is broken. */
 export async function judgeStart(history: LogHistory, rot: Rot): Promise<RotOutcome> {
-  return judgeGroups(history, await reopened(history, diskOf(rot)))
+  return judgeRaftGroups(history, await reopened(history, diskOf(rot)))
 }
 
 /** The same; then a second start finds the same, and what is there can be used. */
 export async function judgeRot(history: LogHistory, rot: Rot): Promise<RotOutcome> {
   const disk = diskOf(rot)
   const first = await reopened(history, disk)
-  const outcome = judgeGroups(history, first)
+  const outcome = judgeRaftGroups(history, first)
   const again = await reopened(history, disk)
   if (textOf(again) !== textOf(first)) {
     throw new Error(`the second start finds something else:\n${textOf(first)}\n${textOf(again)}`)
@@ -207,14 +207,14 @@ function diskOf({ image, unreadable }: Rot): SimulatedDisk {
 }
 
 interface Found {
-  readonly groups: ReadonlyMap<GroupId, string>
-  readonly damaged: ReadonlyMap<GroupId, string>
+  readonly groups: ReadonlyMap<RaftGroupId, string>
+  readonly damaged: ReadonlyMap<RaftGroupId, string>
 }
 
 /** Starts, and ends without a word, as a process does that is killed. */
 async function reopened({ options }: LogHistory, disk: SimulatedDisk): Promise<Found> {
   const store = await openWal({ ...options, files: disk.files })
-  const damaged = store.damagedGroups().map(({ group, reason }) => [group, reason] as const)
+  const damaged = store.damagedRaftGroups().map(({ group, reason }) => [group, reason] as const)
   const found = { groups: byGroup(store.recovered()), damaged: new Map(damaged) }
   disk.kill()
   return found
@@ -224,8 +224,8 @@ function textOf({ groups, damaged }: Found): string {
   return [...groups.values(), ...[...damaged].map((each) => `damaged ${each.join(' ')}`)].join('\n')
 }
 
-function judgeGroups(history: LogHistory, { groups, damaged }: Found): RotOutcome {
-  const truth = history.states.at(-1) as ReadonlyMap<GroupId, string>
+function judgeRaftGroups(history: LogHistory, { groups, damaged }: Found): RotOutcome {
+  const truth = history.states.at(-1) as ReadonlyMap<RaftGroupId, string>
   const legal = history.states.slice(history.calledAt)
   let isFresh = false
   for (const [group, text] of groups) {
@@ -252,12 +252,12 @@ function judgeGroups(history: LogHistory, { groups, damaged }: Found): RotOutcom
 /** Sound groups can be written, damaged ones can not until they are erased. */
 async function useIt({ options }: LogHistory, disk: SimulatedDisk): Promise<void> {
   const store = await openWal({ ...options, files: disk.files })
-  const round: GroupWrite[] = store.damagedGroups().map(({ group }) => {
+  const round: RaftGroupWrite[] = store.damagedRaftGroups().map(({ group }) => {
     const hardState = { term: term(1), vote: 0, commit: logIndex(0) } as const
     return { group, erase: true, entries: [], hardState }
   })
   const sound = store.recovered().map(({ group }) => group)
-  const fresh = groupId(4000)
+  const fresh = raftGroupId(4000)
   round.push({
     group: fresh,
     entries: [],

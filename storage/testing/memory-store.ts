@@ -4,18 +4,18 @@
 // Deliberately shares no code with wal*.ts: a misunderstanding would otherwise agree with itself.
 
 import { assert } from '#base/assert'
-import { type GroupId, logIndex, term } from '#base/brand'
+import { type RaftGroupId, logIndex, term } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
-import type { GroupWrite, LogStore, RecoveredGroup } from '#raft/host/ports'
+import type { RaftGroupWrite, LogStore, RecoveredRaftGroup } from '#raft/host/ports'
 
-interface ModelGroup {
+interface ModelRaftGroup {
   hardState: HardState
   snapshot: SnapshotMeta
   entries: readonly Entry[]
 }
 
-function freshGroup(): ModelGroup {
+function freshRaftGroup(): ModelRaftGroup {
   const zero = logIndex(0)
   const none = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false }
   return {
@@ -26,22 +26,22 @@ function freshGroup(): ModelGroup {
 }
 
 export class LogModel {
-  readonly #groups = new Map<GroupId, ModelGroup>()
-  readonly #releases = new Map<GroupId, SnapshotMeta>()
+  readonly #groups = new Map<RaftGroupId, ModelRaftGroup>()
+  readonly #releases = new Map<RaftGroupId, SnapshotMeta>()
 
-  release(group: GroupId, snapshot: SnapshotMeta): void {
+  release(group: RaftGroupId, snapshot: SnapshotMeta): void {
     const waiting = this.#releases.get(group)
     if (waiting === undefined || waiting.index < snapshot.index) this.#releases.set(group, snapshot)
   }
 
-  write(round: readonly GroupWrite[]): void {
+  write(round: readonly RaftGroupWrite[]): void {
     this.carryOutReleases()
     for (const write of round) {
       if (write.erase === true) {
         this.#groups.delete(write.group)
         this.#releases.delete(write.group)
       }
-      const group = this.#groups.get(write.group) ?? freshGroup()
+      const group = this.#groups.get(write.group) ?? freshRaftGroup()
       if (write.snapshot !== undefined) this.#install(group, write.snapshot)
       if (write.entries.length > 0) this.#append(group, write.entries)
       if (write.hardState !== undefined) setHardState(group, write.hardState)
@@ -74,14 +74,14 @@ export class LogModel {
     this.#releases.clear()
   }
 
-  recovered(): readonly RecoveredGroup[] {
+  recovered(): readonly RecoveredRaftGroup[] {
     return sortedNumberKeys(this.#groups).map((id) => {
-      const group = id as GroupId
-      return { group, ...(this.#groups.get(group) as ModelGroup) }
+      const group = id as RaftGroupId
+      return { group, ...(this.#groups.get(group) as ModelRaftGroup) }
     })
   }
 
-  #install(group: ModelGroup, snapshot: SnapshotMeta): void {
+  #install(group: ModelRaftGroup, snapshot: SnapshotMeta): void {
     assert(
       snapshot.index >= group.hardState.commit,
       'a snapshot drops nothing committed (PITFALL-18)',
@@ -90,7 +90,7 @@ export class LogModel {
     group.snapshot = snapshot
   }
 
-  #append(group: ModelGroup, entries: readonly Entry[]): void {
+  #append(group: ModelRaftGroup, entries: readonly Entry[]): void {
     const first = (entries[0] as Entry).index
     assert(first > group.hardState.commit, 'what is committed is never truncated (PITFALL-18)')
     assert(
@@ -105,7 +105,7 @@ export class LogModel {
   }
 }
 
-function setHardState(group: ModelGroup, next: HardState): void {
+function setHardState(group: ModelRaftGroup, next: HardState): void {
   const { term: knownTerm, vote } = group.hardState
   const last = group.snapshot.index + group.entries.length
   assert(next.commit <= last, 'commit never passes the last entry (RAFT-3)')
@@ -136,7 +136,7 @@ function openModel(model: LogModel): LogStore {
       isRead = true
       return initial
     },
-    damagedGroups: () => [],
+    damagedRaftGroups: () => [],
     write(round) {
       assert(!inFlight, 'one write in flight (HOST-2)')
       inFlight = true

@@ -12,11 +12,11 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { type KeyRange, taskKey } from '../keys.ts'
 import type { ReadView, Row, StateStore } from '../state-store.ts'
 
-export const group1 = groupId(1)
+export const group1 = raftGroupId(1)
 /** Every row but the counts that each batch carries. */
 export const everything: KeyRange = { from: Buffer.of(0), until: Buffer.of(0xff, 0xff) }
 

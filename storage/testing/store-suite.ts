@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { groupId, logIndex, nodeId, term } from '#base/brand'
+import { raftGroupId, logIndex, nodeId, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
-import type { GroupWrite, LogStore } from '#raft/host/ports'
+import type { RaftGroupWrite, LogStore } from '#raft/host/ports'
 import { LogModel } from './memory-store.ts'
-import { describeGroups, Workload } from './store-workload.ts'
+import { describeRaftGroups, Workload } from './store-workload.ts'
 
 /** A place that keeps a log between `open` and `open`. */
 export interface SuiteDisk {
@@ -16,7 +16,7 @@ export interface SuiteDisk {
   dispose(): Promise<void>
 }
 
-const group = groupId(1)
+const group = raftGroupId(1)
 const entry = (index: number, at: number, text = `${index}`): Entry => ({
   index: logIndex(index),
   term: term(at),
@@ -51,23 +51,23 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
   }
   const reopened = async (disk: SuiteDisk): Promise<string> => {
     const store = await disk.open()
-    const text = describeGroups(store.recovered())
+    const text = describeRaftGroups(store.recovered())
     await store.close()
     return text
   }
   /** Writes the rounds one after the other and returns what a restart finds. */
-  const after = async (disk: SuiteDisk, rounds: readonly GroupWrite[][]): Promise<string> => {
+  const after = async (disk: SuiteDisk, rounds: readonly RaftGroupWrite[][]): Promise<string> => {
     const store = await disk.open()
     for (const round of rounds) await store.write(round)
     await store.close()
     return reopened(disk)
   }
-  const refuses = async (rounds: readonly GroupWrite[][], why: RegExp): Promise<void> => {
+  const refuses = async (rounds: readonly RaftGroupWrite[][], why: RegExp): Promise<void> => {
     await withDisk(async (disk) => {
       const store = await disk.open()
       const [last, ...before] = rounds.toReversed()
       for (const round of before.toReversed()) await store.write(round)
-      await assert.rejects(async () => store.write(last as GroupWrite[]), why)
+      await assert.rejects(async () => store.write(last as RaftGroupWrite[]), why)
       await store.close()
     })
   }
@@ -86,7 +86,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         ]
         const write = { group, snapshot: snap(7, 2), entries, hardState: hard(4, 2, 9) }
         const text = await after(disk, [[write]])
-        assert.equal(text, describeGroups([{ ...write, snapshot: write.snapshot }]))
+        assert.equal(text, describeRaftGroups([{ ...write, snapshot: write.snapshot }]))
       }))
 
     // Entries of a deposed leader survive beside those that replaced them.
@@ -113,7 +113,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           [{ group, snapshot: snap(2, 1), entries: [entry(3, 2)] }],
         ])
         const kept = { group, hardState: hard(0, 0, 0), snapshot: snap(2, 1) }
-        assert.equal(text, describeGroups([{ ...kept, entries: [entry(3, 2)] }]))
+        assert.equal(text, describeRaftGroups([{ ...kept, entries: [entry(3, 2)] }]))
       }))
 
     // The log grows for ever, or entries are dropped that the state store does not hold.
@@ -123,7 +123,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         await store.write([{ group, entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }])
         store.release(group, snap(2, 1))
         store.release(group, snap(1, 1))
-        await store.write([{ group: groupId(9), entries: [], hardState: hard(1, 1, 0) }])
+        await store.write([{ group: raftGroupId(9), entries: [], hardState: hard(1, 1, 0) }])
         await store.close()
         const lines = (await reopened(disk)).split('\n')
         assert.match(lines[0] as string, /snapshot 2@1/)
@@ -134,7 +134,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
     // A member that begins afresh finds the term and the entries of the one before it.
     it('forgets an erased group, and what follows in the same write is its beginning', () =>
       withDisk(async (disk) => {
-        const other = { group: groupId(9), entries: [entry(1, 1)], hardState: hard(2, 1, 0) }
+        const other = { group: raftGroupId(9), entries: [entry(1, 1)], hardState: hard(2, 1, 0) }
         const old = { group, entries: [entry(1, 7), entry(2, 7)], hardState: hard(7, 2, 2) }
         const store = await disk.open()
         await store.write([old, other])
@@ -149,7 +149,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           { ...fresh, snapshot },
           { ...other, snapshot },
         ]
-        assert.equal(await reopened(disk), describeGroups(wanted))
+        assert.equal(await reopened(disk), describeRaftGroups(wanted))
       }))
     it('holds nothing of a group that was erased', () =>
       withDisk(async (disk) => {
@@ -176,7 +176,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
     it('returns groups in ascending order, once', () =>
       withDisk(async (disk) => {
         const ids = [40, 3, 0, 11, 100_000]
-        const round = ids.map((id) => ({ group: groupId(id), entries: [entry(1, 1)] }))
+        const round = ids.map((id) => ({ group: raftGroupId(id), entries: [entry(1, 1)] }))
         const first = await disk.open()
         await first.write(round)
         await first.close()
@@ -256,7 +256,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
           autoLeave: false,
         }
         const snapshot = { index: logIndex(0), term: term(0), membership: none }
-        const wanted = describeGroups([{ group, hardState: hard(0, 0, 0), snapshot, entries }])
+        const wanted = describeRaftGroups([{ group, hardState: hard(0, 0, 0), snapshot, entries }])
         assert.ok(text === wanted)
       }))
 
@@ -269,7 +269,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         const model = new LogModel()
         for (let life = 0; life < 8; life += 1) {
           const store = await disk.open()
-          assert.equal(describeGroups(store.recovered()), describeGroups(model.recovered()))
+          assert.equal(describeRaftGroups(store.recovered()), describeRaftGroups(model.recovered()))
           for (let i = 0; i < 25; i += 1) {
             const { releases, round } = workload.next()
             for (const { group, snapshot } of releases) {

@@ -1,10 +1,10 @@
 // What raft/host asks of a log, drawn from a seed: rounds and releases that obey the rules of Raft.
 // Owns: the generator and the text form in which two logs are compared.  Does not: check anything.
 
-import { groupId, type GroupId, logIndex, nodeId, term, type Term } from '#base/brand'
+import { raftGroupId, type RaftGroupId, logIndex, nodeId, term, type Term } from '#base/brand'
 import type { Prng, Ratio } from '#base/prng'
 import type { Entry, EntryKind, HardState, SnapshotMeta } from '#raft/core'
-import type { GroupWrite, RecoveredGroup } from '#raft/host/ports'
+import type { RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 
 export interface WorkloadOptions {
   readonly groupCount: number
@@ -22,12 +22,12 @@ export interface WorkloadOptions {
 }
 
 export interface Step {
-  readonly releases: readonly { readonly group: GroupId; readonly snapshot: SnapshotMeta }[]
-  readonly round: readonly GroupWrite[]
+  readonly releases: readonly { readonly group: RaftGroupId; readonly snapshot: SnapshotMeta }[]
+  readonly round: readonly RaftGroupWrite[]
 }
 
 interface Replica {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   hardState: HardState
   snapshot: SnapshotMeta
   /** Terms of the entries after the snapshot. */
@@ -47,7 +47,7 @@ export class Workload {
     this.#prng = prng
     this.#options = options
     this.#replicas = Array.from({ length: options.groupCount }, (_, i) => ({
-      group: groupId(i),
+      group: raftGroupId(i),
       hardState: { term: term(0), vote: 0, commit: logIndex(0) },
       snapshot: this.#snapshotAt(0, 0),
       terms: [],
@@ -66,7 +66,7 @@ export class Workload {
 
   next(): Step {
     const releases = this.#prng.chance(this.#options.releaseChance ?? often) ? this.#release() : []
-    const round: GroupWrite[] = []
+    const round: RaftGroupWrite[] = []
     const { writeChance = half, erases = false } = this.#options
     for (const replica of this.#replicas) {
       if (round.length > 0 && !this.#prng.chance(writeChance)) continue
@@ -77,7 +77,7 @@ export class Workload {
   }
 
   /** The group is gone after this round, or begins in it as another member. */
-  #erase(replica: Replica): GroupWrite {
+  #erase(replica: Replica): RaftGroupWrite {
     const { group } = replica
     const hardState = { term: term(0), vote: 0, commit: logIndex(0) } as const
     Object.assign(replica, { hardState, snapshot: this.#snapshotAt(0, 0), terms: [] })
@@ -98,7 +98,7 @@ export class Workload {
     return [{ group: replica.group, snapshot }]
   }
 
-  #write(replica: Replica): GroupWrite {
+  #write(replica: Replica): RaftGroupWrite {
     const kind = this.#prng.range(this.#options.installs === false ? 1 : 0, 20)
     if (kind === 0) return this.#install(replica)
     if (kind < 3) return { group: replica.group, entries: [], hardState: this.#vote(replica) }
@@ -107,7 +107,7 @@ export class Workload {
     return { group: replica.group, entries, hardState: this.#commit(replica) }
   }
 
-  #install(replica: Replica): GroupWrite {
+  #install(replica: Replica): RaftGroupWrite {
     const last = replica.snapshot.index + replica.terms.length
     const index = last + this.#prng.range(0, 5)
     const next = Math.max(1, replica.hardState.term, replica.terms.at(-1) ?? 0)
@@ -184,7 +184,7 @@ export class Workload {
 }
 
 /** One line per group and entry; equal texts mean equal logs. */
-export function describeGroups(groups: readonly RecoveredGroup[]): string {
+export function describeRaftGroups(groups: readonly RecoveredRaftGroup[]): string {
   return groups
     .map(({ group, hardState, snapshot, entries }) => {
       const { term, vote, commit } = hardState

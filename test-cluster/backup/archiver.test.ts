@@ -1,6 +1,6 @@
 // If this breaks: a log kept for the archive stays in memory, and its shard refuses writes.
 // Run: slow
-// Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/group.ts
+// Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/raft-group.ts
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -17,7 +17,7 @@ const kindsMin = 15
 
 /** Why a run proves nothing; none: its verdict counts. */
 export function inconclusiveReasons(result: RunResult): string[] {
-  const { recorder, history, scenario, digestsCompared } = result
+  const { recorder, history, scenario, stateHashesCompared } = result
   const reasons = recorder.faults.flatMap(({ what, proof }) =>
     proof === undefined ? [`nothing shows that "${what}" took effect`] : [],
   )
@@ -28,7 +28,7 @@ export function inconclusiveReasons(result: RunResult): string[] {
   if (made < tasksPerSecondMin * seconds) reasons.push(`only ${made} tasks were made`)
   if (history.done.size < kindsMin)
     reasons.push(`only ${history.done.size} kinds of call were done`)
-  if (digestsCompared === 0) reasons.push('no two replicas were compared')
+  if (stateHashesCompared === 0) reasons.push('no two replicas were compared')
   const undecided = history.looked.get('register undecided') ?? 0
   if (undecided > 0) reasons.push(`${undecided} histories were too long to decide`)
   return reasons

@@ -50,7 +50,7 @@ export function pageOf(result: RunResult): string {
     ['Dispatch delay', spread(late)],
     ['Shards without a leader', spread(gapsOf(result))],
     ['From the heal until all was over', `${(result.settledMs / 1_000).toFixed(1)} s`],
-    ['States of replicas compared', result.digestsCompared],
+    ['States of replicas compared', result.stateHashesCompared],
   ].map(([name, value]) => `<tr><td>${name}</td><td>${value}</td></tr>`)
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">

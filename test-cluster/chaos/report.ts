@@ -27,7 +27,7 @@ export function linesOf(result: RunResult): string[] {
       `${target.arrivals.length} arrivals, ${repeated} of them repeated`,
     `  dispatch delay  ${spread(late)}`,
     `  leaders   missing ${gaps.length} times: ${spread(gaps)}`,
-    `  replicas  ${result.digestsCompared} states compared`,
+    `  replicas  ${result.stateHashesCompared} states compared`,
     `  settled   ${(result.settledMs / 1_000).toFixed(1)} s after the heal`,
     ...recorder.faults.map(({ what, proof }) => `  fault     ${what}: ${proof ?? 'NO EFFECT'}`),
     ...violations.slice(0, violationsShown).map((violation) => `  violated  ${violation}`),

@@ -46,7 +46,7 @@ export interface RunResult {
   readonly history: History
   readonly target: Target
   readonly violations: readonly string[]
-  readonly digestsCompared: number
+  readonly stateHashesCompared: number
   readonly healedMs: number
   /** From the heal until nothing was open. */
   readonly settledMs: number
@@ -195,7 +195,7 @@ class Run {
     this.workers.judge()
     const { history, violations } = this
     const settledMs = recorder.nowMs() - healedMs
-    const digestsCompared = watch.replicas.compared
+    const stateHashesCompared = watch.replicas.compared
     return {
       scenario,
       seed,
@@ -203,7 +203,7 @@ class Run {
       history,
       target,
       violations,
-      digestsCompared,
+      stateHashesCompared,
       healedMs,
       settledMs,
     }

@@ -2,7 +2,7 @@
 // Owns: the questions to their leaders.  Does not: take part in the work.
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { SchedulerClient } from '#sdk'
 import { EntryTimes } from '../sim/checkers/entry-times.ts'
 import { ReplicaChecker } from '../sim/checkers/replicas.ts'
@@ -26,13 +26,13 @@ export class Watch {
 
   async run(): Promise<void> {
     while (!this.isOver) {
-      const shards = Array.from({ length: shardCount }, (_, i) => (i + 1) as GroupId)
+      const shards = Array.from({ length: shardCount }, (_, i) => (i + 1) as RaftGroupId)
       await Promise.all(shards.map((shard) => this.look(shard)))
       await delay(lookEveryMs)
     }
   }
 
-  private async look(shard: GroupId): Promise<void> {
+  private async look(shard: RaftGroupId): Promise<void> {
     const sentMs = this.recorder.nowMs()
     try {
       const { shard: seen } = await this.client.call('GetShard', { shardId: shard })
@@ -41,7 +41,7 @@ export class Watch {
       this.times.applied(shard, Number(seen.appliedIndex), sentMs)
       for (const { nodeId, digest, digestIndex } of seen.replicas) {
         const index = Number(digestIndex)
-        if (index > 0) this.replicas.applied(`node ${nodeId}`, shard, { index, digest })
+        if (index > 0) this.replicas.applied(`node ${nodeId}`, shard, { index, stateHash: digest })
       }
     } catch {
       // Nobody answers now: that is what the others are there for.

@@ -74,7 +74,7 @@ export class Life {
           snapshot: { index: zero, term: term(0), membership },
           entries: [],
         },
-        machine: { applied: zero, digest: 0, membership },
+        machine: { applied: zero, stateHash: 0, membership },
       },
     )
     this.#settleTimers()

@@ -35,7 +35,7 @@ function kindOf(value: object): string {
   const { name } = value.constructor
   if (name !== 'Object') return name
   if ('sendAfterPersist' in value) return 'RaftOutput'
-  if ('digest' in value) return 'Machine'
+  if ('stateHash' in value) return 'Machine'
   if ('vote' in value) return 'HardState'
   return ''
 }

@@ -6,7 +6,7 @@ import type { NodeId } from '#base/brand'
 import { hangMsMin, restMsMin } from '#engine/node/disk-health'
 import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
 import { createTicker } from '#engine/testing/job-ticker'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { nextTurn, nodeIds, until } from '../../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../../raft/host/testing/trio.ts'
 
@@ -102,7 +102,7 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
   let comeBack = (): void => {}
   const disk = leaderships.disk.watch({
     recovered: () => [],
-    damagedGroups: () => [],
+    damagedRaftGroups: () => [],
     write: () => new Promise((resolve) => (comeBack = resolve)),
     release: () => {},
     close: async () => {},
@@ -215,7 +215,7 @@ test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t)
   const { trio, leader, leaderships, look } = await startSending(t)
   const disk = leaderships.disk.watch({
     recovered: () => [],
-    damagedGroups: () => [],
+    damagedRaftGroups: () => [],
     write: () => new Promise(() => {}),
     release: () => {},
     close: async () => {},
@@ -247,7 +247,7 @@ test(
     const tick = createTicker(clock, leaderships.backgroundJobs())
     const disk = leaderships.disk.watch({
       recovered: () => [],
-      damagedGroups: () => [],
+      damagedRaftGroups: () => [],
       write: () => new Promise(() => {}),
       release: () => {},
       close: async () => {},

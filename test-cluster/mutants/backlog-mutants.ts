@@ -54,7 +54,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'reader-not-awaited',
     rule: 'HOST-11',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: 'this.appliedWaiters.length > 0 || ',
     replace: '',
     effect: 'a reader waits for the end of the peak',

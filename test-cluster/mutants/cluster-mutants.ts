@@ -248,7 +248,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'lost-log-accepted',
     rule: 'PITFALL-13',
-    file: 'engine/cluster/membership/restore-group.ts',
+    file: 'engine/cluster/membership/restore-raft-group.ts',
     find: 'if (lastInstall(store, group) !== durable.index) {',
     replace: 'if (durable.index < 0) {',
     effect: 'a node that lost its log votes with what it has forgotten',
@@ -256,7 +256,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'lost-group-accepted',
     rule: 'PITFALL-13',
-    file: 'engine/cluster/membership/restore-group.ts',
+    file: 'engine/cluster/membership/restore-raft-group.ts',
     find: 'throw new DataLossError(`the local log of Raft group ${group} is missing`)',
     replace: `return {
       hardState: { term: 0 as Term, vote: 0, commit: durable.index },

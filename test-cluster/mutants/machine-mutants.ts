@@ -142,7 +142,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'change-not-digested',
     rule: 'I12',
     file: 'engine/machine/state.ts',
-    find: `  mix(digest, task.attemptCount)
+    find: `  mix(stateHash, task.attemptCount)
 `,
     replace: '',
     effect: 'replicas may differ in attempts and nobody notices',
@@ -152,8 +152,8 @@ export const machineMutants: readonly Mutant[] = [
     rule: 'I12',
     file: 'engine/machine/state.ts',
     find: `  touch(state, task.key)
-  mix(state.digest, task.number)
-  mix(state.digest, 0)
+  mix(state.stateHash, task.number)
+  mix(state.stateHash, 0)
 `,
     replace: `  touch(state, task.key)
 `,

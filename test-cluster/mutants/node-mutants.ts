@@ -95,8 +95,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'leaving-replica-ended',
     rule: 'TOPOLOGY-9',
     file: 'engine/node/replica-manager.ts',
-    find: '=== true || isLeaving(state, { group, node })',
-    replace: '=== true',
+    find: 'isLeaving(state, { group: raftGroup, node })',
+    replace: 'false',
     effect: 'a replica that is to go is thrown away before another one has what it had',
   },
   {
@@ -232,8 +232,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'lost-answer-forgotten',
     rule: 'STEAL-2',
     file: 'engine/node/work-stealer.ts',
-    find: "if (error.tryAgain === 'sameRequestId') this.doubts.add(group)",
-    replace: "if (error.tryAgain === 'sameRequestId') this.doubts.delete(group)",
+    find: "if (error.tryAgain === 'sameRequestId') this.doubts.add(raftGroup)",
+    replace: "if (error.tryAgain === 'sameRequestId') this.doubts.delete(raftGroup)",
     effect: 'a task whose grant was confirmed too late ends as lost, though nobody began it',
   },
   {

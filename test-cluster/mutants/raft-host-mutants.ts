@@ -23,7 +23,7 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'leader-applies-lazily',
     rule: 'HOST-11',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: "!this.followsLazily || this.core.role !== 'follower'",
     replace: '!this.followsLazily',
     effect: 'a new leader grants nothing until its next tick',
@@ -96,7 +96,7 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'mailbox-unbounded',
     rule: 'PITFALL-28',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: 'if (this.mailbox.length >= mailboxMessagesMax || (isMore && this.isFull)) {',
     replace: 'if (isMore && this.isFull) {',
     effect: 'a flood of messages eats all memory',
@@ -112,7 +112,7 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'full-log-grows',
     rule: 'PITFALL-28',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: 'if (this.mailbox.length >= mailboxMessagesMax || (isMore && this.isFull)) {',
     replace: 'if (this.mailbox.length >= mailboxMessagesMax) {',
     effect: 'a follower whose state does not become durable eats all memory',
@@ -129,7 +129,7 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'stalled-entries-dropped',
     rule: 'PITFALL-33',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: 'queue.removeOldest(taken)',
     replace: 'queue.clear()',
     effect: 'a shard that has to load facts first loses the entries that waited for them',
@@ -137,7 +137,7 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'log-forgotten-before-flush',
     rule: 'PITFALL-24',
-    file: 'raft/host/group.ts',
+    file: 'raft/host/raft-group.ts',
     find: `      if (index > flushed) break
 `,
     replace: '',

@@ -6,7 +6,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'digests-of-other-entries',
     rule: 'I12',
-    file: 'engine/shard/digest-ring.ts',
+    file: 'engine/shard/state-hash-ring.ts',
     find: 'if (index <= 0 || this.indexes[slot] !== index) return undefined',
     replace: 'if (index <= 0) return undefined',
     effect: 'replicas are compared at entries that one of them has forgotten',

@@ -17,7 +17,7 @@ async function print(directory: string | undefined, key: string | undefined): Pr
     for await (const page of store.scan(keys.nodeMetadataRange())) {
       const [text] = page.flatMap((row) => {
         const entry = keys.parseKey(row.key)
-        const group = entry?.type === 'node' ? keys.groupOfEntry(entry.name) : undefined
+        const group = entry?.type === 'node' ? keys.raftGroupOfEntry(entry.name) : undefined
         const stored = group === undefined ? undefined : store.get(keys.taskKey(group, key))
         return stored === undefined ? [] : [`shard ${group}\n${taskText(stored)}`]
       })

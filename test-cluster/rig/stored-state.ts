@@ -1,7 +1,7 @@
 // What a stopped node has on disk, shard by shard, read by the engine's own codecs.
 // Owns: reading.  Does not: start or stop anything; the node must not run.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
 import { lastInstall } from '#engine/shard/shard-snapshot'
 import type { TaskRecord } from '#machine'
@@ -25,7 +25,7 @@ export async function readStoredShards(
   const shards = new Map<number, StoredShard>()
   try {
     for (let shard = 1; shard <= shardCount; shard += 1) {
-      const group = shard as GroupId
+      const group = shard as RaftGroupId
       const meta = store.get(keys.metaKey(group))
       if (meta === undefined) continue
       const { appliedIndex } = decodeMeta(meta).shard
@@ -40,7 +40,7 @@ export async function readStoredShards(
   return shards
 }
 
-async function readTasks(store: StateStore, group: GroupId): Promise<Map<string, TaskRecord>> {
+async function readTasks(store: StateStore, group: RaftGroupId): Promise<Map<string, TaskRecord>> {
   const records = new Map<string, TaskRecord>()
   for await (const page of store.scan(keys.taskRange(group, { prefix: '' }))) {
     for (const task of page.map((row) => decodeTask(row.value))) records.set(task.key, task)

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
-import { openMetadataMachine } from '#engine/node/restore/offline-group'
+import { openMetadataMachine } from '#engine/node/restore/offline-raft-group'
 import { restoreBackup } from '#engine/node/restore-backup'
 import { scratchConfig } from '#engine/node/verify-backup'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
@@ -114,8 +114,8 @@ async function restoresToLiveState(t: TestContext, sim: Simulation, { files }: V
     for (const [group, { replica }] of nodes.flatMap((node) => [...node.shards.locals])) {
       const { shard } = decodeMeta(defined(store.get(keys.metaKey(group)), 'it has a head'))
       const index: number = point.archive?.groups[group]?.last ?? 0
-      const restored = { index, high: shard.digestHigh, low: shard.digestLow }
-      assert.deepEqual(restored, replica.digests.at(index), `shard ${group}`)
+      const restored = { index, high: shard.stateHashHigh, low: shard.stateHashLow }
+      assert.deepEqual(restored, replica.stateHashes.at(index), `shard ${group}`)
     }
     const { resources } = await openMetadataMachine(store)
     const queuesOf = (table: Pick<typeof resources, 'list'> | undefined) =>

@@ -19,7 +19,7 @@ test('every fault struck and every call was answered', () => {
   const sums = sumsOf(results)
   const faults = [...faultKinds, ...stallKinds].map((kind) => `fault ${kind}`)
   const ends = ['SUCCEEDED', 'FAILED_RETRYABLE', 'THROTTLED', 'TIMED_OUT', 'LEASE_EXPIRED']
-  const others = ['elections', 'retries', 'unknown', 'diskTroubles', 'digestsCompared']
+  const others = ['elections', 'retries', 'unknown', 'diskTroubles', 'stateHashesCompared']
   const rots = logRots.map((kind) => `fault rot ${kind}`)
   const masks = Array.from({ length: maskCount - 1 }, (_, i) => `fault ${maskName(i + 1)}`)
   const missing = masks.filter((name) => !sums.has(name))

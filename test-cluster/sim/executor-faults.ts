@@ -1,7 +1,7 @@
 // Records when each node of a simulation was cut off from a majority, for checkers/repeats.ts.
 // It samples the machines and links themselves, so it needs no knowledge of the kinds of fault.
 
-import { type GroupId, nodeOf } from '#base/brand'
+import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Connectivity, type ExecutorFaults, isCutOff } from './checkers/repeats.ts'
 import type { Span } from './checkers/starts.ts'
 import type { EventQueue } from './event-queue.ts'
@@ -15,7 +15,7 @@ interface Cluster {
   readonly queue: EventQueue
   readonly network: VirtualNetwork
   readonly machines: readonly VirtualMachine[]
-  shardOfKey(key: string): GroupId
+  shardOfKey(key: string): RaftGroupId
 }
 
 export class SampledExecutorFaults implements ExecutorFaults {

@@ -5,12 +5,12 @@
 // its group.  Does not: choose delays or faults.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import type { Prng } from '#base/prng'
-import type { DamagedGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup } from '#raft/host/ports'
 import type { Row, StateBatch, StateStore } from '#storage'
-import { groupRange, installKey, ownerOf, stagedRange } from '../../storage/keys.ts'
+import { raftGroupRange, installKey, ownerOf, stagedRange } from '../../storage/keys.ts'
 import { stateLimits } from '../../storage/state-batch.ts'
 import { StateDamageError } from '../../storage/state-errors.ts'
 
@@ -55,7 +55,7 @@ export class StateRows {
   private isShared = false
   /** Rows that are not what was written; the rows of their keys' next values are sound. */
   private readonly rotten = new Set<Row>()
-  private readonly damaged = new Map<GroupId, string>()
+  private readonly damaged = new Map<RaftGroupId, string>()
   private earlier: readonly Row[] = []
   /** Damage was read: the next start looks at everything. */
   isSuspect = false
@@ -108,13 +108,13 @@ export class StateRows {
   }
 
   /** Named until they are erased, in ascending order. */
-  get damagedGroups(): readonly DamagedGroup[] {
+  get damagedRaftGroups(): readonly DamagedRaftGroup[] {
     return [...this.damaged]
       .map(([group, reason]) => ({ group, reason }))
       .sort((a, b) => a.group - b.group)
   }
 
-  erased(group: GroupId): void {
+  erased(group: RaftGroupId): void {
     this.damaged.delete(group)
   }
 
@@ -130,7 +130,7 @@ export class StateRows {
   /** A start that looks at all values: rows of damaged groups go, the groups are named. */
   moveToQuarantine(): void {
     for (const { key } of this.rows.filter((row) => this.rotten.has(row))) {
-      this.damaged.set(ownerOf(key) as GroupId, 'a value is not what was written')
+      this.damaged.set(ownerOf(key) as RaftGroupId, 'a value is not what was written')
     }
     const isSound = ({ key }: Row): boolean => {
       const group = ownerOf(key)
@@ -178,7 +178,7 @@ export interface MemoryStateOptions {
 
 export class MemoryStateStore implements StateStore {
   /** As this opening found them. */
-  readonly damagedGroups: readonly DamagedGroup[]
+  readonly damagedRaftGroups: readonly DamagedRaftGroup[]
   failure: StateStore['failure']
   private readonly rows: StateRows
   private readonly sync: () => Promise<void>
@@ -188,7 +188,7 @@ export class MemoryStateStore implements StateStore {
 
   constructor(options: MemoryStateOptions) {
     this.rows = options.rows
-    this.damagedGroups = options.rows.damagedGroups
+    this.damagedRaftGroups = options.rows.damagedRaftGroups
     this.sync = options.sync
   }
 
@@ -295,12 +295,12 @@ export class MemoryStateStore implements StateStore {
     }
   }
 
-  async eraseGroup(group: Parameters<StateStore['eraseGroup']>[0]): Promise<void> {
+  async eraseRaftGroup(group: Parameters<StateStore['eraseRaftGroup']>[0]): Promise<void> {
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
     await this.clear(stagedRange(group))
-    await this.clear(groupRange(group))
+    await this.clear(raftGroupRange(group))
     this.rows.erased(group)
   }
 

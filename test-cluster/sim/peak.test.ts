@@ -58,7 +58,8 @@ function sceneOf(nodeCount: number, shardCount = 1) {
   const replicas = (): ShardReplica[] => locals().map(({ replica }) => replica)
   const backlogged = () => locals().filter(({ handle }) => handle.hasBacklog)
   /** The number of different states among the replicas. */
-  const stateCount = () => new Set(replicas().map(({ machine }) => machine.meta().digestLow)).size
+  const stateCount = () =>
+    new Set(replicas().map(({ machine }) => machine.meta().stateHashLow)).size
   const create = async (prefix: string, count: number, atSecond: number, more = {}) => {
     const scheduleTime = timestamp(atSecond * 1_000)
     for (const batch of batchesOf(prefix, count, { scheduleTime, ...more })) {
@@ -138,7 +139,7 @@ test('a power loss of all nodes in a peak loses nothing that had waited', async 
     )
     assert.equal(finished.length + seen.size, taskCount + 200 - 1)
     assert.deepEqual(storedCounts(), [taskCount, taskCount, taskCount])
-    assert.equal(new Set(replicas().map(({ machine }) => machine.meta().digestLow)).size, 1)
+    assert.equal(new Set(replicas().map(({ machine }) => machine.meta().stateHashLow)).size, 1)
   })
 })
 

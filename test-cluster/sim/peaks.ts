@@ -5,7 +5,7 @@
 import { peakLimits } from '#engine/kernel/background/peak'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { sampleEveryTicks } from '../../raft/host/applier.ts'
-import { applySliceBytes } from '../../raft/host/group.ts'
+import { applySliceBytes } from '../../raft/host/raft-group.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import type { RecordingClient } from './workload/recording-client.ts'
 import { timestamp } from './workload/wire.ts'

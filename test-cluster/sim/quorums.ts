@@ -1,9 +1,9 @@
 // Which voters of a group could elect a leader at this moment.
 // Owns: that look from outside.  Does not: know for how long (checkers/leaders.ts).
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { RaftStatus } from '#raft/core'
-import type { GroupLook } from './checkers/leaders.ts'
+import type { RaftGroupLook } from './checkers/leaders.ts'
 import type { SimulationPlan } from './plan.ts'
 import { handlesOf } from './rebuilt.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
@@ -24,11 +24,11 @@ export function canElect({ timing, networkFaults }: SimulationPlan): boolean {
   return isFast && networkFaults.loss.numerator <= 1
 }
 
-export function lookAtGroup(
-  group: GroupId,
+export function lookAtRaftGroup(
+  group: RaftGroupId,
   machines: readonly VirtualMachine[],
   network: VirtualNetwork,
-): GroupLook {
+): RaftGroupLook {
   const members = new Map<NodeId, RaftStatus>()
   let isLed = false
   for (const machine of machines) {

@@ -1,17 +1,19 @@
 // Whether a machine holds all that it is to hold, as the leaders of its groups see it.
 // Owns: that look from outside.  Does not: know what was lost, or when.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { isLeaving } from '#engine/cluster/metadata/moves'
 import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { VirtualMachine } from './virtual-machine.ts'
 
 /** The replicas of a machine that runs, the directory's included; undefined: it is not up. */
-export function handlesOf({ process }: VirtualMachine): Map<GroupId, GroupHandle> | undefined {
+export function handlesOf({
+  process,
+}: VirtualMachine): Map<RaftGroupId, RaftGroupHandle> | undefined {
   const node = process?.node
   if (node?.isReady !== true) return undefined
-  const handles = new Map<GroupId, GroupHandle>([[metadataGroupId, node.metadata.handle]])
+  const handles = new Map<RaftGroupId, RaftGroupHandle>([[metadataGroupId, node.metadata.handle]])
   for (const [group, { local }] of node.shards.shards) handles.set(group, local.handle)
   return handles
 }
@@ -25,7 +27,7 @@ export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[
   // What is to go counts until it is gone: a majority may need it, and nobody makes it anew.
   const needed = state.placement.flatMap((nodes, i) => {
     const place = { group: i + 1, node: machine.id }
-    return nodes.includes(machine.id) || isLeaving(state, place) ? [place.group as GroupId] : []
+    return nodes.includes(machine.id) || isLeaving(state, place) ? [place.group as RaftGroupId] : []
   })
   return [metadataGroupId, ...needed].every((group) => {
     const handle = own.get(group)
@@ -36,7 +38,7 @@ export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[
 }
 
 function hasRole(
-  handle: GroupHandle,
+  handle: RaftGroupHandle,
   role: 'voters' | 'learners',
   all: readonly VirtualMachine[],
 ): boolean {

@@ -225,7 +225,7 @@ function openOccurrences(sim: Simulation): string {
 }
 
 function whatIsOpenIn(sim: Simulation, shard: number): string {
-  let digest = ''
+  let stateHash = ''
   let led = 0
   let count = 0
   for (const machine of sim.machines) {
@@ -234,10 +234,11 @@ function whatIsOpenIn(sim: Simulation, shard: number): string {
       if (group !== shard) continue
       if (local.handle.isLeader) led += 1
       count += 1
-      const { appliedIndex, digestHigh, digestLow } = local.replica.machine.meta()
-      const mine = `${appliedIndex} ${digestHigh} ${digestLow}`
-      if (digest !== '' && digest !== mine) return `${name} is at ${mine}, another at ${digest}`
-      digest = mine
+      const { appliedIndex, stateHashHigh, stateHashLow } = local.replica.machine.meta()
+      const mine = `${appliedIndex} ${stateHashHigh} ${stateHashLow}`
+      if (stateHash !== '' && stateHash !== mine)
+        return `${name} is at ${mine}, another at ${stateHash}`
+      stateHash = mine
     }
   }
   if (led !== 1) return `${led} leaders`
@@ -304,7 +305,7 @@ function countsOf(sim: Simulation): Record<string, number> {
     takenFromOthers: takenFromOthers(sim),
     messages: network.sentCount,
     lost: network.lostCount,
-    digestsCompared: replicas.compared,
+    stateHashesCompared: replicas.compared,
     elections: sim.elections,
     leadersMissed: sim.leaders.gapCount,
     retries: receivers.arrivals.filter(({ attempt }) => attempt > 1).length,

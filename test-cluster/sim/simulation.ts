@@ -1,7 +1,7 @@
 // A whole cluster in one thread: real nodes on virtual machines, with clients, receivers, faults.
 // Owns: the composition of a simulation and its checkers.  Does not: run it (run.ts).
 
-import { groupId, type GroupId, type NodeId } from '#base/brand'
+import { raftGroupId, type RaftGroupId, type NodeId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
@@ -30,7 +30,7 @@ import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
 import { Peaks } from './peaks.ts'
 import { type FaultKind, placeOf, type SimulationPlan } from './plan.ts'
-import { canElect, leaderWaitMsMax, lookAtGroup } from './quorums.ts'
+import { canElect, leaderWaitMsMax, lookAtRaftGroup } from './quorums.ts'
 import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
 import { Trace } from './trace.ts'
@@ -271,10 +271,10 @@ export class Simulation {
     return {
       recovered: () => {
         const groups = log.recovered()
-        raftLog.recovered(machine.id, groups, log.damagedGroups(), machine.disk.damageCount > 0)
+        raftLog.recovered(machine.id, groups, log.damagedRaftGroups(), machine.disk.damageCount > 0)
         return groups
       },
-      damagedGroups: () => log.damagedGroups(),
+      damagedRaftGroups: () => log.damagedRaftGroups(),
       write: async (round) => {
         raftLog.writes(machine.id, round)
         await log.write(round)
@@ -293,7 +293,7 @@ export class Simulation {
   private async examine(machine: VirtualMachine): Promise<void> {
     const { raftLog, trace } = this
     const log = await machine.disk.lookAtLog(walOf(machine.id))
-    const found = raftLog.lives.findings(machine.id, log.recovered(), log.damagedGroups())
+    const found = raftLog.lives.findings(machine.id, log.recovered(), log.damagedRaftGroups())
     const findings = [...found.values()]
     trace.say(machine.name, `its log: ${[...found].map((each) => each.join(' ')).join(', ')}`)
     if (!findings.includes('lost since the durable-end marker')) return
@@ -366,11 +366,11 @@ export class Simulation {
 
   // ----------------------------------------------------------------------------------- checks
 
-  shardOfKey(key: string): GroupId {
+  shardOfKey(key: string): RaftGroupId {
     const slash = key.indexOf('/')
     const at = key.lastIndexOf('@')
     const id = key.slice(slash + 1, at < 0 ? undefined : at)
-    return groupId(shardOf(key.slice(0, slash), id, this.plan.shards))
+    return raftGroupId(shardOf(key.slice(0, slash), id, this.plan.shards))
   }
 
   private checkSend(key: string, token: number): void {
@@ -390,7 +390,7 @@ export class Simulation {
     queue.after(leaderLookMs, () => this.watchLeaders())
     if (!canElect({ ...plan, networkFaults: network.networkFaults })) return
     for (let group: number = metadataGroupId; group <= plan.shards; group += 1) {
-      const look = lookAtGroup(group as GroupId, machines, network)
+      const look = lookAtRaftGroup(group as RaftGroupId, machines, network)
       this.leaders.look(group, queue.nowMs, look)
     }
   }
@@ -422,14 +422,14 @@ export class Simulation {
       this.applied.set(local, index)
       this.entryTimes.applied(group, index, this.queue.nowMs)
       if (index < before) this.replicas.fell(machine.name, group, { from: before, to: index })
-      const { digestHigh, digestLow } = replica.machine.meta()
-      const digest = `${digestHigh.toString(16)}-${digestLow.toString(16)}`
-      this.replicas.applied(machine.name, group, { index, digest })
+      const { stateHashHigh, stateHashLow } = replica.machine.meta()
+      const stateHash = `${stateHashHigh.toString(16)}-${stateHashLow.toString(16)}`
+      this.replicas.applied(machine.name, group, { index, stateHash })
       const term = replica.appliedTerm
       const voters = this.decidersOf(local)
       if (index > 0) this.raftLog.applied(group, { index, term, voters })
       this.trace.mix(index)
-      this.trace.mixText(digest)
+      this.trace.mixText(stateHash)
     }
   }
 
@@ -452,12 +452,12 @@ export class Simulation {
   private underWay(place: string): number {
     let count = 0
     for (let shard = 1; shard <= this.plan.shards; shard += 1) {
-      count += this.newestReplica(shard as GroupId)?.machine.leasesAt(place) ?? 0
+      count += this.newestReplica(shard as RaftGroupId)?.machine.leasesAt(place) ?? 0
     }
     return count
   }
 
-  private newestReplica(group: GroupId): ShardReplica | undefined {
+  private newestReplica(group: RaftGroupId): ShardReplica | undefined {
     let newest: ShardReplica | undefined
     for (const { disk, process } of this.machines) {
       if (disk.hasFailed || disk.rows.hasRot) continue

@@ -278,7 +278,7 @@ export class VirtualDisk {
   }
 
   /** What a start would make of the log; changes nothing, and takes no time. */
-  async lookAtLog(directory: string): Promise<Pick<LogStore, 'recovered' | 'damagedGroups'>> {
+  async lookAtLog(directory: string): Promise<Pick<LogStore, 'recovered' | 'damagedRaftGroups'>> {
     const copy = new SimulatedDisk(this.files.image())
     copy.fault = (request) => (request.operation === 'read' ? this.faultOf(request) : undefined)
     let marks = 0

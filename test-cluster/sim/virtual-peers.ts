@@ -2,7 +2,7 @@
 // virtual network, through the real codecs for a share of them.
 // Owns: what a lost or late message means to the sender.  Does not: lose anything itself.
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
@@ -29,7 +29,7 @@ import {
 } from '#engine/cluster/transport/wire'
 import type { PeerMessage } from '#raft/core'
 import type {
-  GroupMessage,
+  RaftGroupMessage,
   NodeBeat,
   SnapshotAnswer,
   SnapshotHead,
@@ -43,7 +43,7 @@ import type { VirtualNetwork } from './virtual-network.ts'
 /** What leaves for one node at the end of a round. */
 interface Frame {
   readonly beats: NodeBeat[]
-  readonly messages: GroupMessage[]
+  readonly messages: RaftGroupMessage[]
 }
 
 type Refusal = Exclude<Introduction, 'known' | undefined>
@@ -77,7 +77,7 @@ export interface PeerContext {
   /** One of so many frames goes through the real codecs. */
   readonly codecEvery: number
   /** Told of every Raft message that leaves. */
-  readonly onRaft: (from: NodeId, group: GroupId, message: PeerMessage) => void
+  readonly onRaft: (from: NodeId, group: RaftGroupId, message: PeerMessage) => void
   /** What became of snapshots; `resumed` are the rest of one that broke off. */
   readonly snapshots: { sent: number; resumed: number; broken: number; staged: number }
 }
@@ -162,7 +162,7 @@ export class VirtualPeers implements PeerNetwork {
 
   // ---------------------------------------------------------------------------------------- frames
 
-  send(to: NodeId, group: GroupId, message: PeerMessage): void {
+  send(to: NodeId, group: RaftGroupId, message: PeerMessage): void {
     this.sim.onRaft(this.options.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }

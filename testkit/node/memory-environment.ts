@@ -17,7 +17,7 @@ export class CountingLog implements LogStore {
   writeCount = 0
   onWrite: () => void = () => {}
   readonly recovered = (): [] => []
-  readonly damagedGroups = (): [] => []
+  readonly damagedRaftGroups = (): [] => []
 
   async write(): Promise<void> {
     this.writeCount += 1

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it } from 'node:test'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { keys, openStateStore, type ReadView, type StateStore } from '#storage'
 import { MemoryStore } from './memory-store.ts'
@@ -21,7 +21,7 @@ it(`answers random reads, scans and views as LevelDB does (seed ${seed})`, async
 
 async function readsOf(store: StateStore): Promise<string[]> {
   const prng = createPrng(seed)
-  const key = (): Uint8Array => keys.taskKey(groupId(1), `default/${prng.range(0, 30)}`)
+  const key = (): Uint8Array => keys.taskKey(raftGroupId(1), `default/${prng.range(0, 30)}`)
   const hex = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('hex')
   const reads: string[] = []
   let view: ReadView = store.view()

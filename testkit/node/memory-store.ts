@@ -1,7 +1,7 @@
 // The state store as a sorted array, for a node that need not outlive its process.
 
 import { assert } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { keys, type ReadView, type Row, type StateBatch, type StateStore } from '#storage'
 
@@ -31,7 +31,7 @@ class MemoryBatch implements StateBatch {
 }
 
 export class MemoryStore implements StateStore {
-  readonly damagedGroups = []
+  readonly damagedRaftGroups = []
   readonly failure = undefined
   /** Ascending by key. */
   private rows: Row[] = []
@@ -86,8 +86,8 @@ export class MemoryStore implements StateStore {
     await this.write(batch)
   }
 
-  async eraseGroup(group: GroupId): Promise<void> {
-    await this.clear(keys.groupRange(group))
+  async eraseRaftGroup(group: RaftGroupId): Promise<void> {
+    await this.clear(keys.raftGroupRange(group))
   }
 
   async scrub(): ReturnType<StateStore['scrub']> {

@@ -10,7 +10,7 @@ import { resourceLimits } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import {
   apiCodec,
   type MessageInputs,

@@ -162,19 +162,19 @@ async function askForPart(
   { tries, parts }: Cursor,
   nodes: readonly number[],
 ): Promise<PartState> {
-  const group = parts.length
+  const raftGroup = parts.length
   // Skip dead nodes, so that the error which is finally reported comes from a node that tried to
   // write the part.
   const alive = nodes.filter((node) => isAlive(node as NodeId))
   const inTurn = [...nodes.slice(tries % nodes.length), ...nodes]
   const node = (inTurn.find((one) => alive.includes(one)) ?? inTurn[0]) as NodeId
   const standIn = namesStandIns === true && node !== nodes[0] ? node : undefined
-  const file = partName(group, { node: standIn, isEncrypted: recipients.length > 0 })
-  const order = { group, location, backupId, bytesPerSecond, file, recipients }
+  const file = partName(raftGroup, { node: standIn, isEncrypted: recipients.length > 0 })
+  const order = { group: raftGroup, location, backupId, bytesPerSecond, file, recipients }
   try {
     return await cluster.call(node, 'backup', { order }, pollTimeoutMs)
   } catch (error) {
-    return { bytes: 0, problem: `shard ${group} at node ${node}: ${messageOf(error)}` }
+    return { bytes: 0, problem: `shard ${raftGroup} at node ${node}: ${messageOf(error)}` }
   }
 }
 
@@ -193,9 +193,9 @@ function chunkTimeMs({ bytesPerSecond }: Order): number {
  * Returns the nodes that can write a Raft group's part. For a shard, the least preferred leader
  * comes first, to keep the load off the leader.
  */
-function replicasOf(state: Topology, group: number): readonly number[] {
-  if (group === metadataGroupId) return state.nodes.map(({ id }) => id)
-  return (state.placement[group - 1] ?? []).toReversed()
+function replicasOf(state: Topology, raftGroup: number): readonly number[] {
+  if (raftGroup === metadataGroupId) return state.nodes.map(({ id }) => id)
+  return (state.placement[raftGroup - 1] ?? []).toReversed()
 }
 
 async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: string) {

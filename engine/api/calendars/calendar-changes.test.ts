@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { get, make, occurrences, start } from '../testing/schedule-requests.ts'
@@ -14,7 +14,7 @@ import { calendarChangeLimits, CalendarChanges } from './calendar-changes.ts'
 const dayMs = 86_400_000
 const hourMs = 3_600_000
 const calendarId = 'free'
-const firstShard = 1 as GroupId
+const firstShard = 1 as RaftGroupId
 const noLeader = 'the shard has no leader'
 
 /** Days have numbers: the first one that is to come is 1. At nine o'clock of each it runs. */
@@ -183,7 +183,7 @@ test('a shard without a leader holds up no other, and is looked at when it has o
   const { router } = calendarOptions
   // The first of two has no leader at first; the other one is that of the fixture.
   let hasLeader = false
-  const asked: GroupId[] = []
+  const asked: RaftGroupId[] = []
   const leader = new CalendarChanges({
     ...calendarOptions,
     shardCount: () => 2,

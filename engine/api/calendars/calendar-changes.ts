@@ -6,7 +6,7 @@
 //   REPLAN-1. A step is applied only if the schedule has not changed since it was read
 //       (SCHEDULE-4). Otherwise the schedule is read and planned again.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Calendar } from '#engine/catalog/calendar-record'
 import type { Router } from '#engine/cluster/router'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
@@ -77,7 +77,7 @@ interface Known {
    * The remaining scans of each shard, kept separately so that only a failing shard is retried. A
    * missing entry means `firstScans`.
    */
-  readonly scans: Map<GroupId, Scans>
+  readonly scans: Map<RaftGroupId, Scans>
 }
 
 const failure = 'schedules could not be planned by a changed calendar; the next round does'
@@ -118,10 +118,10 @@ export class CalendarChanges {
     const waiting = Map.groupBy(keys, (key) => shardOf(namespaceOf(key), idOf(key), shardCount))
     for (let shard = 1; shard <= shardCount; shard += 1) {
       if (!this.options.leads()) return
-      const group = shard as GroupId
+      const raftGroup = shard as RaftGroupId
       try {
-        await this.retryDeferred(group, waiting.get(group) ?? [])
-        await this.scanChanged(group)
+        await this.retryDeferred(raftGroup, waiting.get(raftGroup) ?? [])
+        await this.scanChanged(raftGroup)
       } catch (error) {
         this.options.warn(failure, { shard, error: String(error) })
       }
@@ -144,12 +144,12 @@ export class CalendarChanges {
       const known = this.known.get(keyOf(calendar))
       if (known?.calendar === calendar) continue
       const isSame = known !== undefined && daysOf(known.calendar) === daysOf(calendar)
-      const scans = isSame ? known.scans : new Map<GroupId, Scans>()
+      const scans = isSame ? known.scans : new Map<RaftGroupId, Scans>()
       this.known.set(keyOf(calendar), { calendar, scans })
     }
   }
 
-  private async scanChanged(shard: GroupId): Promise<void> {
+  private async scanChanged(shard: RaftGroupId): Promise<void> {
     const nowMs = this.options.clock.monotonicMs()
     const scansOf = ({ scans }: Known): Scans => scans.get(shard) ?? firstScans
     const due = [...this.known.values()].filter((known) => {
@@ -165,7 +165,7 @@ export class CalendarChanges {
   }
 
   /** Returns false if the scan was cut short. */
-  private async scan(shard: GroupId, namespace: string, ids: Set<string>): Promise<boolean> {
+  private async scan(shard: RaftGroupId, namespace: string, ids: Set<string>): Promise<boolean> {
     const { pageMax } = calendarChangeLimits
     const page = { kind: 'schedule', namespace, scanMax: pageMax, limit: pageMax } as const
     let afterId: string | undefined = ''
@@ -180,7 +180,7 @@ export class CalendarChanges {
     return true
   }
 
-  private async retryDeferred(shard: GroupId, keys: readonly string[]): Promise<void> {
+  private async retryDeferred(shard: RaftGroupId, keys: readonly string[]): Promise<void> {
     if (keys.length === 0) return
     // Schedules that are deferred again move to the end of the set.
     for (const key of keys) this.waiting.delete(key)
@@ -196,7 +196,7 @@ export class CalendarChanges {
     }
   }
 
-  private async replan(shard: GroupId, schedules: readonly ScheduleRecord[]): Promise<void> {
+  private async replan(shard: RaftGroupId, schedules: readonly ScheduleRecord[]): Promise<void> {
     const { stepsMax } = calendarChangeLimits
     for (let from = 0; from < schedules.length; from += stepsMax) {
       await this.options.background.nextSlice()
@@ -222,7 +222,7 @@ export class CalendarChanges {
    * Proposes the steps. A step is refused if its schedule has changed, and that schedule is retried
    * in a later round (REPLAN-1).
    */
-  private async write(shard: GroupId, steps: readonly KeyedStep[]): Promise<void> {
+  private async write(shard: RaftGroupId, steps: readonly KeyedStep[]): Promise<void> {
     const items = steps.reduce((sum, { step }) => sum + step.items.length, 0)
     const write = {
       commands: steps.map((one) => commandToFields({ type: 'StepSchedule', ...one })),

@@ -30,8 +30,8 @@ export async function activityOf(
   // Start at the first step for which any replica has counts. In a new cluster that is less than an
   // hour ago.
   const from = Math.min(now, ...replicas.map(({ firstStep }) => firstStep))
-  const { answers } = await readSteps(replicas, (id, groups) =>
-    node.cluster.tryCall(id, 'activity', { groups, from }),
+  const { answers } = await readSteps(replicas, (id, raftGroups) =>
+    node.cluster.tryCall(id, 'activity', { groups: raftGroups, from }),
   )
   return summed(answers, { from, now })
 }
@@ -46,8 +46,8 @@ export async function namespaceActivityOf(
   // and a sum over only some shards would look like a dip in activity.
   const latest = Math.max(...replicas.map(({ firstStep }) => firstStep))
   const from = replicas.length === 0 ? now : Math.min(now, latest)
-  const { answers, answeredCount } = await readSteps(replicas, (id, groups) =>
-    node.cluster.tryCall(id, 'namespaceActivity', { groups, from, namespace }),
+  const { answers, answeredCount } = await readSteps(replicas, (id, raftGroups) =>
+    node.cluster.tryCall(id, 'namespaceActivity', { groups: raftGroups, from, namespace }),
   )
   const missingShardCount = node.topology.shards - answeredCount
   return { ...summed(answers, { from, now }), missingShardCount }
@@ -98,7 +98,7 @@ async function chooseReplicas(
  */
 async function readSteps(
   replicas: readonly Replica[],
-  ask: (id: number, groups: number[]) => Promise<ActivityAnswer | undefined>,
+  ask: (id: number, raftGroups: number[]) => Promise<ActivityAnswer | undefined>,
 ): Promise<{ readonly answers: readonly ActivityAnswer[]; readonly answeredCount: number }> {
   const parts = replicas.flatMap(({ id, group, leader }) => {
     const until = leader === undefined ? Infinity : leader.firstStep + 1
@@ -109,9 +109,9 @@ async function readSteps(
   const answered = new Set(replicas.map(({ group }) => group))
   const reads = [...calls.values()].map(async (alike) => {
     const { id, from, until } = defined(alike[0], 'a call asks for a shard')
-    const groups = alike.map(({ group }) => group)
-    const answer = await ask(id, groups)
-    if (answer === undefined) for (const group of groups) answered.delete(group)
+    const raftGroups = alike.map(({ group }) => group)
+    const answer = await ask(id, raftGroups)
+    if (answer === undefined) for (const raftGroup of raftGroups) answered.delete(raftGroup)
     return { steps: answer?.steps.filter(([step]) => step >= from && step < until) ?? [] }
   })
   const answers = await Promise.all(reads)

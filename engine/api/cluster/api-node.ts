@@ -1,6 +1,6 @@
 // The interface through which the API uses the node that it runs on. engine/node implements it.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import { Keyring } from '#engine/catalog/secrets/keyring'
@@ -42,7 +42,7 @@ export interface ApiNode {
   readonly metadata: MetadataGroup
   readonly resources: MetadataClient
   readonly topology: Topology
-  readonly shards: { readonly shards: ReadonlyMap<GroupId, { readonly local: LocalShard }> }
+  readonly shards: { readonly shards: ReadonlyMap<RaftGroupId, { readonly local: LocalShard }> }
   readonly keyring: Keyring
   readonly connections: ConnectionRegistry
   readonly isReady: boolean

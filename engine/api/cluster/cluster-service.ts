@@ -1,7 +1,7 @@
 // The methods of ClusterService that report the status of nodes and shards, transfer leaderships
 // and drain nodes.
 
-import { type GroupId, nodeOf } from '#base/brand'
+import { type RaftGroupId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
@@ -20,8 +20,8 @@ import { startAdminOperation } from '../service/admin-operation.ts'
 import { validated } from '../service/checks.ts'
 import { activityOf, namespaceActivityOf } from './activity-view.ts'
 import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } from './api-node.ts'
-import { groupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
-import { compareDigests } from './compare-digests.ts'
+import { raftGroupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
+import { compareStateHashes } from './compare-state-hashes.ts'
 import { placementWarnings } from './machine-rule.ts'
 import type { UnversionedMap } from './shard-maps.ts'
 
@@ -97,7 +97,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     if (shardId === metadataGroupId) {
       throw invalid('shard_id', 'the metadata group keeps no digests; give a shard from 1 on')
     }
-    return await compareDigests(node, shardId, (await viewShard(node, shardId)).replicas)
+    return await compareStateHashes(node, shardId, (await viewShard(node, shardId)).replicas)
   },
 
   async TransferLeader({ node }, { shardId, targetNodeId, requestId }, call) {
@@ -141,7 +141,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
 
 async function transfer(node: ApiNode, shard: ShardView, target: number, call: CallContext) {
   const { shardId, leaderNodeId: leader, replicas } = shard
-  const name = groupName(shardId)
+  const name = raftGroupName(shardId)
   if (leader === 0) throw new SchedulerError('NO_LEADER', `${name} has no leader at the moment`)
   const replica = replicas.find(({ nodeId }) => nodeId === target)
   const refusal = (why: string) => unfit(`node ${target} can not lead ${name}: ${why}`)
@@ -191,7 +191,7 @@ function isUnhealthy({ available, wellPlaced, replicas }: ShardView): boolean {
 export function shardMap(node: ApiNode): UnversionedMap {
   const state = node.topology
   const routes = state.placement.map((nodes, position) => {
-    const status = node.shards.shards.get((position + 1) as GroupId)?.local.handle.status()
+    const status = node.shards.shards.get((position + 1) as RaftGroupId)?.local.handle.status()
     return {
       shardId: position + 1,
       leaderNodeId: nodeOf(status?.leader ?? 0),

@@ -2,12 +2,12 @@
 // Raft group come from its leader, and facts about a node come from that node. Heartbeats supply
 // the rest.
 
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { backupScheduleOf } from '#engine/catalog/backup-schedule'
-import { isStillChanging } from '#engine/cluster/metadata/group-status'
+import { isStillChanging } from '#engine/cluster/metadata/raft-group-status'
 import {
   clockLagMs,
-  type GroupReport,
+  type RaftGroupReport,
   type MemberReport,
   type NodeReport,
 } from '#engine/cluster/metadata/node-status'
@@ -57,21 +57,25 @@ export interface ClusterView {
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const state = node.topology
   const reports = await collectReports(node)
-  const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as GroupId)]
-  const groups = ids.map((group) => shardView(node, reports, group))
-  const nodes = state.nodes.map((one) => nodeView(node, one, reports.get(one.id), groups))
+  const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as RaftGroupId)]
+  const raftGroups = ids.map((raftGroup) => shardView(node, reports, raftGroup))
+  const nodes = state.nodes.map((one) => nodeView(node, one, reports.get(one.id), raftGroups))
   const ofAccess = accessWarnings(
     state.nodes.map(({ id, client, admin }) => {
       const { rootKeyId, exposures } = reports.get(id) ?? {}
       return { id, addresses: [client, admin], rootKeyId, exposures }
     }),
   )
-  const warnings = [...warningsOf(node, reports, groups), ...placementWarnings(state), ...ofAccess]
+  const warnings = [
+    ...warningsOf(node, reports, raftGroups),
+    ...placementWarnings(state),
+    ...ofAccess,
+  ]
   const schedule = backupScheduleOf(node.resources.table)
   const backupWarnings = backupHealth(reports, schedule, node.quorumBoundedClock.wallMs())
   warnings.push(...backupWarnings)
-  const health = healthOf(node, groups)
-  return { nodes, groups, health, warnings, accessWarnings: ofAccess, backupWarnings }
+  const health = healthOf(node, raftGroups)
+  return { nodes, groups: raftGroups, health, warnings, accessWarnings: ofAccess, backupWarnings }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {
@@ -80,7 +84,7 @@ export async function viewNode(node: ApiNode, id: number): Promise<NodeView | nu
 
 export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
   const { shards } = node.topology
-  if (id >= 0 && id <= shards) return shardView(node, await collectReports(node), id as GroupId)
+  if (id >= 0 && id <= shards) return shardView(node, await collectReports(node), id as RaftGroupId)
   throw invalid('shard_id', `must be 0 (the metadata group) to ${shards}`)
 }
 
@@ -93,7 +97,8 @@ export async function collectReports(node: ApiNode, ids?: readonly number[]): Pr
   return new Map(ids.flatMap((id, at) => (answers[at] ? [[id, answers[at]]] : [])))
 }
 
-export const groupName = (id: number): string => (id === 0 ? 'the metadata group' : `shard ${id}`)
+export const raftGroupName = (id: number): string =>
+  id === 0 ? 'the metadata group' : `shard ${id}`
 
 export const isVoter = ({ role }: ReplicaView): boolean => role !== 'REPLICA_ROLE_LEARNER'
 
@@ -103,7 +108,7 @@ function nodeView(
   node: ApiNode,
   { id, zone, name, host, labels, client, peer: peerAddress, admin }: ClusterNode,
   report: NodeReport | undefined,
-  groups: readonly ShardView[],
+  raftGroups: readonly ShardView[],
 ): NodeView {
   const { self, clock, clocks, peers, topology: state } = node
   const own = id === self
@@ -111,7 +116,7 @@ function nodeView(
   const sample = clocks.peers().find((each) => each.node === id)
   const wallMs = clock.wallMs()
   const heardMs = own ? wallMs : peer && wallMs - (clock.monotonicMs() - peer.lastSeenMs)
-  const led = groups.filter(({ leaderNodeId }) => leaderNodeId === id)
+  const led = raftGroups.filter(({ leaderNodeId }) => leaderNodeId === id)
   return {
     nodeId: id,
     name: name ?? '',
@@ -157,30 +162,30 @@ function nodeState(state: Topology, node: number, leads: boolean): NodeView['sta
  * Describes a Raft group from its leader's report. If there is no leader, the replica with the
  * highest term is used.
  */
-function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardView {
+function shardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId): ShardView {
   const state = node.topology
-  const ofGroup = [...reports].flatMap(([id, { groups }]) =>
-    groups.filter((each) => each.group === group).map((each) => ({ ...each, id })),
+  const ofRaftGroup = [...reports].flatMap(([id, { groups }]) =>
+    groups.filter((each) => each.group === raftGroup).map((each) => ({ ...each, id })),
   )
-  ofGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
-  const best = ofGroup.find(({ leads }) => leads) ?? ofGroup[0]
+  ofRaftGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
+  const best = ofRaftGroup.find(({ leads }) => leads) ?? ofRaftGroup[0]
   const leader = best?.leads ? best.id : 0
-  const replicas = replicaViews(node, reports, group, best)
+  const replicas = replicaViews(node, reports, raftGroup, best)
   const voting = replicas.filter(isVoter)
   const living = voting.filter(({ alive }) => alive)
   const tasks = best?.tasks
   return {
-    shardId: group,
+    shardId: raftGroup,
     leaderNodeId: leader,
     term: String(best?.term ?? 0),
     commitIndex: String(best?.commit ?? 0),
     appliedIndex: String(best?.applied ?? 0),
     stateBytes: String(best?.stateBytes ?? 0),
     available: leader !== 0 && 2 * living.length > voting.length,
-    wellPlaced: isWellPlaced(state, group),
+    wellPlaced: isWellPlaced(state, raftGroup),
     membershipChanging: isStillChanging(
       best,
-      ofGroup.map((each) => ({ id: each.id, report: each })),
+      ofRaftGroup.map((each) => ({ id: each.id, report: each })),
     ),
     replicas,
     clockTime: toTimestamp(tasks?.clockMs ?? 0),
@@ -196,27 +201,27 @@ function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardVi
 function replicaViews(
   node: ApiNode,
   reports: NodeReports,
-  group: GroupId,
-  best: (GroupReport & { readonly id: number }) | undefined,
+  raftGroup: RaftGroupId,
+  best: (RaftGroupReport & { readonly id: number }) | undefined,
 ): ReplicaView[] {
   const leader = best?.leads ? best.id : 0
   const heard = new Map(reports.get(leader)?.heard)
   const state = node.topology
-  const wanted = wantedIn(state, group)
+  const wanted = wantedIn(state, raftGroup)
   const members = new Map<number, MemberReport>()
   for (const member of best?.members ?? []) {
-    const isCurrent = member.number === numberIn(state, group, member.node)
+    const isCurrent = member.number === numberIn(state, raftGroup, member.node)
     if (isCurrent || !members.has(member.node)) members.set(member.node, member)
   }
   const isWanted = (id: number): boolean => {
-    const member = memberId(id as NodeId, numberIn(state, group, id))
+    const member = memberId(id as NodeId, numberIn(state, raftGroup, id))
     return wanted.voters.includes(member) || wanted.learners.includes(member)
   }
   const ids = state.nodes.map(({ id }) => id).filter((id) => members.has(id) || isWanted(id))
   return ids.map((id) => {
     const member = members.get(id)
-    const own = reports.get(id)?.groups.find((each) => each.group === group)
-    const digest = own?.tasks?.digest
+    const own = reports.get(id)?.groups.find((each) => each.group === raftGroup)
+    const stateHash = own?.tasks?.digest
     return {
       nodeId: id,
       role: roleOf(id === leader, member),
@@ -225,8 +230,8 @@ function replicaViews(
       lastContactTime: toTimestamp(heard.get(id) ?? 0),
       installingSnapshot: member?.takesSnapshot ?? false,
       alive: node.isAlive(id) && own !== undefined,
-      digest: digest === undefined ? '' : digestText(digest),
-      digestIndex: String(digest?.index ?? 0),
+      digest: stateHash === undefined ? '' : formatStateHash(stateHash),
+      digestIndex: String(stateHash?.index ?? 0),
     }
   })
 }
@@ -237,16 +242,22 @@ function roleOf(leads: boolean, member: MemberReport | undefined): ReplicaView['
   return member?.votes === true ? 'REPLICA_ROLE_FOLLOWER' : 'REPLICA_ROLE_LEARNER'
 }
 
-export function digestText({ high, low }: { readonly high: number; readonly low: number }): string {
+export function formatStateHash({
+  high,
+  low,
+}: {
+  readonly high: number
+  readonly low: number
+}): string {
   return [high, low].map((half) => half.toString(16).padStart(8, '0')).join('')
 }
 
 /** Whether the replicas are on different machines, and in as many zones as possible. */
-function isWellPlaced(state: Topology, group: GroupId): boolean {
-  const nodes = nodesOfShard(state, group)
+function isWellPlaced(state: Topology, raftGroup: RaftGroupId): boolean {
+  const nodes = nodesOfShard(state, raftGroup)
   if (machineCount(nodes) < nodes.length) return false
   const zoneOf = new Map(state.nodes.map(({ id, zone }) => [id, zone]))
-  const placed = state.placement[group - 1] ?? state.nodes.map(({ id }) => id)
+  const placed = state.placement[raftGroup - 1] ?? state.nodes.map(({ id }) => id)
   const zones = new Set(placed.map((id) => zoneOf.get(id)))
   return zones.size === Math.min(new Set(zoneOf.values()).size, placed.length)
 }
@@ -264,7 +275,7 @@ function healthOf(node: ApiNode, shards: readonly ShardView[]): ClusterView['hea
 
 /** Counts the replicas that should vote, but are not voters yet or do not answer. */
 function missingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
-  const wanted = wantedIn(node.topology, shardId as GroupId).voters.length
+  const wanted = wantedIn(node.topology, shardId as RaftGroupId).voters.length
   const voting = replicas.filter((replica) => isVoter(replica) && replica.alive)
   return Math.max(0, wanted - voting.length)
 }
@@ -299,7 +310,7 @@ function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardV
     }
   }
   for (const shard of shards) {
-    const name = groupName(shard.shardId)
+    const name = raftGroupName(shard.shardId)
     if (!shard.available) warnings.push(`${name} has no leader with a majority`)
     else {
       const missing = missingVoters(node, shard)

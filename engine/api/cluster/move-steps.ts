@@ -4,7 +4,7 @@
 // carry out the membership changes (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
-import { isAsWanted, reportedGroupStatus } from '#engine/cluster/metadata/group-status'
+import { isAsWanted, reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
 import {
   moved,
   nextCorrection,
@@ -40,8 +40,8 @@ function proceed({ clock }: ClusterStepContext, succeeded = 0): Promise<PageResu
 export function moveReplicasStep(context: ClusterStepContext): OperationStep {
   return ({ details }, cursor) => {
     if (details['group'] === undefined) return rebalance(context, details, cursor)
-    const [group, from, to] = ['group', 'from', 'to'].map((name) => Number(details[name]))
-    return moveOne(context, { group: group ?? 0, from: from ?? 0, to: to ?? 0 }, cursor)
+    const [raftGroup, from, to] = ['group', 'from', 'to'].map((name) => Number(details[name]))
+    return moveOne(context, { group: raftGroup ?? 0, from: from ?? 0, to: to ?? 0 }, cursor)
   }
 }
 
@@ -69,9 +69,9 @@ async function moveOne(
 async function unsettled(context: ClusterStepContext, state: Topology): Promise<readonly number[]> {
   const { cluster, isAlive } = context
   const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
-  const reported = await reportedGroupStatus(cluster, living)
-  const groups = state.placement.map((_, position) => position + 1)
-  return groups.filter((group) => !isAsWanted(state, group, reported))
+  const reported = await reportedRaftGroupStatus(cluster, living)
+  const raftGroups = state.placement.map((_, position) => position + 1)
+  return raftGroups.filter((raftGroup) => !isAsWanted(state, raftGroup, reported))
 }
 
 async function rebalance(
@@ -85,7 +85,7 @@ async function rebalance(
     const busy = await unsettled(context, state)
     const hasRoom = busy.length < Math.max(1, Number(details['maxParallel'] ?? 1))
     const next = details['onlyCount'] === true ? nextCorrection : nextMove
-    const move = hasRoom ? next(state, isFit, (group) => busy.includes(group)) : undefined
+    const move = hasRoom ? next(state, isFit, (raftGroup) => busy.includes(raftGroup)) : undefined
     if (move !== undefined) {
       const { group } = move
       const before = state.placement[group - 1] ?? []
@@ -127,15 +127,15 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
     // bandwidth.
     const isMoving = state.leaving?.some(({ group }) => isLeaving(state, { group, node })) === true
     if (isMoving) return await proceed(context)
-    const group = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
-    if (group === 0) {
+    const raftGroup = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
+    if (raftGroup === 0) {
       await context.propose({ type: 'DismissNode', node }, proposeTimeoutMs)
       return await proceed(context)
     }
-    const nodes = without(context, { group, node }, details['force'] === true)
+    const nodes = without(context, { group: raftGroup, node }, details['force'] === true)
     if (nodes === undefined) return await proceed(context)
-    const before = state.placement[group - 1] ?? []
-    await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
+    const before = state.placement[raftGroup - 1] ?? []
+    await context.propose({ type: 'PlaceShard', group: raftGroup, before, nodes }, proposeTimeoutMs)
     return await proceed(context, 1)
   }
 }

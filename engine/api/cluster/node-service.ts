@@ -21,7 +21,7 @@ import {
   fitnessOf,
   unfit,
 } from './api-node.ts'
-import { groupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
+import { raftGroupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
 import { checkNode, merged } from './node-input.ts'
 
 /** A node that was added with AddNode has to start and join within this time. */
@@ -110,7 +110,7 @@ async function assertRemovable(node: ApiNode, id: number, force: boolean): Promi
     // A live node still counts towards the quorum that hands over its replica.
     if (!force && voting.some(({ nodeId, alive }) => nodeId === id && alive)) continue
     const remedy = 'bring others of its nodes back first'
-    throw unfit(`${groupName(shardId)} has no majority without node ${id}: ${remedy}`)
+    throw unfit(`${raftGroupName(shardId)} has no majority without node ${id}: ${remedy}`)
   }
 }
 
@@ -122,12 +122,12 @@ function assertHasSuccessors(node: ApiNode, from: number): void {
   // Ignore the replicas that are being removed, since their nodes will become available.
   const state = { ...node.topology, leaving: [] }
   for (const [position, nodes] of state.placement.entries()) {
-    const group = position + 1
+    const raftGroup = position + 1
     if (!nodes.includes(from) || nodes.length > state.replicationFactor) continue
-    if (replacementFor(state, { group, from }, fitnessOf(node)) !== undefined) continue
+    if (replacementFor(state, { group: raftGroup, from }, fitnessOf(node)) !== undefined) continue
     throw unfit(
-      `every other machine has a replica of shard ${group} already: add a node on a new machine ` +
-        `or on that of node ${from} first`,
+      `every other machine has a replica of shard ${raftGroup} already: ` +
+        `add a node on a new machine or on that of node ${from} first`,
     )
   }
 }

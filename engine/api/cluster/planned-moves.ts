@@ -18,9 +18,9 @@ export function plannedMoves(
   const { moves: which, isFit } = options
   const found: Output<'PlannedMove'>[] = []
   let state = start
-  const placed = (group: number, nodes: readonly number[]): Topology => ({
+  const placed = (raftGroup: number, nodes: readonly number[]): Topology => ({
     ...state,
-    placement: state.placement.map((each, at) => (at === group - 1 ? nodes : each)),
+    placement: state.placement.map((each, at) => (at === raftGroup - 1 ? nodes : each)),
   })
   const next = which === 'count' ? nextCorrection : nextMove
   for (let move = which === 'leaders' ? undefined : next(state, isFit); move !== undefined; ) {

@@ -2,7 +2,7 @@
 // previews the data loss and sends each surviving node an order that says which replicas to keep
 // and which to discard. The nodes carry out their orders when they restart (cluster/recovery).
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
 import { admissionOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
@@ -77,11 +77,11 @@ async function order(
     const keep = planned
       .filter((one) => one.node === id)
       .map(({ group, number, isEmpty }) => {
-        return { group: group as GroupId, number, ...(isEmpty ? { emptyAfter } : {}) }
+        return { group: group as RaftGroupId, number, ...(isEmpty ? { emptyAfter } : {}) }
       })
     const leave = planned.filter(({ others }) => others.includes(id)).map(({ group }) => group)
     if (keep.length + leave.length === 0) continue
-    orders.set(id as NodeId, { keep, leave: leave as GroupId[], lost })
+    orders.set(id as NodeId, { keep, leave: leave as RaftGroupId[], lost })
   }
   // Every node stores its order before any node restarts. Otherwise one node could discard its
   // replica although the node with the replica to keep never received its order.

@@ -46,24 +46,29 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
    * Responds when the replica has left its Raft group or the call's time is nearly up. The returned
    * shard shows whether the replica is still there.
    */
-  async RemoveReplica({ node }, { shardId: group, nodeId: from, requestId }, call) {
+  async RemoveReplica({ node }, { shardId: raftGroup, nodeId: from, requestId }, call) {
     const untilMs = node.clock.monotonicMs() + call.timeoutMs - responseReserveMs
-    checkShardRequest(node, group, requestId)
+    checkShardRequest(node, raftGroup, requestId)
     await node.resources.refresh(call.timeoutMs)
-    const before = node.topology.placement[group - 1] ?? []
+    const before = node.topology.placement[raftGroup - 1] ?? []
     findNode(node, from)
-    const isPending = (): boolean => isLeaving(node.topology, { group, node: from })
+    const isPending = (): boolean => isLeaving(node.topology, { group: raftGroup, node: from })
     if (before.includes(from)) {
-      await assertCanLose(node, group, from)
-      const nodes = moved(node.topology, { group, from, to: 0, reason: '' })
-      const outcome = await changeTopology(node, { type: 'PlaceShard', group, before, nodes }, call)
+      await assertCanLose(node, raftGroup, from)
+      const nodes = moved(node.topology, { group: raftGroup, from, to: 0, reason: '' })
+      const outcome = await changeTopology(
+        node,
+        { type: 'PlaceShard', group: raftGroup, before, nodes },
+        call,
+      )
       if (outcome === 'refused') {
-        const why = `another request is moving replicas of shard ${group}; check it and try again`
+        const why =
+          `another request is moving replicas of shard ${raftGroup}; ` + 'check it and try again'
         throw new SchedulerError('RESOURCE_BUSY', why)
       }
-    } else if (!isPending()) throw unfit(`node ${from} has no replica of shard ${group}`)
+    } else if (!isPending()) throw unfit(`node ${from} has no replica of shard ${raftGroup}`)
     while (isPending() && node.clock.monotonicMs() < untilMs) await pause(node.clock, pollMs)
-    return { shard: await viewShard(node, group) }
+    return { shard: await viewShard(node, raftGroup) }
   },
 
   async RebalanceCluster(context, request, call) {
@@ -107,25 +112,25 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
 /** Moves the replica of node `from`, or adds a replica if that is undefined. */
 async function placeReplica(
   context: ClusterContext,
-  { shardId: group, toNodeId: to, requestId }: Omit<RequestOf<'MoveReplica'>, 'fromNodeId'>,
+  { shardId: raftGroup, toNodeId: to, requestId }: Omit<RequestOf<'MoveReplica'>, 'fromNodeId'>,
   from: number | undefined,
   call: CallContext,
 ): Promise<Output<'MoveReplicaResponse'>> {
   const { node } = context
-  checkShardRequest(node, group, requestId)
+  checkShardRequest(node, raftGroup, requestId)
   const known = operationOfRequest(context, requestId, call)
   if (known !== undefined) return { operation: known }
   await node.resources.refresh(call.timeoutMs)
   if (from !== undefined) findNode(node, from)
   findNode(node, to)
-  const replica = `replica of shard ${group}`
+  const replica = `replica of shard ${raftGroup}`
   if (!fitnessOf(node)(to)) {
     throw unfit(`node ${to} can not take a ${replica}: it does not answer, is drained or new`)
   }
-  const placed = node.topology.placement[group - 1] ?? []
+  const placed = node.topology.placement[raftGroup - 1] ?? []
   if (from !== undefined && !placed.includes(from)) throw unfit(`node ${from} has no ${replica}`)
   if (placed.includes(to)) throw unfit(`node ${to} has a ${replica} already`)
-  const details = { group, from: from ?? 0, to }
+  const details = { group: raftGroup, from: from ?? 0, to }
   assertMayHold(node.topology, details)
   const what = from
     ? `moves the ${replica} from node ${from} to node ${to}`
@@ -137,16 +142,17 @@ async function placeReplica(
  * Refuses a removal that would leave the shard without a live majority. The shard's leader would
  * postpone such a removal forever (TOPOLOGY-5).
  */
-async function assertCanLose(node: ApiNode, group: number, from: number): Promise<void> {
-  const { replicas, available } = await viewShard(node, group)
+async function assertCanLose(node: ApiNode, raftGroup: number, from: number): Promise<void> {
+  const { replicas, available } = await viewShard(node, raftGroup)
   const others = replicas.filter(isVoter).filter(({ nodeId }) => nodeId !== from)
   const living = others.filter(({ alive }) => alive)
   if (available && 2 * living.length > others.length) return
   const count = `${living.length} of ${others.length} other replicas`
   throw unfit(
     others.length === 0
-      ? `shard ${group} has no other replica: add one first, or move this one`
-      : `without node ${from} shard ${group} has no majority (${count} answer): bring some back`,
+      ? `shard ${raftGroup} has no other replica: add one first, or move this one`
+      : `without node ${from} shard ${raftGroup} has no majority (${count} answer): ` +
+          'bring some back',
   )
 }
 
@@ -168,9 +174,9 @@ async function assertCanHave(node: ApiNode, factor: number): Promise<void> {
   throw unfit(`shard ${lost.join(', ')} has no majority now: bring its nodes back first`)
 }
 
-function checkShardRequest({ topology }: ApiNode, group: number, requestId: string): void {
+function checkShardRequest({ topology }: ApiNode, raftGroup: number, requestId: string): void {
   validated((v) => checkRequestId(v, requestId))
-  if (group >= 1 && group <= topology.shards) return
+  if (raftGroup >= 1 && raftGroup <= topology.shards) return
   throw invalid('shard_id', `must be 1 to ${topology.shards}; the metadata group is on every node`)
 }
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { Clock } from '#base/clock'
 import { ScrubJobs, type ScrubState } from '#engine/cluster/scrub-jobs'
-import { StandingClock, until } from '#engine/testing/solo-group'
+import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { scrubStep } from './scrub-step.ts'
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
 import test, { type TestContext } from 'node:test'
-import { StandingClock, until } from '#engine/testing/solo-group'
+import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import { ShardMaps } from './shard-maps.ts'
 
 const noShards = { shardCount: 0, routes: [], nodes: [], clusterId: '' }

@@ -9,7 +9,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { ownVersion, versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { serve } from '../request/methods.ts'
 import { type Running, upgradeMethods } from './upgrade-service.ts'
 

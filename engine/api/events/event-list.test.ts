@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { Router } from '#engine/cluster/router'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
@@ -26,7 +26,7 @@ async function start(t: TestContext) {
   const router = new Router({
     self: 1 as NodeId,
     clock,
-    shards: new Map([1, 2].map((group) => [group as GroupId, local])),
+    shards: new Map([1, 2].map((raftGroup) => [raftGroup as RaftGroupId, local])),
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

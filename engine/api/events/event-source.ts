@@ -1,6 +1,6 @@
 // Reads events from their sources. Every shard is a source, and the metadata group is source 0.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import type { Router } from '#engine/cluster/router'
@@ -27,7 +27,7 @@ export async function readEvents(
   deadlineMs: number,
 ): Promise<EventsAnswer> {
   if (source !== 0 || metadata === undefined) {
-    return await router.call(source as GroupId, 'events', request, deadlineMs)
+    return await router.call(source as RaftGroupId, 'events', request, deadlineMs)
   }
   return await metadata.events(request, Math.max(1, deadlineMs - clock.monotonicMs()))
 }

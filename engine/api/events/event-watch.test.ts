@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { Router } from '#engine/cluster/router'
 import { Violations } from '#engine/kernel/violations'
-import { nextTurn, until } from '#engine/testing/solo-group'
+import { nextTurn, until } from '#engine/testing/solo-raft-group'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { EventWatch, type WatchCall } from './event-watch.ts'
 import { type Positions, readToken, wantedOf } from './event-wire.ts'
@@ -51,11 +51,11 @@ const url = 'http://127.0.0.1:9/hook'
 async function start(t: TestContext) {
   const fixture = await ScheduleFixture.start(t)
   const { clock, local } = fixture.shard
-  const groups = Array.from({ length: shardCount }, (_, i) => (i + 1) as GroupId)
+  const raftGroups = Array.from({ length: shardCount }, (_, i) => (i + 1) as RaftGroupId)
   const router = new Router({
     self: 1 as NodeId,
     clock,
-    shards: new Map(groups.map((group) => [group, local])),
+    shards: new Map(raftGroups.map((raftGroup) => [raftGroup, local])),
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
@@ -97,7 +97,7 @@ test('a stream resumes after the last event sent, however it broke off', async (
   first.emit('cancelled')
   await over
   // The third waited behind the others when the connection broke: its reader knows nothing of it.
-  const untold = groupsWithout(first)
+  const untold = raftGroupsWithout(first)
   assert.equal(untold.length, 1)
   for (const shard of untold) assert.deepEqual(first.positions.get(shard), before.get(shard))
 
@@ -146,7 +146,7 @@ test('a reader that has gone holds nothing, though it had no room for more', asy
   await until(() => timers.size === 0)
 })
 
-function groupsWithout({ events }: Reader): readonly number[] {
+function raftGroupsWithout({ events }: Reader): readonly number[] {
   const told = events.map((event) => Number(event.split(' ')[0]))
   return Array.from({ length: shardCount }, (_, i) => i + 1).filter((id) => !told.includes(id))
 }

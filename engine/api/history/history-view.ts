@@ -42,13 +42,14 @@ export async function historyOf(
   const steps = tierSteps(query, nowMs)
   const sums = new HistorySums(query)
   const asked = new Map<number, ShardSteps[]>()
-  for (let group = 1; group <= shardCount; group += 1) {
-    const replicas = withUnheardTime(byGroup.get(group) ?? [], nowMs)
+  for (let raftGroup = 1; raftGroup <= shardCount; raftGroup += 1) {
+    const replicas = withUnheardTime(byGroup.get(raftGroup) ?? [], nowMs)
     const chosen = steps.map((step) => ({ ...step, ...choose(replicas, step) }))
     for (const { fromMs, missingMs } of chosen) if (missingMs > 0) sums.markIncomplete(fromMs)
     for (const [node, own] of Map.groupBy(chosen, (step) => step.node)) {
       const stepsMs = own.map(({ fromMs }) => fromMs)
-      if (node !== undefined) asked.set(node, [...(asked.get(node) ?? []), { group, stepsMs }])
+      if (node !== undefined)
+        asked.set(node, [...(asked.get(node) ?? []), { group: raftGroup, stepsMs }])
     }
   }
   const reads = [...asked].map(async ([node, shards]) => {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { Violations } from '#engine/kernel/violations'
@@ -60,7 +60,7 @@ class Shard {
 }
 
 class Node {
-  readonly group = 1 as GroupId
+  readonly group = 1 as RaftGroupId
   readonly appliedTerm = 1 as Term
   appliedIndex = 0 as LogIndex
   history: NodeHistory | undefined

@@ -2,7 +2,7 @@
 // operation runner calls the step repeatedly. Each call changes one page of records in one shard
 // and counts the outcomes, until all shards have been visited.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { BegunPage, OperationRequest } from '#engine/catalog/operation-record'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import type { Command } from '#machine'
@@ -15,7 +15,7 @@ import type { OperationStep, PageOptions, PageResult } from './operation-runner.
 /** The parameters and outcome counts of one page of records in one shard. */
 export interface BulkPage extends PageOptions {
   readonly request: OperationRequest
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
   readonly afterId: string
   readonly deadlineMs: number
   readonly tally: { succeeded: number; unchanged: number; failures: PageResult['failures'] }
@@ -84,7 +84,7 @@ export function bulkStep<R extends Versioned>(
   return async (request, cursor, options) => {
     // The stored cursor is `shard afterId`, or '' at the start.
     const space = cursor.indexOf(' ')
-    const shard = (cursor === '' ? 1 : Number(cursor.slice(0, space))) as GroupId
+    const shard = (cursor === '' ? 1 : Number(cursor.slice(0, space))) as RaftGroupId
     const tally = { succeeded: 0, unchanged: 0, failures: [] }
     if (shard > context.shardCount()) return { ...tally, cursor: undefined }
     const deadlineMs = deadlineOf(context, options)

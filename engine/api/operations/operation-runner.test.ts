@@ -13,7 +13,7 @@ import {
 } from '#engine/catalog/operation-record'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock, until } from '#engine/testing/solo-group'
+import { StandingClock, until } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { OperationRunner, type OperationStep } from './operation-runner.ts'
 

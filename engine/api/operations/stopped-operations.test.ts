@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { hasEnded, type OperationMessage } from '#engine/catalog/operation-record'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 type Answer = { readonly operation: OperationMessage }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Holds } from '#engine/catalog/holds'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 

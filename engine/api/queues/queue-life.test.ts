@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { tallyLimits } from '#engine/shard/query/due-tally'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const cases = Number(process.env['QUEUE_CASES'] ?? 6)

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 interface Begun {

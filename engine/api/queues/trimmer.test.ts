@@ -4,14 +4,14 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Router } from '#engine/cluster/router'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { endedRunsMax } from '#engine/shard/ended-runs'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import { apiCodec } from '#proto'
@@ -36,7 +36,7 @@ async function startShards(t: TestContext, maxCount: number) {
   const router = new Router({
     self: 1 as NodeId,
     clock,
-    shards: new Map(shards.map(({ local }, i) => [(i + 1) as GroupId, local])),
+    shards: new Map(shards.map(({ local }, i) => [(i + 1) as RaftGroupId, local])),
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

@@ -7,7 +7,7 @@
 //   TRIM-2. An old and a new leader may run the same round. That is safe, because each deletion is
 //       conditional on the task's version and so happens once.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { isPaused, putOf } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { RetentionCounts, type RetentionScope } from '#engine/catalog/retention-counts'
@@ -103,7 +103,7 @@ export class Trimmer {
     const commands = tasks.map(deleteCommand)
     const write = { bytes: commands.length * commandBytes, returnTasks: [], returnSchedules: [] }
     await this.options.router.call(
-      shard as GroupId,
+      shard as RaftGroupId,
       'write',
       { ...write, commands },
       this.deadlineMs,
@@ -137,7 +137,7 @@ export class Trimmer {
   }
 
   private query(shard: number, request: ShardCalls['retained']['request']): Promise<RetainedTasks> {
-    return this.options.router.call(shard as GroupId, 'retained', request, this.deadlineMs)
+    return this.options.router.call(shard as RaftGroupId, 'retained', request, this.deadlineMs)
   }
 
   private get deadlineMs(): number {

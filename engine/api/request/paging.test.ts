@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { AuditLog, type AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { apiCodec, apiLimits, type MessageName, type MessageOutputs } from '#proto'
 import { AuditService } from '../audit/audit-service.ts'
@@ -119,7 +119,7 @@ test('EVENTLIST-1: pages of events end by size', async () => {
 
 async function auditedIds(ids: string[], fields: Partial<AuditRecord>): Promise<string[]> {
   const store = { scan: () => [] } as never
-  const log = new AuditLog({ store, group: 0 as GroupId, totals: undefined, keptDays: 1 })
+  const log = new AuditLog({ store, group: 0 as RaftGroupId, totals: undefined, keptDays: 1 })
   const texts = { actor: '', source: '', method: '', namespace: '', resource: '', change: '' }
   log.append(
     1,

@@ -1,7 +1,7 @@
 // Finds the schedules that refer to a queue, calendar or connection, so that it is not deleted
 // while in use.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { idOf, type ScheduleRecord } from '#machine'
 import type { CallContext, ShardContext } from './context.ts'
@@ -40,7 +40,7 @@ export async function schedulesThat(
 async function usersOnShard(
   { router }: ShardContext,
   { namespace, isUser, isAll = false }: Wanted,
-  { shard, deadlineMs }: { readonly shard: GroupId; readonly deadlineMs: number },
+  { shard, deadlineMs }: { readonly shard: RaftGroupId; readonly deadlineMs: number },
 ): Promise<string[]> {
   const users: string[] = []
   let afterId = ''

@@ -1,6 +1,6 @@
 // Calls from the API to the shards: routing, deadlines, fan-out, etags and idempotency hashes.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { contentBits, hash53 } from '#engine/kernel/hash'
@@ -17,15 +17,15 @@ export function deadlineOf({ clock }: ShardContext, call: CallContext): number {
   return call.untilMs ?? clock.monotonicMs() + call.timeoutMs
 }
 
-export function allShards({ shardCount }: ShardContext): GroupId[] {
-  return Array.from({ length: shardCount() }, (_, at) => (at + 1) as GroupId)
+export function allShards({ shardCount }: ShardContext): RaftGroupId[] {
+  return Array.from({ length: shardCount() }, (_, at) => (at + 1) as RaftGroupId)
 }
 
 /** Queries all shards concurrently. The results are in shard order. */
 export function onEveryShard<T>(
   context: ShardContext,
   call: CallContext,
-  query: (shard: GroupId, deadlineMs: number) => Promise<T>,
+  query: (shard: RaftGroupId, deadlineMs: number) => Promise<T>,
 ): Promise<T[]> {
   const deadlineMs = deadlineOf(context, call)
   return Promise.all(allShards(context).map((shard) => query(shard, deadlineMs)))
@@ -48,17 +48,17 @@ export function isStale(request: { readonly consistency?: string }): boolean {
 /** The name of a task or schedule, and its shard. */
 export interface Located extends QualifiedName {
   readonly key: string
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
 }
 
 export function locate({ shardCount }: ShardContext, namespace: string, id: string): Located {
-  const shard = shardOf(namespace, id, shardCount()) as GroupId
+  const shard = shardOf(namespace, id, shardCount()) as RaftGroupId
   return { namespace, id, key: joinKey(namespace, id), shard }
 }
 
 export function readShard(
   context: ShardContext,
-  shard: GroupId,
+  shard: RaftGroupId,
   read: Partial<ReadRequest>,
   call: CallContext,
 ): Promise<WriteAnswer> {

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextTurn } from '#engine/testing/solo-group'
+import { nextTurn } from '#engine/testing/solo-raft-group'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { at, make, minuteMs, start, template, type Told } from '../testing/schedule-requests.ts'
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { WireTimestamp } from '#engine/kernel/wire-time'
-import { nextTurn } from '#engine/testing/solo-group'
+import { nextTurn } from '#engine/testing/solo-raft-group'
 import {
   at,
   get,

@@ -1,7 +1,7 @@
 // ScheduleService methods that read: get, list and count, with ordering and paging over all shards.
 
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { compareText } from '#base/order'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -41,7 +41,7 @@ const schedulesSortedMax = 100_000
 /** A schedule and the shard that it was found on. */
 interface Found {
   readonly schedule: ScheduleRecord
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
   readonly clockMs: number
 }
 
@@ -240,7 +240,7 @@ async function collect(source: Source): Promise<Found[]> {
 /** Reads a shard page by page. If it stops before the end, `cutAt` is the last id scanned. */
 async function scan(
   { context, namespace, stale, call, matches }: Source,
-  shard: GroupId,
+  shard: RaftGroupId,
   afterId: string,
   isEnough: (count: number, pages: number) => boolean,
 ): Promise<{ readonly found: Found[]; readonly cutAt: string | undefined }> {
@@ -265,8 +265,8 @@ async function toWire(
   const { context, call } = source
   const lastKey = ({ schedule }: Found): string =>
     occurrenceKey(schedule.key, lifeOf(schedule).lastTaskMs)
-  const reads = [...Map.groupBy(page, ({ shard }) => shard)].map(([shard, group]) =>
-    readShard(context, shard, { tasks: group.map(lastKey), stale: true }, call),
+  const reads = [...Map.groupBy(page, ({ shard }) => shard)].map(([shard, raftGroup]) =>
+    readShard(context, shard, { tasks: raftGroup.map(lastKey), stale: true }, call),
   )
   const tasks = (await Promise.all(reads)).flatMap((answer) => answer.tasks)
   const lastTasks = new Map(tasks.map((task) => [task?.key, task]))

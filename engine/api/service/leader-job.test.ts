@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
 import { createLeaderJob } from './leader-job.ts'
 
 test('an enabled job runs only on the leader, and again after a failed round', async () => {

@@ -3,7 +3,7 @@
 // stage 'before' selects the tasks that it awaits before it runs, and 'started' selects the
 // children that its own attempt has created.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import {
   type Link,
@@ -22,7 +22,7 @@ const scanMax = 5_000
 
 export interface AwaitedQuery {
   readonly task: TaskRecord
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
   readonly stage: Stage
   /** The states to include. An empty list includes all states. */
   readonly states: readonly VisibleTaskState[]

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { messagePatternOf, pathPatternOf } from '#engine/shard/query/failure-cause'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import type { AttemptResult } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'

@@ -2,7 +2,7 @@
 // different URLs, hosts or payloads with a single one. The old values would be lost, and the
 // mistake might go unnoticed: a refund that is sent to the invoice endpoint may well succeed.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
 import { decodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
@@ -104,7 +104,7 @@ export async function checkDifferences(
 async function visit(
   context: ShardContext,
   { namespace, filter }: Redrive,
-  { shard, deadlineMs }: { readonly shard: GroupId; readonly deadlineMs: number },
+  { shard, deadlineMs }: { readonly shard: RaftGroupId; readonly deadlineMs: number },
   note: (spec: Spec) => void,
 ): Promise<boolean> {
   const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''

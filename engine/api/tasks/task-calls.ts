@@ -1,7 +1,7 @@
 // Helpers that read and write a task on its shard, and convert the results to API responses and
 // errors.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
@@ -62,7 +62,7 @@ export function locateBatch(
   context: ShardContext,
   v: Violations,
   request: { readonly namespace: string; readonly taskIds: readonly string[] },
-): { namespace: string; byShard: Map<GroupId, (Located & { position: number })[]> } {
+): { namespace: string; byShard: Map<RaftGroupId, (Located & { position: number })[]> } {
   const namespace = checkNamespace(v, 'namespace', request.namespace)
   const { taskIds } = request
   const max = apiLimits.batchCountMax

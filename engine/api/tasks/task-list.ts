@@ -2,7 +2,7 @@
 // another. The work per page is bounded, so a page may be short or even empty. The list ends only
 // when a page has no token.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ListRequest } from '#engine/scheduler/local-shard'
@@ -163,7 +163,7 @@ async function listByShard(
     }
     const room = { limit: size - tasks.length, bytesMax: apiLimits.pageBytesMax - bytes }
     const list = { ...query, ...room, namespace, afterId: after }
-    const page = await context.router.call(shard as GroupId, 'list', list, deadlineMs)
+    const page = await context.router.call(shard as RaftGroupId, 'list', list, deadlineMs)
     const view = { shard, clockMs: page.clockMs, full }
     for (const task of page.tasks) {
       const wire = taskToWire(task, view)

@@ -1,7 +1,7 @@
 // Implements the methods of TaskService that get, wait for, count and explain tasks, and that read
 // their attempts and results.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -50,7 +50,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const { byShard } = locateBatch(context, new Violations(), request)
     const results: Output<'BatchTaskResult'>[] = []
     const full = request.view === 'VIEW_FULL'
-    const read = async (shard: GroupId, names: readonly (Located & { position: number })[]) => {
+    const read = async (shard: RaftGroupId, names: readonly (Located & { position: number })[]) => {
       try {
         const query = { tasks: names.map(({ key }) => key), stale: isStale(request) }
         const { tasks, clockMs } = await readShard(context, shard, query, call)

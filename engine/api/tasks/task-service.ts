@@ -2,7 +2,7 @@
 // Each validates, writes at the shard's leader and encodes the reply.
 
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
@@ -53,7 +53,7 @@ import { taskWarnings } from './task-warnings.ts'
 const repetitionsLookedAt = 100
 
 interface Creations {
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
   readonly tasks: readonly NewTask[]
   readonly returnTasks: boolean
 }

@@ -35,12 +35,12 @@ async function start(t: TestContext): Promise<Bulk> {
     remote: () => Promise.reject(new Error('there is no other node')),
   })
   const call = router.call.bind(router)
-  router.call = async (group, name, request, deadlineMs) => {
-    if (name !== 'write') return await call(group, name, request, deadlineMs)
+  router.call = async (raftGroup, name, request, deadlineMs) => {
+    if (name !== 'write') return await call(raftGroup, name, request, deadlineMs)
     const { between } = bulk
     bulk.between = nothing
     await between()
-    const answer = await call(group, name, request, deadlineMs)
+    const answer = await call(raftGroup, name, request, deadlineMs)
     const { losesAnswer } = bulk
     bulk.losesAnswer = false
     if (losesAnswer) throw new SchedulerError('OUTCOME_UNKNOWN', 'the link was cut')

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { OperationMessage } from '#engine/catalog/operation-record'
-import { until } from '#engine/testing/solo-group'
+import { until } from '#engine/testing/solo-raft-group'
 import { latestLevel, occurrenceKey, type TaskRecord } from '#machine'
 import type { ScheduleFixture } from './schedule-fixture.ts'
 import { start } from './schedule-requests.ts'

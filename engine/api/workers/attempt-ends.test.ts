@@ -9,7 +9,7 @@ import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { afterFailoverMs } from '#engine/scheduler/attempt-timeouts'
-import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { limits, type TaskRecord } from '#machine'
@@ -39,7 +39,7 @@ async function start(t: TestContext, options: { readonly stepGapMsMax?: number }
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
@@ -227,7 +227,7 @@ test('ATTEMPT-2: what a worker held before its restart never counts as not begun
     remote,
   })
   await new WorkerGateway({ ...gateway.options, router }).resume(worker, [])
-  worker.doubtful.add(soloGroup)
+  worker.doubtful.add(soloRaftGroup)
   for (let renewals = 0; renewals < 3; renewals += 1) await gateway.renew(worker)
   await until(() => task('a').lease === undefined)
   assert.equal(task('a').endReason, 'OUTCOME_UNKNOWN')

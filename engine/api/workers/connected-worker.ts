@@ -3,7 +3,7 @@
 //   WORKER-1. A worker never gets more assignments than it gave credits. To ensure that, credits
 //       are reserved while a lease request to a shard is in flight.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Output } from '#engine/kernel/wire-types'
 import type { Interest } from '#engine/scheduler/work-calls'
 import { joinKey } from '#machine'
@@ -32,7 +32,7 @@ export interface WorkerInfo {
 export interface WorkerLease {
   readonly key: string
   readonly token: number
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
   /**
    * True while the worker's result is on its way to the shard. If the shard says in that time that
    * the lease has ended, no revocation is sent to the worker.
@@ -55,12 +55,12 @@ export class ConnectedWorker {
   readonly interests: readonly Interest[]
   readonly leases = new Map<string, WorkerLease>()
   /** Shards that may have granted leases unknown to this node, because a response was lost. */
-  readonly doubtful = new Set<GroupId>()
+  readonly doubtful = new Set<RaftGroupId>()
   /**
    * Shards whose leases could not be reconciled when the worker reconnected. An unknown lease there
    * may be from the earlier connection, so its handler may have run.
    */
-  readonly unresumed = new Set<GroupId>()
+  readonly unresumed = new Set<RaftGroupId>()
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
@@ -109,7 +109,7 @@ export class ConnectedWorker {
   }
 
   /** The shards where the worker has a session to renew. */
-  shards(): ReadonlySet<GroupId> {
+  shards(): ReadonlySet<RaftGroupId> {
     const shards = new Set(this.doubtful)
     for (const { shard } of this.leases.values()) shards.add(shard)
     return shards

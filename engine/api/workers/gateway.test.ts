@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
 import { Router } from '#engine/cluster/router'
 import type { Output } from '#engine/kernel/wire-types'
-import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import {
   createWork,
   propose,
@@ -44,7 +44,7 @@ async function start(t: TestContext, ttlMs: number): Promise<Fixture> {
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

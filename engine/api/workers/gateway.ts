@@ -8,7 +8,7 @@
 //   WORKER-4. A worker that is silent for its TTL is disconnected, and its sessions are not
 //       renewed.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
@@ -65,7 +65,7 @@ export class WorkerGateway {
    * The links to the shards. A shard moves to the end whenever it is asked for tasks, so that a
    * busy shard cannot starve the others.
    */
-  private readonly links = new Map<GroupId, ShardLink>()
+  private readonly links = new Map<RaftGroupId, ShardLink>()
   private timer: Timer | undefined
   private turn = 0
   isStopping = false
@@ -75,29 +75,29 @@ export class WorkerGateway {
     this.pollers = new PollingWorkers(options.clock)
   }
 
-  shardOf(key: string): GroupId {
+  shardOf(key: string): RaftGroupId {
     const { namespace, id } = splitKey(key)
-    return shardOf(namespace, id, this.options.shardCount()) as GroupId
+    return shardOf(namespace, id, this.options.shardCount()) as RaftGroupId
   }
 
-  allShards(): GroupId[] {
-    return Array.from({ length: this.options.shardCount() }, (_, at) => (at + 1) as GroupId)
+  allShards(): RaftGroupId[] {
+    return Array.from({ length: this.options.shardCount() }, (_, at) => (at + 1) as RaftGroupId)
   }
 
-  link(group: GroupId): ShardLink {
-    const known = this.links.get(group)
+  link(raftGroup: RaftGroupId): ShardLink {
+    const known = this.links.get(raftGroup)
     if (known !== undefined) return known
     const { router, clock } = this.options
     const link = new ShardLink({
-      group,
+      group: raftGroup,
       router,
       clock,
       interests: () => this.interests(),
-      leases: () => this.leasesAt(group),
+      leases: () => this.leasesAt(raftGroup),
       onWork: (one) => this.dispatch(one),
       onGone: (gone) => this.revokeGone(gone),
     })
-    this.links.set(group, link)
+    this.links.set(raftGroup, link)
     return link
   }
 
@@ -113,7 +113,7 @@ export class WorkerGateway {
       before.stream.end()
     }
     const names = worker.interests.map(nameOf)
-    for (const group of this.allShards()) this.link(group).start(names)
+    for (const raftGroup of this.allShards()) this.link(raftGroup).start(names)
     this.scheduleCheck()
   }
 
@@ -146,10 +146,10 @@ export class WorkerGateway {
     return all
   }
 
-  private leasesAt(group: GroupId): WorkerLease[] {
+  private leasesAt(raftGroup: RaftGroupId): WorkerLease[] {
     const found: WorkerLease[] = []
     for (const { leases } of this.workers.values()) {
-      for (const lease of leases.values()) if (lease.shard === group) found.push(lease)
+      for (const lease of leases.values()) if (lease.shard === raftGroup) found.push(lease)
     }
     return found
   }
@@ -321,8 +321,8 @@ export class WorkerGateway {
    * with an unknown outcome. Returns the leases that the worker holds but has lost.
    */
   async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<HeldTask[]> {
-    const byShard = new Map<GroupId, Map<string, number>>()
-    for (const group of this.allShards()) byShard.set(group, new Map())
+    const byShard = new Map<RaftGroupId, Map<string, number>>()
+    for (const raftGroup of this.allShards()) byShard.set(raftGroup, new Map())
     for (const { key, token } of held) byShard.get(this.shardOf(key))?.set(key, token)
     const lost = [...byShard].map(([shard, own]) => this.resumeAt(worker, this.link(shard), own))
     return (await Promise.all(lost)).flat()

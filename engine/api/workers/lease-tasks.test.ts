@@ -7,7 +7,7 @@ import type { NodeId } from '#base/brand'
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { soloGroup, soloNode } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { apiCodec, apiLimits } from '#proto'
 import { WorkerGateway } from './gateway.ts'
@@ -23,8 +23,8 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
-    replicasOf: (group) => [group === soloGroup ? soloNode : otherNode],
+    shards: new Map([[soloRaftGroup, local]]),
+    replicasOf: (raftGroup) => [raftGroup === soloRaftGroup ? soloNode : otherNode],
     remote: async () => {
       // By now the first shard has given its task.
       ordered.push([...router.orders][0])
@@ -49,7 +49,7 @@ test('a worker that lost its rights while it waited is given nothing', async (t)
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
@@ -81,7 +81,7 @@ test('a repeated call is not given the lease that another worker got meanwhile',
   const atLeader = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
@@ -91,9 +91,9 @@ test('a repeated call is not given the lease that another worker got meanwhile',
     clock,
     shards: new Map(),
     replicasOf: () => [soloNode],
-    remote: async (_, group, { name, request }, timeoutMs) => {
+    remote: async (_, raftGroup, { name, request }, timeoutMs) => {
       if (name === 'read') await beforeRead()
-      return await atLeader.call(group, name, request, clock.monotonicMs() + timeoutMs)
+      return await atLeader.call(raftGroup, name, request, clock.monotonicMs() + timeoutMs)
     },
   })
   const own = { nodeId: otherNode, router, clock }
@@ -124,7 +124,7 @@ test('WORKER-7: big tasks are leased as far as an answer holds them; the others 
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

@@ -7,7 +7,7 @@
 //       each of those tasks would lose an attempt.
 //   WORKER-8. Nothing is leased once the caller has hung up.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -150,7 +150,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
   const assignments: Leased[] = []
   let failure: unknown
   let bytesMax = answerBytesMax
-  for (const group of [...shards.slice(first), ...shards.slice(0, first)]) {
+  for (const raftGroup of [...shards.slice(first), ...shards.slice(0, first)]) {
     const { interests, deadlineMs, mayOverrun } = wanted
     const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
     const orders = left.slice(0, linkLimits.orderMax).map((sessionId) => ({
@@ -165,14 +165,14 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[
     if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {
       const { tasks, clockMs } = await router.call(
-        group,
+        raftGroup,
         'leaseWork',
         { orders, bytesMax },
         deadlineMs,
       )
       for (const task of tasks) {
         spend(task.lease?.sessionId ?? 0)
-        assignments.push(leasedOf(gateway, task, group, clockMs))
+        assignments.push(leasedOf(gateway, task, raftGroup, clockMs))
         bytesMax -= contentBytes(task) + itemBytes
       }
     } catch (error) {
@@ -201,14 +201,19 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
   const { router } = gateway.options
   const sessions = wanted.sessions.map((id) => ({ id }))
   const found = await Promise.all(
-    gateway.allShards().map(async (group: GroupId) => {
+    gateway.allShards().map(async (raftGroup: RaftGroupId) => {
       const request = { sessions, touches: [], results: [] }
-      const answer = await router.call(group, 'touchWork', request, wanted.deadlineMs)
+      const answer = await router.call(raftGroup, 'touchWork', request, wanted.deadlineMs)
       const held = answer.sessions.flatMap(({ isAlive, leases }) => (isAlive ? leases : []))
       if (held.length === 0) return []
       const tasks = held.map(({ key }) => key)
       const read = { tasks, schedules: [], stale: false }
-      const { tasks: records, clockMs } = await router.call(group, 'read', read, wanted.deadlineMs)
+      const { tasks: records, clockMs } = await router.call(
+        raftGroup,
+        'read',
+        read,
+        wanted.deadlineMs,
+      )
       // Session ids are hashes, and may collide with those of another namespace.
       const isOwn = ({ key }: TaskRecord): boolean =>
         wanted.interests.some(({ namespace }) => namespace === namespaceOf(key))
@@ -217,7 +222,7 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Lea
         lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
       return records.flatMap((task) =>
         task !== undefined && isStillHeld(task) && isOwn(task)
-          ? [leasedOf(gateway, task, group, clockMs)]
+          ? [leasedOf(gateway, task, raftGroup, clockMs)]
           : [],
       )
     }),
@@ -232,10 +237,10 @@ async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): 
   const { interests } = wanted
   const request = { interests, leases: [], after: undefined, waitMs }
   await Promise.race(
-    gateway.allShards().map(async (group) => {
+    gateway.allShards().map(async (raftGroup) => {
       try {
         await router.call(
-          group,
+          raftGroup,
           'awaitWork',
           request,
           clock.monotonicMs() + waitMs + linkLimits.againMs,

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { createPrng } from '#base/prng'
 import { Router } from '#engine/cluster/router'
-import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { createWork, type SoloMatcher, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { serviceDefinition } from '#proto'
 import { Worker, type WorkerContext } from '#sdk'
@@ -23,7 +23,7 @@ async function openEndpoint(t: TestContext, { clock, local }: SoloMatcher): Prom
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })

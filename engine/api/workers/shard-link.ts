@@ -7,7 +7,7 @@
 //   WORKER-2. A lease request is never retried after a lost response: the worker could get more
 //       tasks than it has credits. The next renewal finds such leases and releases them.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { Router } from '#engine/cluster/router'
 import type {
@@ -64,7 +64,7 @@ interface Waiting {
 }
 
 export interface ShardLinkOptions {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly router: Router
   readonly clock: Clock
   /** The queues and handlers that connected workers serve, by name. */
@@ -76,7 +76,7 @@ export interface ShardLinkOptions {
 }
 
 export class ShardLink {
-  readonly group: GroupId
+  readonly group: RaftGroupId
   private readonly options: ShardLinkOptions
   /**
    * Maps each interest that has waiting tasks to the value of `noticeCount` when the shard last

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import { Router } from '#engine/cluster/router'
-import { soloGroup, soloNode } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { type Handler, serve } from '../request/methods.ts'
 import { WorkerGateway } from './gateway.ts'
@@ -19,7 +19,7 @@ test('a heartbeat says how long the lease lasts, which is never beyond its attem
   const router = new Router({
     self: soloNode,
     clock,
-    shards: new Map([[soloGroup, local]]),
+    shards: new Map([[soloRaftGroup, local]]),
     replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })

@@ -2,7 +2,7 @@
 // receivers that report their result later. The methods are stateless. A request identifies its
 // lease by task and token, so any node can handle it.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { reportMsMax } from '#engine/delivery/webhook/response-rules'
@@ -32,7 +32,7 @@ type ReportRequest = Pick<RequestOf<'ReleaseTask'>, 'report'> & { readonly reque
 type AttemptName = NonNullable<ReportRequest['report']>
 
 interface Held extends HeldTask {
-  readonly shard: GroupId
+  readonly shard: RaftGroupId
 }
 
 interface WorkerContext {

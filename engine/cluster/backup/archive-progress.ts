@@ -50,16 +50,16 @@ export class ArchiveProgress {
     return { archive: this.archive, spans: [...this.spans] }
   }
 
-  spanOf(group: number): Span | undefined {
-    return this.spans.get(group)
+  spanOf(raftGroup: number): Span | undefined {
+    return this.spans.get(raftGroup)
   }
 
   /**
    * Returns the last archived index that this node has saved. The Raft log may be compacted only up
    * to it, because unsaved progress is forgotten in a restart.
    */
-  savedIndexOf(group: number): number {
-    return this.saved.get(group)?.last ?? 0
+  savedIndexOf(raftGroup: number): number {
+    return this.saved.get(raftGroup)?.last ?? 0
   }
 
   /** Switches to `archive`, and discards the progress if it belonged to a different one. */
@@ -73,11 +73,12 @@ export class ArchiveProgress {
   learn({ archive, spans }: ArchiveReach): number[] {
     if (archive !== this.archive) return []
     const advanced: number[] = []
-    for (const [group, span] of spans) {
-      const before = this.spans.get(group)
+    for (const [raftGroup, span] of spans) {
+      const before = this.spans.get(raftGroup)
       const now = joined(before ?? span, span)
-      this.spans.set(group, now)
-      if (now.last !== before?.last || now.completeMs !== before.completeMs) advanced.push(group)
+      this.spans.set(raftGroup, now)
+      if (now.last !== before?.last || now.completeMs !== before.completeMs)
+        advanced.push(raftGroup)
     }
     return advanced
   }
@@ -85,7 +86,8 @@ export class ArchiveProgress {
   /** Saves the progress. It skips the write if only times have changed. */
   async save(): Promise<void> {
     const { reach } = this
-    if (reach.spans.every(([group, { last }]) => last === this.saved.get(group)?.last)) return
+    if (reach.spans.every(([raftGroup, { last }]) => last === this.saved.get(raftGroup)?.last))
+      return
     await writeValues(this.store, { archived: JSON.stringify(reach) })
     this.saved = new Map(reach.spans)
   }

@@ -32,7 +32,7 @@ interface SurveyedSegment extends SegmentPlace {
   readonly header: SegmentHeader
 }
 
-export interface GroupReach {
+export interface RaftGroupReach {
   /** The last entry that follows the backup without a gap. */
   readonly last: number
   /** The highest archived entry, even if it lies beyond a gap. */
@@ -45,7 +45,7 @@ export interface ArchiveSurvey {
   /** The intact segments, sorted by name and therefore by time. */
   readonly segments: readonly SurveyedSegment[]
   /** How far each Raft group can be restored, indexed by its id. */
-  readonly groups: readonly GroupReach[]
+  readonly groups: readonly RaftGroupReach[]
   /** When the newest segment's entries were taken from the log. */
   readonly endMs: number
   /** Messages that describe gaps and damaged segments. */
@@ -76,15 +76,17 @@ export async function surveyArchive(
     segments.flatMap(({ header }) => header.runs),
     ({ group }) => group,
   )
-  const groups = manifest.parts.map((part) => reachOf(manifest, part, runs.get(part.group) ?? []))
-  for (const [group, { last, highest, completeMs }] of groups.entries()) {
+  const raftGroups = manifest.parts.map((part) =>
+    reachOf(manifest, part, runs.get(part.group) ?? []),
+  )
+  for (const [raftGroup, { last, highest, completeMs }] of raftGroups.entries()) {
     if (highest === last) continue
-    const name = group === 0 ? 'the metadata group' : `shard ${group}`
+    const name = raftGroup === 0 ? 'the metadata group' : `shard ${raftGroup}`
     const time = new Date(completeMs).toISOString()
     problems.push(`the archive of ${name} has a gap after entry ${last} (${time})`)
   }
   const endMs = segments.reduce((most, { header }) => Math.max(most, header.cutMs), 0)
-  return { segments, groups, endMs, problems }
+  return { segments, groups: raftGroups, endMs, problems }
 }
 
 async function placesAfter(store: BackupStore, manifest: Manifest): Promise<SegmentPlace[]> {
@@ -102,7 +104,7 @@ async function placesAfter(store: BackupStore, manifest: Manifest): Promise<Segm
 }
 
 /** Computes how far the runs continue a snapshot without a gap (ARCHIVE-6). */
-function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[]): GroupReach {
+function reachOf({ createdMs }: Manifest, part: PartSummary, runs: readonly Run[]): RaftGroupReach {
   let [last, highest, completeMs] = [part.index, part.index, createdMs]
   for (const run of runs.toSorted((a, b) => a.after - b.after)) {
     highest = Math.max(highest, run.last)

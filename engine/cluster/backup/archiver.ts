@@ -7,16 +7,16 @@
 //   ARCHIVE-5. A gap after the last successful backup ends the chain. This is reported to the
 //       backup scheduler, so that it can start a new backup.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { BackupConfig } from '#engine/kernel/backup-config'
 import type { ShardArchive } from '#engine/scheduler/limits/archive-wait'
-import type { DigestRing } from '#engine/shard/digest-ring'
+import type { StateHashRing } from '#engine/shard/state-hash-ring'
 import type { Entry } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import { ArchiveProgress, type ArchiveReach, type ExchangeReach } from './archive-progress.ts'
 import type { RunWithEntries } from './archive-segment.ts'
@@ -39,7 +39,7 @@ export const archiveLimits = {
   segmentBytesMax: 12 << 20,
   /**
    * The maximum unarchived log of one Raft group. It is half of the size at which the group would
-   * refuse writes (raft/host/group.ts).
+   * refuse writes (raft/host/raft-group.ts).
    */
   groupBytesMax: 64 << 20,
   /** The maximum unarchived log of all Raft groups on a node. */
@@ -55,8 +55,8 @@ const stopGraceMs = 2_000
 const entryOverheadBytes = 64
 
 export interface ArchivedReplica {
-  readonly handle: GroupHandle
-  readonly digests?: DigestRing
+  readonly handle: RaftGroupHandle
+  readonly stateHashes?: StateHashRing
 }
 
 export interface ArchiverOptions {
@@ -97,16 +97,16 @@ export class Archiver {
   }
 
   /** Returns the index after which a replica must keep its log for the archive (ARCHIVE-4). */
-  readonly keptAfter = (group: GroupId): number => {
+  readonly keptAfter = (raftGroup: RaftGroupId): number => {
     if (!this.options.config().continuous) return Infinity
-    return Math.max(this.progress.savedIndexOf(group), this.givenUp.get(group) ?? 0)
+    return Math.max(this.progress.savedIndexOf(raftGroup), this.givenUp.get(raftGroup) ?? 0)
   }
 
-  ofGroup(group: GroupId): ShardArchive {
+  ofRaftGroup(raftGroup: RaftGroupId): ShardArchive {
     return {
       isOn: () => this.options.config().continuous,
       demand: (index) => {
-        if ((this.progress.spanOf(group)?.last ?? 0) >= index) return true
+        if ((this.progress.spanOf(raftGroup)?.last ?? 0) >= index) return true
         const hurriedMs = this.roundBegunMs + archiveLimits.hurriedRoundMs
         this.nextRoundMs = Math.min(this.nextRoundMs, hurriedMs)
         return false
@@ -117,7 +117,7 @@ export class Archiver {
   /** Merges a peer's archive progress into this node's, and returns the result. */
   hear(theirs: ArchiveReach): ArchiveReach {
     const nowMs = this.options.clock.monotonicMs()
-    for (const group of this.progress.learn(theirs)) this.heardMs.set(group, nowMs)
+    for (const raftGroup of this.progress.learn(theirs)) this.heardMs.set(raftGroup, nowMs)
     return this.progress.reach
   }
 
@@ -208,7 +208,7 @@ export class Archiver {
     return fits ? undefined : bytes
   }
 
-  private giveUp({ id }: GroupHandle, index = 0): void {
+  private giveUp({ id }: RaftGroupHandle, index = 0): void {
     this.givenUp.set(id, Math.max(index, this.givenUp.get(id) ?? 0))
   }
 
@@ -264,7 +264,7 @@ export class Archiver {
     const areCurrent = isLast ? [] : await Promise.all(own.map((one) => this.isCurrent(one.handle)))
     const runs: RunWithEntries[] = []
     let bytesLeft: number = archiveLimits.segmentBytesMax
-    for (const [at, { handle, digests }] of own.entries()) {
+    for (const [at, { handle, stateHashes }] of own.entries()) {
       const applied = handle.appliedMeta()?.index
       if (applied === undefined || bytesLeft <= 0) continue
       const entries = handle.appliedEntries(this.progress.spanOf(handle.id)?.last ?? 0, bytesLeft)
@@ -272,14 +272,14 @@ export class Archiver {
       const completeMs = areCurrent[at] === true && last === applied ? askedMs : undefined
       if (entries.length === 0 && completeMs === undefined) continue
       bytesLeft = last === applied ? bytesLeft - bytesOf(entries) : 0
-      const found = digests?.at(last)
-      const digest = found && ([found.high, found.low] as const)
+      const found = stateHashes?.at(last)
+      const stateHash = found && ([found.high, found.low] as const)
       runs.push({
         group: handle.id,
         after: last - entries.length,
         last,
         completeMs,
-        digest,
+        digest: stateHash,
         entries,
       })
     }
@@ -287,7 +287,7 @@ export class Archiver {
     return runs
   }
 
-  private isOwnTurn(handle: GroupHandle, isLast: boolean): boolean {
+  private isOwnTurn(handle: RaftGroupHandle, isLast: boolean): boolean {
     const nowMs = this.options.clock.monotonicMs()
     const quietMs = nowMs - (this.heardMs.get(handle.id) ?? nowMs)
     if (!this.heardMs.has(handle.id)) this.heardMs.set(handle.id, nowMs)
@@ -304,7 +304,7 @@ export class Archiver {
    * Performs a read index. It resolves to true once the replica has applied every write that was
    * acknowledged before the call.
    */
-  private isCurrent(handle: GroupHandle): Promise<boolean> {
+  private isCurrent(handle: RaftGroupHandle): Promise<boolean> {
     const deadlineMs = this.options.clock.monotonicMs() + readTimeoutMs
     return new Promise((resolve) =>
       handle.read(deadlineMs, ({ type }) => resolve(type === 'ready')),

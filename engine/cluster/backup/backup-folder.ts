@@ -9,7 +9,7 @@ import { type BackupStore, isRefusedFile, MissingFileError, pathOf } from './bac
 import { isProbeName } from './location-probe.ts'
 import {
   BackupDamageError,
-  digestOf,
+  computeChecksum,
   flaw,
   isPartName,
   partName,
@@ -137,7 +137,7 @@ export async function verifyPart(
   const path = pathOf(store, backupId, place.file)
   if (!isPartName(place.file)) throw flaw(path, 'its name is not that of a backup file')
   if (part.encrypted !== undefined && identities === undefined && take === undefined) {
-    if ((await digestOf(place)).sha256 === part.encrypted.sha256) return
+    if ((await computeChecksum(place)).sha256 === part.encrypted.sha256) return
     throw flaw(path, 'its SHA-256 is not the one in the manifest')
   }
   const found = await readPart(place, { identities: part.encrypted && identities, take })

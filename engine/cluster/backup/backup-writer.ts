@@ -6,7 +6,7 @@
 
 import { type Clock, pause } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { readBegun, readManifest } from './backup-folder.ts'
 import { pathOf } from './backup-store.ts'
@@ -48,7 +48,7 @@ export interface PartState {
 
 /** A replica of which a snapshot can be taken. */
 export interface BackupSource {
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   cutSnapshot(): Promise<SnapshotCut | undefined>
 }
 
@@ -151,7 +151,7 @@ export class BackupWriter {
   }
 
   /** Waits until the replica has applied every acknowledged write (BACKUP-4). */
-  private awaitReadIndex(handle: GroupHandle): Promise<void> {
+  private awaitReadIndex(handle: RaftGroupHandle): Promise<void> {
     return new Promise((resolve, reject) => {
       handle.read(this.clock.monotonicMs() + readIndexTimeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { emptyShardMeta, initialTask, type TaskRecord } from '#machine'
@@ -11,7 +11,7 @@ import { keys, type Row } from '#storage'
 import { membershipOf } from '../membership/member-record.ts'
 import { createOverdueEnder, withOverdueEnded } from './overdue-tasks.ts'
 
-const group = 1 as GroupId
+const raftGroup = 1 as RaftGroupId
 const backedUpMs = 10_000
 const untilMs = 20_000
 
@@ -24,10 +24,10 @@ function taskDue(fireAtMs: number, more: Partial<TaskRecord> = {}): TaskRecord {
 test('only what became due in between misses its start', () => {
   const shard = { ...emptyShardMeta, clockMs: backedUpMs }
   const head = {
-    key: keys.rowOfKey(keys.metaKey(group)),
+    key: keys.rowOfKey(keys.metaKey(raftGroup)),
     value: encodeMeta({ shard, membership: membershipOf([]) }),
   }
-  const end = createOverdueEnder(group, untilMs)
+  const end = createOverdueEnder(raftGroup, untilMs)
   assert.equal(end(head), head)
   const cases: readonly (readonly [TaskRecord, boolean])[] = [
     [taskDue(backedUpMs), false],
@@ -37,7 +37,10 @@ test('only what became due in between misses its start', () => {
     [taskDue(backedUpMs + 1, { state: 'RETRYING' }), false],
   ]
   for (const [task, isEnded] of cases) {
-    const row: Row = { key: keys.rowOfKey(keys.taskKey(group, task.key)), value: encodeTask(task) }
+    const row: Row = {
+      key: keys.rowOfKey(keys.taskKey(raftGroup, task.key)),
+      value: encodeTask(task),
+    }
     const after = end(row)
     if (!isEnded) assert.equal(after, row, task.key)
     else {
@@ -48,10 +51,10 @@ test('only what became due in between misses its start', () => {
 })
 
 test('replicas that were given other times have other digests', () => {
-  const digestOf = (ms: number): string => {
-    const { digestHigh, digestLow } = withOverdueEnded(emptyShardMeta, ms)
-    return `${digestHigh} ${digestLow}`
+  const stateHashOf = (ms: number): string => {
+    const { stateHashHigh, stateHashLow } = withOverdueEnded(emptyShardMeta, ms)
+    return `${stateHashHigh} ${stateHashLow}`
   }
-  assert.equal(digestOf(untilMs), digestOf(untilMs))
-  assert.notEqual(digestOf(untilMs), digestOf(untilMs + 1))
+  assert.equal(stateHashOf(untilMs), stateHashOf(untilMs))
+  assert.notEqual(stateHashOf(untilMs), stateHashOf(untilMs + 1))
 })

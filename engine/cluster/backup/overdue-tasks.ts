@@ -2,7 +2,7 @@
 // that the new cluster expires them instead of running them.
 
 import { assert, defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { decodeMeta, decodeTask, encodeTask } from '#engine/shard/codec/record-codec'
 import { dueAtMs, isBlocked, mix, type ShardMeta } from '#machine'
 import { keys, type Row } from '#storage'
@@ -14,10 +14,10 @@ const startDeadlineMs = 1
  * Returns a function that rewrites the rows of one shard's snapshot, so that tasks due by `untilMs`
  * expire. It must be called with the rows in order.
  */
-export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) => Row {
+export function createOverdueEnder(raftGroup: RaftGroupId, untilMs: number): (row: Row) => Row {
   let clockMs: number | undefined
   return (row) => {
-    const parsed = keys.parseKey(keys.liveKey(group, row.key))
+    const parsed = keys.parseKey(keys.liveKey(raftGroup, row.key))
     if (parsed?.type === 'meta') clockMs = decodeMeta(row.value).shard.clockMs
     if (parsed?.type !== 'task') return row
     // Tasks that were already due at the backup are left alone.
@@ -38,7 +38,7 @@ export function createOverdueEnder(group: GroupId, untilMs: number): (row: Row) 
  */
 export function withOverdueEnded(shard: ShardMeta, untilMs: number): ShardMeta {
   assert(untilMs > 0, 'a time is after 1970')
-  const digest = { high: shard.digestHigh, low: shard.digestLow }
-  mix(digest, untilMs)
-  return { ...shard, digestHigh: digest.high, digestLow: digest.low }
+  const stateHash = { high: shard.stateHashHigh, low: shard.stateHashLow }
+  mix(stateHash, untilMs)
+  return { ...shard, stateHashHigh: stateHash.high, stateHashLow: stateHash.low }
 }

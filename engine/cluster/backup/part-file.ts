@@ -72,14 +72,14 @@ export async function writePart(place: PartPlace, content: PartContent): Promise
     if (reader.end === undefined) throw flaw(path, 'it is truncated')
   }
   const isEncrypted = recipients.length > 0
-  const digest = new FileDigest()
-  const stored = isEncrypted ? digest.of(throughAge({ recipients }, framed())) : framed()
+  const checksum = new FileChecksum()
+  const stored = isEncrypted ? checksum.of(throughAge({ recipients }, framed())) : framed()
   await store.write(backupId, file, stored, writer)
   const summary = summaryOf(reader, bytes, path)
   return {
     ...summary,
     ...(file === partName(summary.group) ? {} : { file }),
-    ...(isEncrypted ? { encrypted: digest.result() } : {}),
+    ...(isEncrypted ? { encrypted: checksum.result() } : {}),
   }
 }
 
@@ -121,10 +121,12 @@ export async function readPart(place: PartPlace, reading: PartReading = {}): Pro
 }
 
 /** Computes the size and SHA-256 of a file as it is stored, without decrypting it. */
-export async function digestOf(place: PartPlace): Promise<{ bytes: number; sha256: string }> {
-  const digest = new FileDigest()
-  for await (const chunk of bytesOf(place)) digest.add(chunk)
-  return digest.result()
+export async function computeChecksum(
+  place: PartPlace,
+): Promise<{ bytes: number; sha256: string }> {
+  const checksum = new FileChecksum()
+  for await (const chunk of bytesOf(place)) checksum.add(chunk)
+  return checksum.result()
 }
 
 /**
@@ -132,14 +134,14 @@ export async function digestOf(place: PartPlace): Promise<{ bytes: number; sha25
  * the two do not overwrite each other's file (BACKUP-12).
  */
 export function partName(
-  group: number,
+  raftGroup: number,
   {
     node,
     isEncrypted,
   }: { readonly node?: number | undefined; readonly isEncrypted?: boolean } = {},
 ): string {
   const writer = node === undefined ? '' : `.node-${node}`
-  return `shard-${String(group).padStart(5, '0')}${writer}.part${isEncrypted ? '.age' : ''}`
+  return `shard-${String(raftGroup).padStart(5, '0')}${writer}.part${isEncrypted ? '.age' : ''}`
 }
 
 export function isPartName(name: string): boolean {
@@ -187,7 +189,7 @@ function summaryOf({ header, end }: RangeReader, bytes: number, path: string): P
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }
 }
 
-class FileDigest {
+class FileChecksum {
   private readonly hash = createHash('sha256')
   private bytes = 0
 

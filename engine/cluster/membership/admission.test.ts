@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { systemClock as clock } from '#base/clock'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { DiskFailure, type StateStore } from '#storage'
@@ -12,7 +12,7 @@ import type { AdmissionOutcome } from '../metadata/topology.ts'
 import { awaitAdmission, PeerIncarnations } from './admission.ts'
 import { MemberRecords } from './member-record.ts'
 import { ownIncarnation, readmittedAt, readValue } from './node-identity.ts'
-import { DataLossError } from './restore-group.ts'
+import { DataLossError } from './restore-raft-group.ts'
 
 const node = (id: number): NodeId => id as NodeId
 
@@ -143,7 +143,7 @@ test('an empty node waits for readmission and gives up its former members', asyn
   assert.match(said[0] ?? '', /node 3 refuses node 1: other data; requesting readmission/)
   assert.equal(readmittedAt(store), 40)
   for (const { group, number } of numbers) {
-    const record = records.find(group as GroupId)
+    const record = records.find(group as RaftGroupId)
     assert.equal(record?.state, 'lost')
     assert.equal(record.number, number - 1, 'what came before is lost, whoever it was')
   }
@@ -173,7 +173,7 @@ test('after a crash it asks again, though all peers know it by now', async (t) =
     say: () => {},
   })
   assert.equal(asked, 1)
-  assert.equal(records.find(7 as GroupId)?.state, 'lost', 'it is nobody that it was')
+  assert.equal(records.find(7 as RaftGroupId)?.state, 'lost', 'it is nobody that it was')
 })
 
 test('a data directory that was replaced is told so, and does not start (TOPOLOGY-4)', async (t) => {

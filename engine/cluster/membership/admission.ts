@@ -8,7 +8,7 @@
 //       vote twice in a term, or its empty log could complete a majority that lacks acknowledged
 //       entries. The metadata group assigns it new member numbers, which have never voted.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { StateStore } from '#storage'
 import type { AdmissionOutcome, NodeAdmission } from '../metadata/topology.ts'
@@ -21,7 +21,7 @@ import {
   replacedError,
   tombstoneIn,
 } from './removal-tombstone.ts'
-import { DataLossError } from './restore-group.ts'
+import { DataLossError } from './restore-raft-group.ts'
 
 /** A new node asks its peers this often until each has answered. */
 const askEveryMs = 250
@@ -190,7 +190,7 @@ async function isReadmitted(
   if (outcome?.admission !== 'welcome') return false
   const reason = 'the node came with an empty data directory'
   const lost = outcome.numbers.map(({ group, number }) => ({
-    group: group as GroupId,
+    group: group as RaftGroupId,
     number: number - 1,
     reason,
   }))

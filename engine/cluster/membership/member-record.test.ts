@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { type MemberRecord, MemberRecords, membershipOf, planMember } from './member-record.ts'
 
-const group = 3 as GroupId
+const raftGroup = 3 as RaftGroupId
 const members = membershipOf([3, 1, 2] as NodeId[])
 
 function record(state: 'live' | 'lost', number: number): MemberRecord {
@@ -38,21 +38,21 @@ test('the member plan follows from the record and the wanted number', () => {
 test('records are node metadata: begun, lost, and begun again', async (t) => {
   const store = await temporaryStore(t)
   const records = new MemberRecords(store)
-  assert.equal(records.find(group), undefined)
-  await records.begin(group, 0, members)
-  assert.deepEqual(new MemberRecords(store).find(group), {
+  assert.equal(records.find(raftGroup), undefined)
+  await records.begin(raftGroup, 0, members)
+  assert.deepEqual(new MemberRecords(store).find(raftGroup), {
     number: 0,
     state: 'live',
     reason: '',
     bootstrap: members,
   })
-  await records.lose([{ group, number: 0, reason: 'rot' }])
-  assert.deepEqual(records.find(group), {
+  await records.lose([{ group: raftGroup, number: 0, reason: 'rot' }])
+  assert.deepEqual(records.find(raftGroup), {
     number: 0,
     state: 'lost',
     reason: 'rot',
     bootstrap: undefined,
   })
-  await records.begin(group, 1, membershipOf([]))
-  assert.deepEqual(records.find(group)?.bootstrap, membershipOf([]))
+  await records.begin(raftGroup, 1, membershipOf([]))
+  assert.deepEqual(records.find(raftGroup)?.bootstrap, membershipOf([]))
 })

@@ -7,7 +7,7 @@
 //   NODE-4. A number comes only from the metadata group, and only if it cannot have been used: it
 //       is above the lost number, or the node is new to the group.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import { installName } from '#engine/shard/shard-snapshot'
 import type { Membership } from '#raft/core'
 import { keys, type StateStore } from '#storage'
@@ -37,24 +37,28 @@ export class MemberRecords {
     this.store = store
   }
 
-  find(group: GroupId): MemberRecord | undefined {
-    const bytes = this.store.get(keys.nodeMetadataKey(keys.memberEntry(group)))
+  find(raftGroup: RaftGroupId): MemberRecord | undefined {
+    const bytes = this.store.get(keys.nodeMetadataKey(keys.memberEntry(raftGroup)))
     return bytes && fromStored(JSON.parse(Buffer.from(bytes).toString()))
   }
 
   /** Records a new live member. Its log and its state must be empty. */
-  async begin(group: GroupId, number: number, bootstrap: Membership): Promise<void> {
+  async begin(raftGroup: RaftGroupId, number: number, bootstrap: Membership): Promise<void> {
     const { voters, learners } = bootstrap
     const batch = this.store.batch()
     // An earlier member's last installed snapshot does not apply to this one.
-    batch.del(keys.nodeMetadataKey(installName(group)))
-    put(batch, group, { number, state: 'live', voters, learners })
+    batch.del(keys.nodeMetadataKey(installName(raftGroup)))
+    put(batch, raftGroup, { number, state: 'live', voters, learners })
     await this.store.write(batch)
   }
 
   /** Records the losses and `values` atomically (NODE-3). */
   async lose(
-    lost: readonly { readonly group: GroupId; readonly number: number; readonly reason: string }[],
+    lost: readonly {
+      readonly group: RaftGroupId
+      readonly number: number
+      readonly reason: string
+    }[],
     values: NodeValues = {},
   ): Promise<void> {
     const batch = this.store.batch()
@@ -65,8 +69,12 @@ export class MemberRecords {
   }
 }
 
-function put(batch: ReturnType<StateStore['batch']>, group: GroupId, record: StoredRecord): void {
-  batch.put(keys.nodeMetadataKey(keys.memberEntry(group)), Buffer.from(JSON.stringify(record)))
+function put(
+  batch: ReturnType<StateStore['batch']>,
+  raftGroup: RaftGroupId,
+  record: StoredRecord,
+): void {
+  batch.put(keys.nodeMetadataKey(keys.memberEntry(raftGroup)), Buffer.from(JSON.stringify(record)))
 }
 
 function fromStored(stored: StoredRecord): MemberRecord {

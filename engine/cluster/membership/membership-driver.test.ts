@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Membership } from '#raft/core'
 import type { MetadataCommand } from '../metadata/metadata-machine.ts'
-import { type DrivenGroup, MembershipDriver } from './membership-driver.ts'
+import { type DrivenRaftGroup, MembershipDriver } from './membership-driver.ts'
 
-const group = 1 as GroupId
+const raftGroup = 1 as RaftGroupId
 const self = 1 as NodeId
 const fresh = memberId(4 as NodeId, 1)
 const lastIndex = 10_000
@@ -32,14 +32,14 @@ test('a replica is said to have left when the members are those that are wanted 
     clock: { ...systemClock, monotonicMs: () => nowMs },
     wanted: () => ({ voters: [self, 2 as NodeId, fresh], learners: [] }),
     onStep: () => {},
-    leaving: () => [{ group, node: 3, ...(hasLeft ? { hasLeft } : {}) }],
+    leaving: () => [{ group: raftGroup, node: 3, ...(hasLeft ? { hasLeft } : {}) }],
     propose: (command) => {
       told.push(command)
       return Promise.resolve('done')
     },
   })
-  const handle: DrivenGroup = {
-    id: group,
+  const handle: DrivenRaftGroup = {
+    id: raftGroup,
     isLeader: true,
     proposeMembership: () => ({ ok: false, reason: 'notLeader', leader: 0 }) as never,
     status: () => {
@@ -60,7 +60,7 @@ test('a replica is said to have left when the members are those that are wanted 
   assert.deepEqual(told, [], 'the new one has not caught up')
   membership = membershipOf([1, 2, fresh])
   look()
-  assert.deepEqual(told, [{ type: 'ReplicaLeft', group, node: 3 }])
+  assert.deepEqual(told, [{ type: 'ReplicaLeft', group: raftGroup, node: 3 }])
   hasLeft = true
   look()
   assert.equal(told.length, 1, 'the rest is for its own node to say')

@@ -3,13 +3,13 @@
 // retries with exponential backoff. It also reports to the metadata group when a replica has left
 // its Raft group, and when its node no longer has it (TOPOLOGY-9).
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { Propose } from '../metadata/metadata-machine.ts'
 import type { LeavingReplica, WantedMembers } from '../metadata/topology.ts'
 import {
-  type GroupView,
+  type RaftGroupView,
   type MembershipStep,
   nextStep,
   type ShareMachine,
@@ -21,18 +21,18 @@ export const reconcileEveryMs = 500
 const tryAgainMsMax = 10_000
 const reportTimeoutMs = 3_000
 
-export type DrivenGroup = Pick<GroupHandle, 'id' | 'isLeader' | 'proposeMembership'> & {
-  status(): GroupView
+export type DrivenRaftGroup = Pick<RaftGroupHandle, 'id' | 'isLeader' | 'proposeMembership'> & {
+  status(): RaftGroupView
 }
 
 export interface MembershipDriverOptions {
   readonly self: NodeId
   readonly clock: Clock
-  readonly wanted: (group: GroupId) => WantedMembers
+  readonly wanted: (raftGroup: RaftGroupId) => WantedMembers
   /** Returns whether two nodes run on the same machine. By default none do. */
   readonly shareMachine?: ShareMachine
   /** Receives a description of each step, for the log. */
-  readonly onStep: (group: GroupId, step: string) => void
+  readonly onStep: (raftGroup: RaftGroupId, step: string) => void
   readonly leaving: () => readonly LeavingReplica[]
   readonly propose: Propose
 }
@@ -46,7 +46,7 @@ interface LastStep {
 
 export class MembershipDriver {
   private readonly options: MembershipDriverOptions
-  private readonly last = new Map<GroupId, LastStep>()
+  private readonly last = new Map<RaftGroupId, LastStep>()
   private readonly reporting = new Set<string>()
 
   constructor(options: MembershipDriverOptions) {
@@ -54,7 +54,7 @@ export class MembershipDriver {
   }
 
   /** Takes the next step in each Raft group that this node leads, and reports removed replicas. */
-  reconcile(handles: Iterable<DrivenGroup>): void {
+  reconcile(handles: Iterable<DrivenRaftGroup>): void {
     const nowMs = this.options.clock.monotonicMs()
     const here = new Set<number>()
     for (const handle of handles) {
@@ -77,7 +77,7 @@ export class MembershipDriver {
     this.options.propose({ type, group, node }, reportTimeoutMs).then(done, done)
   }
 
-  private look(handle: DrivenGroup, nowMs: number): void {
+  private look(handle: DrivenRaftGroup, nowMs: number): void {
     const wanted = this.options.wanted(handle.id)
     if (wanted.voters.length === 0) return
     const step = nextStep(handle.status(), wanted, this.options.shareMachine)

@@ -7,7 +7,7 @@ import { memberId, type NodeId, nodeOf } from '#base/brand'
 import { type Membership, planChange } from '#raft/core'
 import type { WantedMembers } from '../metadata/topology.ts'
 import {
-  type GroupView,
+  type RaftGroupView,
   type MembershipStep,
   nextStep,
   promotionLagMax,
@@ -45,7 +45,7 @@ function step(given: Given): MembershipStep {
     match: given.match?.[each] ?? lastIndex,
     recentActive: given.silent?.includes(each) !== true,
   }))
-  const view: GroupView = { self, membership, lastIndex, peers }
+  const view: RaftGroupView = { self, membership, lastIndex, peers }
   return nextStep(
     view,
     { voters: nodes(1, 2, 3), learners: [], ...given.wanted },
@@ -140,7 +140,7 @@ function after(membership: Membership, next: MembershipStep): Membership {
   return left.next
 }
 
-function assertQuorums(view: GroupView, next: MembershipStep): void {
+function assertQuorums(view: RaftGroupView, next: MembershipStep): void {
   if (next.type === 'wait' || next.change.changes.every(({ action }) => action !== 'addVoter'))
     return
   const live = (each: NodeId): boolean =>

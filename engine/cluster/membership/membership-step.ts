@@ -15,7 +15,7 @@ import type { WantedMembers } from '../metadata/topology.ts'
 /** A learner may be promoted to voter when it is at most this many entries behind. */
 export const promotionLagMax = 200
 
-export interface GroupView {
+export interface RaftGroupView {
   /** The leader's member id. */
   readonly self: NodeId
   readonly membership: Membership
@@ -46,7 +46,7 @@ export type WaitReason = 'settled' | 'joint' | 'staleTopology' | 'catchingUp' | 
 export type ShareMachine = (one: NodeId, other: NodeId) => boolean
 
 export function nextStep(
-  view: GroupView,
+  view: RaftGroupView,
   wanted: WantedMembers,
   shareMachine: ShareMachine = () => false,
 ): MembershipStep {
@@ -67,7 +67,7 @@ export function nextStep(
 
 /** Plans to promote a learner that has caught up, in place of a voter that is no longer wanted. */
 function promote(
-  view: GroupView,
+  view: RaftGroupView,
   wanted: WantedMembers,
   shareMachine: ShareMachine,
 ): MembershipStep | undefined {
@@ -100,11 +100,11 @@ function formerOf(
   )
 }
 
-function extraVoters({ membership }: GroupView, wanted: WantedMembers): readonly NodeId[] {
+function extraVoters({ membership }: RaftGroupView, wanted: WantedMembers): readonly NodeId[] {
   return membership.voters.filter((node) => !wanted.voters.includes(node))
 }
 
-function dismiss(view: GroupView, wanted: WantedMembers): MembershipStep {
+function dismiss(view: RaftGroupView, wanted: WantedMembers): MembershipStep {
   const [extra] = extraVoters(view, wanted)
   return extra === undefined ? wait('settled') : guarded(view, [leaving(extra, wanted)])
 }
@@ -118,7 +118,7 @@ function leaving(node: NodeId, wanted: WantedMembers): Change {
 /**
  * Returns the change if both the old and new voters have a live quorum, else a wait (TOPOLOGY-5).
  */
-function guarded(view: GroupView, changes: readonly Change[]): MembershipStep {
+function guarded(view: RaftGroupView, changes: readonly Change[]): MembershipStep {
   const before = view.membership.voters
   const touched = changes.map(({ node }) => node)
   const added = changes.filter(({ action }) => action === 'addVoter').map(({ node }) => node)
@@ -127,7 +127,7 @@ function guarded(view: GroupView, changes: readonly Change[]): MembershipStep {
   return change(changes)
 }
 
-function hasLiveQuorum({ self, peers }: GroupView, voters: readonly NodeId[]): boolean {
+function hasLiveQuorum({ self, peers }: RaftGroupView, voters: readonly NodeId[]): boolean {
   const isLive = (node: NodeId): boolean =>
     node === self || peers.some((peer) => peer.node === node && peer.recentActive)
   return voters.length > 0 && voters.filter(isLive).length * 2 > voters.length

@@ -14,7 +14,7 @@ import {
   RemovedError,
   tombstoneFor,
 } from './removal-tombstone.ts'
-import { DataLossError } from './restore-group.ts'
+import { DataLossError } from './restore-raft-group.ts'
 
 const self = 1 as NodeId
 const peers = [2, 3, 4] as NodeId[]

@@ -11,7 +11,7 @@ import type { StateStore } from '#storage'
 import { admissionOf, type Topology } from '../metadata/topology.ts'
 import type { Introduction, RemovalTombstone } from '../transport/peer-transport.ts'
 import { readValue, writeValues } from './node-identity.ts'
-import { DataLossError } from './restore-group.ts'
+import { DataLossError } from './restore-raft-group.ts'
 
 export type { Introduction, RemovalTombstone }
 

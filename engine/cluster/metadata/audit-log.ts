@@ -6,7 +6,7 @@
 //   AUDIT-2. No row holds a credential's value; rows written by older versions are redacted.
 
 import { pack, unpack } from 'msgpackr'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { keys, type StateBatch, type StateStore } from '#storage'
 
 export const auditLimits = {
@@ -68,7 +68,7 @@ const dayMs = 86_400_000
 
 export class AuditLog {
   private readonly store: StateStore
-  private readonly group: GroupId
+  private readonly group: RaftGroupId
   private readonly keptMs: number
   private totals: AuditTotals
   /** The rows that are not on disk yet, oldest first. */
@@ -79,7 +79,7 @@ export class AuditLog {
 
   constructor(options: {
     readonly store: StateStore
-    readonly group: GroupId
+    readonly group: RaftGroupId
     readonly totals: AuditTotals | undefined
     readonly keptDays: number
   }) {

@@ -12,7 +12,7 @@ import type {
   ResourceTable,
 } from '#engine/catalog/resource-table'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import type { GroupHandle, ProposalOutcome } from '#raft/host'
+import type { RaftGroupHandle, ProposalOutcome } from '#raft/host'
 import type { Known } from './feature-levels.ts'
 import {
   encodeMetadataCommand,
@@ -27,7 +27,7 @@ const retryDelayMs = 50
 
 export interface MetadataClientOptions {
   readonly machine: MetadataMachine
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly clock: Clock
   /** Throws if some node may not support the command or feature yet (TOPOLOGY-13). */
   readonly assertKnown: (type: Known) => void

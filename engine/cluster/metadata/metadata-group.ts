@@ -2,7 +2,7 @@
 // and resources. It starts the replica, bootstraps a new cluster, catches up after a start, and
 // creates the jobs that only the group's leader runs.
 
-import type { GroupId, NodeId } from '#base/brand'
+import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -13,11 +13,11 @@ import {
   type RestoredState,
   type SnapshotMeta,
 } from '#raft/core'
-import type { GroupHandle, Host } from '#raft/host'
+import type { RaftGroupHandle, Host } from '#raft/host'
 import type { StateStore } from '#storage'
 import { FailureDetector } from './failure-detector.ts'
 import { assertKnown, clusterLevelOf, type KnownLevels, receivingNodes } from './feature-levels.ts'
-import type { ReportedGroupStatus } from './group-status.ts'
+import type { ReportedRaftGroupStatus } from './raft-group-status.ts'
 import { JournalWriter } from './journal-writer.ts'
 import { metadataEvent } from './journal.ts'
 import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
@@ -49,7 +49,7 @@ export interface MetadataGroupOptions {
   readonly self: NodeId
   readonly isAlive: (node: number) => boolean
   readonly clockOffsetMs: (node: number) => number | undefined
-  readonly reportedGroupStatus: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
+  readonly reportedRaftGroupStatus: (nodes: readonly number[]) => Promise<ReportedRaftGroupStatus>
   /** Returns the node's feature level, or undefined if it has not answered a ping. */
   readonly levelOf: (node: number) => number | undefined
   readonly onChange: (state: Topology) => void
@@ -60,7 +60,7 @@ export interface MetadataGroupOptions {
 
 export class MetadataGroup {
   readonly machine: MetadataMachine
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly client: MetadataClient
   readonly journal: JournalWriter
   private readonly options: MetadataGroupOptions
@@ -97,7 +97,7 @@ export class MetadataGroup {
     const { host, raftConfig, bootstrap, clock, askLeader, warn, isAlive, levelOf } = options
     this.options = options
     this.machine = machine
-    this.handle = host.addGroup({
+    this.handle = host.addRaftGroup({
       id: metadataGroupId,
       core: createRaftNode(raftConfig, state),
       machine,
@@ -130,7 +130,7 @@ export class MetadataGroup {
       isAlive,
       afterMs: options.cluster.replaceAfterMs,
       isFit: (node) => isFitIn(machine.state, options.isAlive)(node),
-      status: options.reportedGroupStatus,
+      status: options.reportedRaftGroupStatus,
       propose: (command, timeoutMs) => client.propose(command, timeoutMs),
       onReplaced: (move) => this.recordReplacement(move),
     })
@@ -205,7 +205,7 @@ export class MetadataGroup {
   }
 
   /** Records that this node has become a shard's leader. */
-  recordLeader(shard: GroupId, term: number): void {
+  recordLeader(shard: RaftGroupId, term: number): void {
     const { self, clock } = this.options
     const message = `node ${self} leads shard ${shard} in term ${term}`
     this.journal.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))

@@ -14,11 +14,11 @@ import { auditKeptDaysDefault } from '#engine/kernel/config'
 import { createTicker } from '#engine/testing/job-ticker'
 import {
   nextTurn,
-  type SoloGroup,
+  type SoloRaftGroup,
   soloMembership,
-  startSoloGroup,
+  startSoloRaftGroup,
   until,
-} from '#engine/testing/solo-group'
+} from '#engine/testing/solo-raft-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { keys, type StateStore } from '#storage'
@@ -34,7 +34,7 @@ const call = { timeoutMs: 5_000 }
 const dayMs = 86_400_000
 const packr = new Packr({ useRecords: false })
 
-interface Stand extends SoloGroup {
+interface Stand extends SoloRaftGroup {
   readonly machine: MetadataMachine
   readonly client: MetadataClient
   readonly store: StateStore
@@ -46,27 +46,27 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
     store,
     bootstrap: soloMembership,
     auditKeptDays: 90,
-    wallMs: () => group.clock.wallMs(),
+    wallMs: () => raftGroup.clock.wallMs(),
     onChange: () => {},
     onResources: () => {},
     onFatal: (error) => assert.fail(String(error)),
   })
   const applied = machine.durable.index
   const restored = before?.log.contents(applied)
-  const group = startSoloGroup(machine, {
+  const raftGroup = startSoloRaftGroup(machine, {
     ...(before === undefined ? {} : { clock: before.clock }),
     ...(restored === undefined ? {} : { restored }),
   })
-  machine.bind(group.handle)
-  group.handle.campaign()
+  machine.bind(raftGroup.handle)
+  raftGroup.handle.campaign()
   const last = restored?.entries.length ?? 0
-  await until(() => group.handle.isLeader && machine.appliedIndex > last)
-  t.after(() => group.stop())
-  const { handle, clock } = group
+  await until(() => raftGroup.handle.isLeader && machine.appliedIndex > last)
+  t.after(() => raftGroup.stop())
+  const { handle, clock } = raftGroup
   const askLeader = (): never => assert.fail('this node leads')
   const assertKnown = (): void => {}
   const client = new MetadataClient({ machine, handle, clock, assertKnown, askLeader })
-  return { ...group, machine, client, store }
+  return { ...raftGroup, machine, client, store }
 }
 
 function put(

@@ -15,7 +15,7 @@ import { EventLog } from '#engine/shard/event-log'
 import { asMembership } from '#engine/shard/replica'
 import { installStream, snapshotOf, stageStream } from '#engine/shard/shard-snapshot'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
@@ -88,7 +88,7 @@ export interface MetadataMachineOptions {
 export class MetadataMachine implements StateMachine {
   private readonly options: MetadataMachineOptions
   private readonly store: StateStore
-  private handle: GroupHandle | undefined
+  private handle: RaftGroupHandle | undefined
   private current: Stored
   private durableIndex = 0
   private flushing: Promise<void> | undefined
@@ -137,7 +137,7 @@ export class MetadataMachine implements StateMachine {
     return metaOf(this.current)
   }
 
-  bind(handle: GroupHandle): void {
+  bind(handle: RaftGroupHandle): void {
     this.handle = handle
   }
 
@@ -201,7 +201,7 @@ export class MetadataMachine implements StateMachine {
     await this.flushing
   }
 
-  private async flushNow(handle: GroupHandle, onDurable: () => void): Promise<void> {
+  private async flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
     const outdated = await this.audits.outdated(this.options.wallMs())
     const hidden = await this.audits.hidden()
     const meta = handle.appliedMeta()

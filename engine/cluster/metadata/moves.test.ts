@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import type { MoveCommand } from './moves.ts'
 import { type AdmissionCommand, applyTopology } from './topology-commands.ts'
 import {
@@ -42,7 +42,7 @@ function directory(state = start) {
       const before = them.state.placement[0] ?? []
       return them.apply({ type: 'PlaceShard', group: 1, before, nodes })
     },
-    voters: (group: number) => wantedIn(them.state, group as GroupId).voters,
+    voters: (raftGroup: number) => wantedIn(them.state, raftGroup as RaftGroupId).voters,
   }
   return them
 }
@@ -76,7 +76,7 @@ function leave(them: ReturnType<typeof directory>, node: number): void {
 test('an added node is in no group before it shows what it was given, in time', () => {
   const them = directory()
   them.apply(add(4))
-  assert.deepEqual(wantedIn(them.state, 0 as GroupId).learners, [])
+  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId).learners, [])
   assert.equal(them.place([1, 2, 4]), 'refused')
   for (const wrong of [come(4, 'other'), come(4, secretHash, 1_000)]) {
     assert.equal((them.apply(wrong) as { admission: string }).admission, 'uninvited')
@@ -86,7 +86,7 @@ test('an added node is in no group before it shows what it was given, in time', 
   them.apply(come(4))
   assert.equal(invitationOf(them.state, 4), undefined)
   // An odd number of voters decides for the directory.
-  assert.deepEqual(wantedIn(them.state, 0 as GroupId).learners, [member(4, 1)])
+  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId).learners, [member(4, 1)])
 })
 
 test('ids and addresses are given once, also when their node is gone (TOPOLOGY-11)', () => {

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { type NodeId, nodeOf, numberOf } from '#base/brand'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import type { IndexedDigest } from '#engine/shard/digest-ring'
+import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { liveStates, taskStates } from '#machine'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import { isQuarantined } from '#storage'
 
 export interface DiskReport {
@@ -39,7 +39,7 @@ export interface NodeReport extends DiskReport {
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
   readonly warnings: readonly string[]
   /** One report for each Raft group of which the node has a replica. */
-  readonly groups: readonly GroupReport[]
+  readonly groups: readonly RaftGroupReport[]
 }
 
 export interface ExecutorReport {
@@ -49,7 +49,7 @@ export interface ExecutorReport {
   readonly slots: number
 }
 
-export interface GroupReport {
+export interface RaftGroupReport {
   readonly group: number
   readonly leads: boolean
   /** The leader's node id, or 0 if it is unknown. */
@@ -87,14 +87,18 @@ export interface ShardReport {
   readonly live: number
   readonly ready: number
   readonly leases: number
-  readonly digest?: IndexedDigest | undefined
+  readonly digest?: IndexedStateHash | undefined
   /** When the replica began to count its activity. */
   readonly countsSinceMs?: number
   /** When it began to count activity by namespace. Older nodes have no such counts and omit it. */
   readonly namespaceCountsSinceMs?: number
 }
 
-export function groupReport(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupReport {
+export function raftGroupReport(
+  self: NodeId,
+  handle: RaftGroupHandle,
+  shard?: LocalShard,
+): RaftGroupReport {
   const status = handle.status()
   const { voters, votersOutgoing, learners, learnersNext } = status.membership
   const votes = new Set([...voters, ...votersOutgoing])
@@ -140,7 +144,7 @@ function shardReport({ replica }: LocalShard): ShardReport {
     live,
     ready: machine.readyCount,
     leases: machine.leaseCount,
-    digest: replica.digests.latest,
+    digest: replica.stateHashes.latest,
     countsSinceMs: activity.sinceMs,
     namespaceCountsSinceMs: Math.max(activity.sinceMs, namespaceActivity.sinceMs),
   }

@@ -21,9 +21,9 @@ function clusterOf(zones: readonly number[], placement: readonly (readonly numbe
 const zonesOf = (state: Topology, nodes: readonly number[]): number =>
   new Set(nodes.map((id) => state.nodes[id - 1]?.zone)).size
 
-const placed = (state: Topology, group: number, nodes: readonly number[]): Topology => ({
+const placed = (state: Topology, raftGroup: number, nodes: readonly number[]): Topology => ({
   ...state,
-  placement: state.placement.map((each, at) => (at === group - 1 ? nodes : each)),
+  placement: state.placement.map((each, at) => (at === raftGroup - 1 ? nodes : each)),
 })
 
 test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-12)', () => {

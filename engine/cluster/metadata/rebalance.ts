@@ -28,7 +28,7 @@ export interface ReplicaMove {
 export type IsFit = (node: number) => boolean
 
 /** Returns whether a shard must be left alone for now. */
-export type IsBusy = (group: number) => boolean
+export type IsBusy = (raftGroup: number) => boolean
 
 const nothingIsBusy: IsBusy = () => false
 
@@ -53,14 +53,14 @@ export function nextMove(
 ): ReplicaMove | undefined {
   const counted = nextCorrection(state, isFit, isBusy)
   if (counted !== undefined) return counted
-  const groups = state.placement
+  const raftGroups = state.placement
     .map((_, position) => position + 1)
-    .filter((group) => !isBusy(group))
-  for (const group of groups) {
-    const move = spreading(state, group, isFit)
+    .filter((raftGroup) => !isBusy(raftGroup))
+  for (const raftGroup of raftGroups) {
+    const move = spreading(state, raftGroup, isFit)
     if (move !== undefined) return move
   }
-  return levelling(state, groups, isFit)
+  return levelling(state, raftGroups, isFit)
 }
 
 /** Finds a move that brings a shard's replica count closer to the replication factor. */
@@ -71,14 +71,17 @@ export function nextCorrection(
 ): ReplicaMove | undefined {
   const { replicationFactor: wanted } = state
   for (const [position, nodes] of state.placement.entries()) {
-    const group = position + 1
-    if (isBusy(group)) continue
-    const reason = `shard ${group} has ${nodes.length} of ${wanted} replicas`
+    const raftGroup = position + 1
+    if (isBusy(raftGroup)) continue
+    const reason = `shard ${raftGroup} has ${nodes.length} of ${wanted} replicas`
     if (nodes.length > wanted) {
-      return { group, from: leastNeeded(state, group, isFit), to: 0, reason }
+      return { group: raftGroup, from: leastNeeded(state, raftGroup, isFit), to: 0, reason }
     }
-    const to = nodes.length < wanted ? replacementFor(state, { group, from: 0 }, isFit) : undefined
-    if (to !== undefined) return { group, from: 0, to, reason }
+    const to =
+      nodes.length < wanted
+        ? replacementFor(state, { group: raftGroup, from: 0 }, isFit)
+        : undefined
+    if (to !== undefined) return { group: raftGroup, from: 0, to, reason }
   }
   return undefined
 }
@@ -88,10 +91,10 @@ export function nextCorrection(
  * replicas, the best remaining spread, a node that is not the preferred leader, and the fullest
  * node.
  */
-function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
-  const placed = nodesOfShard(state, group)
+function leastNeeded(state: Topology, raftGroup: number, isFit: IsFit): number {
+  const placed = nodesOfShard(state, raftGroup)
   const held = heldCounts(state)
-  const [leader] = state.placement[group - 1] ?? []
+  const [leader] = state.placement[raftGroup - 1] ?? []
   const ranked = placed.map(({ id }) => {
     const { zones, hosts } = spreadOf(placed.filter((other) => other.id !== id))
     const ranks = [isFit(id) ? 1 : 0, -hosts, -zones, id === leader ? 1 : 0, -(held.get(id) ?? 0)]
@@ -134,16 +137,16 @@ export function nextPreference(
   return undefined
 }
 
-function spreading(state: Topology, group: number, isFit: IsFit): ReplicaMove | undefined {
-  const placed = nodesOfShard(state, group)
+function spreading(state: Topology, raftGroup: number, isFit: IsFit): ReplicaMove | undefined {
+  const placed = nodesOfShard(state, raftGroup)
   const now = spreadOf(placed)
   for (const { id: from } of placed) {
-    const { staying, others } = choiceFor(state, { group, from }, isFit)
+    const { staying, others } = choiceFor(state, { group: raftGroup, from }, isFit)
     const best = bestNode(others, staying, heldCounts(state))
     if (best === undefined) continue
     const then = spreadOf([...staying, best])
     const move = (where: string): ReplicaMove => {
-      return { group, from, to: best.id, reason: `shard ${group} is then ${where}` }
+      return { group: raftGroup, from, to: best.id, reason: `shard ${raftGroup} is then ${where}` }
     }
     if (then.zones > now.zones) return move(`in ${then.zones} zones`)
     if (then.hosts > now.hosts) return move(`on ${then.hosts} machines`)
@@ -153,17 +156,17 @@ function spreading(state: Topology, group: number, isFit: IsFit): ReplicaMove | 
 
 function levelling(
   state: Topology,
-  groups: readonly number[],
+  raftGroups: readonly number[],
   isFit: IsFit,
 ): ReplicaMove | undefined {
   const held = heldCounts(state)
   const fullest = [...held].sort((a, b) => b[1] - a[1] || a[0] - b[0])
   for (const [from, count] of fullest) {
-    for (const group of groups) {
-      const placed = nodesOfShard(state, group)
+    for (const raftGroup of raftGroups) {
+      const placed = nodesOfShard(state, raftGroup)
       if (!placed.some(({ id }) => id === from)) continue
       const now = spreadOf(placed)
-      const { staying, others } = choiceFor(state, { group, from }, isFit)
+      const { staying, others } = choiceFor(state, { group: raftGroup, from }, isFit)
       const emptier = others.filter(({ id }) => count - (held.get(id) ?? 0) >= 2)
       const asWell = emptier.filter((node) => {
         const then = spreadOf([...staying, node])
@@ -173,7 +176,7 @@ function levelling(
       const [to] = asWell
       if (to === undefined) continue
       const reason = `node ${from} has ${count} replicas, node ${to.id} ${held.get(to.id) ?? 0}`
-      return { group, from, to: to.id, reason }
+      return { group: raftGroup, from, to: to.id, reason }
     }
   }
   return undefined

@@ -32,7 +32,7 @@ export interface RecoverGroup {
   readonly lost: readonly GivenUp[]
 }
 
-export function recoverGroup(state: Topology, command: RecoverGroup): TopologyChange {
+export function recoverRaftGroup(state: Topology, command: RecoverGroup): TopologyChange {
   const { group, node, number, lost } = command
   if (numberIn(state, group, node) >= number) return done(state)
   // A node that has returned with an empty disk is already a new member.

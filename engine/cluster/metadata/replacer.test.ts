@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTicker } from '#engine/testing/job-ticker'
-import { nextTurn, StandingClock } from '#engine/testing/solo-group'
+import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
 import type { MetadataCommand } from './metadata-machine.ts'
-import type { GroupReport } from './node-status.ts'
+import type { RaftGroupReport } from './node-status.ts'
 import { placeShards } from './placement.ts'
 import { isFitIn, replacementsMax, Replacer } from './replacer.ts'
 import { applyTopology } from './topology-commands.ts'
@@ -41,8 +41,8 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     )
   }
   settle()
-  const reportOf = (group: number): GroupReport => ({
-    group,
+  const reportOf = (raftGroup: number): RaftGroupReport => ({
+    group: raftGroup,
     leads: true,
     leader: 1,
     term: 1,
@@ -50,7 +50,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     commit: 1,
     applied: 1,
     isChanging: false,
-    members: (voters[group - 1] ?? []).map((member) => {
+    members: (voters[raftGroup - 1] ?? []).map((member) => {
       const heard = alive.has(member.node) || heardByOthers.has(member.node)
       return { ...member, votes: true, match: 1, heard, takesSnapshot: false }
     }),

@@ -7,7 +7,7 @@
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
-import { hasMajority, type ReportedGroupStatus } from './group-status.ts'
+import { hasMajority, type ReportedRaftGroupStatus } from './raft-group-status.ts'
 import type { Propose } from './metadata-machine.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
 import { drainOf, invitationOf, isInMetadataGroup, numberIn, type Topology } from './topology.ts'
@@ -29,7 +29,7 @@ export interface ReplacerOptions {
   readonly state: () => Topology
   readonly isAlive: (node: number) => boolean
   readonly isFit: IsFit
-  readonly status: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
+  readonly status: (nodes: readonly number[]) => Promise<ReportedRaftGroupStatus>
   readonly propose: Propose
   /** Called after a replica was reassigned to another node. */
   readonly onReplaced: (move: Replacement) => void
@@ -101,14 +101,17 @@ export class Replacer {
     if (2 * living.length <= all.length || !canMoveAny(state(), gone, isFit)) return
     const status = await fetchStatus(living)
     let room = replacementsMax - this.filling(status)
-    for (let group = 1; group <= state().shards; group += 1) {
+    for (let raftGroup = 1; raftGroup <= state().shards; raftGroup += 1) {
       if (room <= 0 || !this.options.leads()) return
       // Read the topology again for each move. Otherwise all moves would pick the same node.
-      const move = replacementIn(state(), group, { gone, status, isFit })
+      const move = replacementIn(state(), raftGroup, { gone, status, isFit })
       if (move === undefined) continue
-      const before = state().placement[group - 1] ?? []
+      const before = state().placement[raftGroup - 1] ?? []
       const nodes = moved(state(), { ...move, reason: '' })
-      const outcome = await propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
+      const outcome = await propose(
+        { type: 'PlaceShard', group: raftGroup, before, nodes },
+        proposeTimeoutMs,
+      )
       if (outcome !== 'done') continue
       room -= 1
       onReplaced(move)
@@ -116,10 +119,10 @@ export class Replacer {
   }
 
   /** Counts the shards in which a replica on a live node is still catching up and does not vote. */
-  private filling(status: ReportedGroupStatus): number {
+  private filling(status: ReportedRaftGroupStatus): number {
     const { state, isAlive } = this.options
-    const groups = state().placement.map((_, position) => position + 1)
-    return groups.filter((group) => !areVoting(state(), group, status, isAlive)).length
+    const raftGroups = state().placement.map((_, position) => position + 1)
+    return raftGroups.filter((raftGroup) => !areVoting(state(), raftGroup, status, isAlive)).length
   }
 }
 
@@ -127,8 +130,10 @@ export class Replacer {
 function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boolean {
   return state.placement.some((nodes, position) => {
     const from = nodes.find((node) => gone.includes(node))
-    const group = position + 1
-    return from !== undefined && replacementFor(state, { group, from }, isFit) !== undefined
+    const raftGroup = position + 1
+    return (
+      from !== undefined && replacementFor(state, { group: raftGroup, from }, isFit) !== undefined
+    )
   })
 }
 
@@ -138,34 +143,34 @@ function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boo
  */
 export function replacementIn(
   state: Topology,
-  group: number,
+  raftGroup: number,
   known: {
     readonly gone: readonly number[]
-    readonly status: ReportedGroupStatus
+    readonly status: ReportedRaftGroupStatus
     readonly isFit: IsFit
   },
 ): Replacement | undefined {
   const { gone, status, isFit } = known
-  const report = status.get(group)
-  const from = state.placement[group - 1]?.find((node) => gone.includes(node))
+  const report = status.get(raftGroup)
+  const from = state.placement[raftGroup - 1]?.find((node) => gone.includes(node))
   if (from === undefined || report === undefined || report.isChanging) return undefined
   const isHeard = report.members.some(({ node, heard }) => node === from && heard)
-  const othersVote = areVoting(state, group, status, (node) => node !== from)
+  const othersVote = areVoting(state, raftGroup, status, (node) => node !== from)
   if (isHeard || !hasMajority(report) || !othersVote) return undefined
-  const to = replacementFor(state, { group, from }, isFit)
-  return to === undefined ? undefined : { group, from, to }
+  const to = replacementFor(state, { group: raftGroup, from }, isFit)
+  return to === undefined ? undefined : { group: raftGroup, from, to }
 }
 
 /** Returns whether all of the shard's assigned nodes that pass `isMeant` are voters. */
 function areVoting(
   state: Topology,
-  group: number,
-  status: ReportedGroupStatus,
+  raftGroup: number,
+  status: ReportedRaftGroupStatus,
   isMeant: (node: number) => boolean,
 ): boolean {
-  const voting = (status.get(group)?.members ?? []).filter(({ votes }) => votes)
-  return (state.placement[group - 1] ?? []).filter(isMeant).every((node) => {
-    const number = numberIn(state, group, node)
+  const voting = (status.get(raftGroup)?.members ?? []).filter(({ votes }) => votes)
+  return (state.placement[raftGroup - 1] ?? []).filter(isMeant).every((node) => {
+    const number = numberIn(state, raftGroup, node)
     return voting.some((member) => member.node === node && member.number === number)
   })
 }

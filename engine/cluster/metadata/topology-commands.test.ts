@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { type AdmissionCommand, applyTopology } from './topology-commands.ts'
 import {
   admissionOf,
@@ -52,8 +52,8 @@ const readmit = (incarnation: number, node = 3) =>
   ({ type: 'ReadmitNode', node, incarnation }) as const
 const record = (incarnation: number, node = 3) =>
   ({ type: 'RecordNode', node, incarnation }) as const
-const renew = (incarnation: number, group: number, lostNumber: number) =>
-  ({ type: 'RenewMember', node: 3, incarnation, group, lostNumber }) as const
+const renew = (incarnation: number, raftGroup: number, lostNumber: number) =>
+  ({ type: 'RenewMember', node: 3, incarnation, group: raftGroup, lostNumber }) as const
 
 test('a node with an empty disk is another member in each of its groups, once (TOPOLOGY-3)', () => {
   const them = directory()
@@ -76,15 +76,15 @@ test('a node with an empty disk is another member in each of its groups, once (T
 
 test('wanted members follow from the placement and the member numbers', () => {
   const them = directory()
-  const before = wantedIn(them.state, 2 as GroupId)
+  const before = wantedIn(them.state, 2 as RaftGroupId)
   them.ask(readmit(70))
   const [one, two, four] = [1, 2, 4] as NodeId[]
   const third = memberId(3 as NodeId, 1)
-  assert.deepEqual(wantedIn(them.state, 1 as GroupId).voters, [one, two, third])
+  assert.deepEqual(wantedIn(them.state, 1 as RaftGroupId).voters, [one, two, third])
   // An even number of voters would bear no more deaths than one less.
   const directoryWants = { voters: [one, two, third], learners: [four] }
-  assert.deepEqual(wantedIn(them.state, 0 as GroupId), directoryWants)
-  assert.deepEqual(wantedIn(them.state, 2 as GroupId), before)
+  assert.deepEqual(wantedIn(them.state, 0 as RaftGroupId), directoryWants)
+  assert.deepEqual(wantedIn(them.state, 2 as RaftGroupId), before)
 })
 
 test('a disk that was replaced is never taken back (TOPOLOGY-4)', () => {
@@ -129,8 +129,8 @@ test('a node that nobody has recorded yet is recorded as it is, and raised only 
 
 test('one lost replica: its number is raised once for each loss, and no other one (TOPOLOGY-3)', () => {
   const them = directory()
-  const numbers = (group: number, lost: number): number | undefined =>
-    them.ask(renew(70, group, lost)).numbers.find((each) => each.group === group)?.number
+  const numbers = (raftGroup: number, lost: number): number | undefined =>
+    them.ask(renew(70, raftGroup, lost)).numbers.find((each) => each.group === raftGroup)?.number
   assert.equal(numbers(1, 0), 1)
   assert.equal(numbers(1, 0), 1, 'the same loss, told again')
   assert.equal(numbers(1, 1), 2, 'and the next one')
@@ -167,15 +167,15 @@ test('a preferred leader must hold a replica, and the members do not change', ()
     [2, 3, 1],
     [1, 2, 4],
   ])
-  for (const group of [0, 1, 2] as GroupId[]) {
-    assert.deepEqual(wantedIn(moved.state, group), wantedIn(cluster, group))
+  for (const raftGroup of [0, 1, 2] as RaftGroupId[]) {
+    assert.deepEqual(wantedIn(moved.state, raftGroup), wantedIn(cluster, raftGroup))
   }
-  for (const [group, node] of [
+  for (const [raftGroup, node] of [
     [1, 4],
     [3, 1],
     [0, 1],
   ] as const) {
-    const refused = applyTopology(cluster, { type: 'PreferLeader', group, node }, 1)
+    const refused = applyTopology(cluster, { type: 'PreferLeader', group: raftGroup, node }, 1)
     assert.deepEqual([refused.outcome, refused.state], ['refused', cluster])
   }
 })

@@ -9,7 +9,7 @@
 //       disk that was wiped again must not retire its successor.
 
 import * as moves from './moves.ts'
-import { recoverGroup, type RecoverGroup } from './recovery.ts'
+import { recoverRaftGroup, type RecoverGroup } from './recovery.ts'
 import {
   admissionOf,
   type ClusterNode,
@@ -101,7 +101,7 @@ export function applyTopology(
     case 'SetReplicationFactor':
       return done({ ...state, replicationFactor: command.factor })
     case 'RecoverGroup':
-      return recoverGroup(state, command)
+      return recoverRaftGroup(state, command)
     default:
       throw unknownCommand(command, index)
   }
@@ -126,11 +126,11 @@ function setDrain(state: Topology, node: number, drain: NodeDrain | undefined): 
   return done({ ...state, drains })
 }
 
-function preferLeader(state: Topology, group: number, node: number): TopologyChange {
-  const nodes = state.placement[group - 1]
+function preferLeader(state: Topology, raftGroup: number, node: number): TopologyChange {
+  const nodes = state.placement[raftGroup - 1]
   if (nodes?.includes(node) !== true) return refused(state)
   const reordered = [node, ...nodes.filter((other) => other !== node)]
-  const placement = state.placement.map((each, at) => (at === group - 1 ? reordered : each))
+  const placement = state.placement.map((each, at) => (at === raftGroup - 1 ? reordered : each))
   return done({ ...state, placement })
 }
 
@@ -163,7 +163,7 @@ function admit(state: Topology, command: AdmissionCommand, index: number): Topol
   const sure = known === undefined ? recorded(state, node, incarnation) : state
   if (command.type === 'RecordNode') return welcome(sure, node, index)
   const { group, lostNumber } = command
-  const isWanted = groupsOf(sure, node).includes(group)
+  const isWanted = raftGroupsOf(sure, node).includes(group)
   const isNew = isWanted && numberIn(sure, group, node) === lostNumber
   return welcome(isNew ? raised(sure, group, node) : sure, node, index)
 }
@@ -178,9 +178,9 @@ function joined(state: Topology, node: number, incarnation: number): Topology {
 }
 
 function welcome(state: Topology, node: number, index: number): TopologyChange {
-  const numbers = groupsOf(state, node).map((group) => ({
-    group,
-    number: numberIn(state, group, node),
+  const numbers = raftGroupsOf(state, node).map((raftGroup) => ({
+    group: raftGroup,
+    number: numberIn(state, raftGroup, node),
   }))
   const nodes = state.nodes.map(({ id, peer }) => ({ node: id, address: peer }))
   return { state, outcome: { admission: 'welcome', index, numbers, nodes } }
@@ -194,19 +194,22 @@ function recorded(state: Topology, node: number, incarnation: number): Topology 
 }
 
 function raiseAll(state: Topology, node: number): Topology {
-  return groupsOf(state, node).reduce((after, group) => raised(after, group, node), state)
+  return raftGroupsOf(state, node).reduce(
+    (after, raftGroup) => raised(after, raftGroup, node),
+    state,
+  )
 }
 
-function raised(state: Topology, group: number, node: number): Topology {
-  const number = numberIn(state, group, node) + 1
-  return { ...state, members: withNumber(state.members, { group, node, number }) }
+function raised(state: Topology, raftGroup: number, node: number): Topology {
+  const number = numberIn(state, raftGroup, node) + 1
+  return { ...state, members: withNumber(state.members, { group: raftGroup, node, number }) }
 }
 
 /** Returns the ids of the metadata group and of the shards placed on the node, ascending. */
-function groupsOf(state: Topology, node: number): number[] {
-  const groups: number[] = [metadataGroupId]
+function raftGroupsOf(state: Topology, node: number): number[] {
+  const raftGroups: number[] = [metadataGroupId]
   for (const [position, nodes] of state.placement.entries()) {
-    if (nodes.includes(node)) groups.push(position + 1)
+    if (nodes.includes(node)) raftGroups.push(position + 1)
   }
-  return groups
+  return raftGroups
 }

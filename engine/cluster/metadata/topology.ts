@@ -6,10 +6,10 @@
 // `group` is the id of a Raft group: 0 for the metadata group, and from 1 for shards.
 //   TOPOLOGY-20. With three machines or more, each has at most one voter of the metadata group.
 
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import type { ClusterVersion } from '#engine/catalog/cluster-version'
 
-export const metadataGroupId = 0 as GroupId
+export const metadataGroupId = 0 as RaftGroupId
 
 /** The maximum number of voters in the metadata group. Further nodes are learners. */
 const metadataVotersMax = 5
@@ -175,8 +175,8 @@ export function shareMachine(state: Topology, one: number, other: number): boole
   return machineCount(state.nodes.filter(({ id }) => id === one || id === other)) === 1
 }
 
-export function nodesOfShard(state: Topology, group: number): readonly ClusterNode[] {
-  return state.nodes.filter(({ id }) => state.placement[group - 1]?.includes(id))
+export function nodesOfShard(state: Topology, raftGroup: number): readonly ClusterNode[] {
+  return state.nodes.filter(({ id }) => state.placement[raftGroup - 1]?.includes(id))
 }
 
 export function admissionOf(state: Topology, node: number): NodeAdmission | undefined {
@@ -208,13 +208,13 @@ export const isSame = (a: ReplicaId, b: ReplicaId): boolean =>
  * Returns a shard's initial members. One of them that starts late must bootstrap with this list,
  * even if replicas have moved since (TOPOLOGY-14).
  */
-export function foundersOf(state: Topology, group: number): readonly number[] {
-  const found = state.founders?.find((each) => each.group === group)
-  return found?.nodes ?? state.placement[group - 1] ?? []
+export function foundersOf(state: Topology, raftGroup: number): readonly number[] {
+  const found = state.founders?.find((each) => each.group === raftGroup)
+  return found?.nodes ?? state.placement[raftGroup - 1] ?? []
 }
 
-export function numberIn(state: Topology, group: number, node: number): number {
-  const found = state.members?.find((m) => m.group === group && m.node === node)
+export function numberIn(state: Topology, raftGroup: number, node: number): number {
+  const found = state.members?.find((m) => m.group === raftGroup && m.node === node)
   return found?.number ?? 0
 }
 
@@ -224,12 +224,12 @@ export interface WantedMembers {
 }
 
 /** Returns the members that a Raft group should have, sorted by node. */
-export function wantedIn(state: Topology, group: GroupId): WantedMembers {
+export function wantedIn(state: Topology, raftGroup: RaftGroupId): WantedMembers {
   const { voters, learners } =
-    group === metadataGroupId
+    raftGroup === metadataGroupId
       ? metadataMembers(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
-      : { voters: (state.placement[group - 1] ?? []) as NodeId[], learners: [] }
-  const asMember = (node: NodeId): NodeId => memberId(node, numberIn(state, group, node))
+      : { voters: (state.placement[raftGroup - 1] ?? []) as NodeId[], learners: [] }
+  const asMember = (node: NodeId): NodeId => memberId(node, numberIn(state, raftGroup, node))
   return { voters: ascending(voters).map(asMember), learners: ascending(learners).map(asMember) }
 }
 

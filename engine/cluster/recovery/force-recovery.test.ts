@@ -3,16 +3,20 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import { type RaftGroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { soloGroup as group, soloMembership, StandingClock } from '#engine/testing/solo-group'
+import {
+  soloRaftGroup as group,
+  soloMembership,
+  StandingClock,
+} from '#engine/testing/solo-raft-group'
 import { temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
-import type { GroupWrite, LogStore } from '#raft/host/ports'
+import type { RaftGroupWrite, LogStore } from '#raft/host/ports'
 import { openWal, type StateStore } from '#storage'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
-import { restoreGroup } from '../membership/restore-group.ts'
+import { restoreRaftGroup } from '../membership/restore-raft-group.ts'
 import { forceRecovery, recoveryRaise } from './force-recovery.ts'
 import { pendingReports, type RecoveryOrder, storedOrder, storeOrder } from './recovery-order.ts'
 
@@ -38,7 +42,7 @@ async function survivor(t: TestContext) {
   await log.write([{ group, entries, hardState }])
   await log.close()
   await new MemberRecords(store).begin(group, 0, soloMembership)
-  return { store, directory, clock, entries, digest: leader.digest.split(' ')[1] }
+  return { store, directory, clock, entries, stateHash: leader.stateHash.split(' ')[1] }
 }
 
 const orderOf = (more: Partial<RecoveryOrder> = {}): RecoveryOrder => ({
@@ -67,7 +71,10 @@ async function start(
   const environment = {
     store: Object.create(store, { write }) as StateStore,
     // Private fields are not found through a prototype.
-    log: { ...methodsOf(log), write: mortal<readonly GroupWrite[]>((round) => log.write(round)) },
+    log: {
+      ...methodsOf(log),
+      write: mortal<readonly RaftGroupWrite[]>((round) => log.write(round)),
+    },
   }
   try {
     await forceRecovery({ self, clock, ...environment }, order)
@@ -79,7 +86,7 @@ async function start(
 function methodsOf(log: LogStore): LogStore {
   return {
     recovered: () => log.recovered(),
-    damagedGroups: () => log.damagedGroups(),
+    damagedRaftGroups: () => log.damagedRaftGroups(),
     write: (round) => log.write(round),
     release: (...given) => log.release(...given),
     close: () => log.close(),
@@ -88,7 +95,7 @@ function methodsOf(log: LogStore): LogStore {
 
 test('RECOVERY-3: everything in the log counts, and indexes and terms go on far above it', async (t) => {
   const left = await survivor(t)
-  const { store, directory, entries, digest } = left
+  const { store, directory, entries, stateHash } = left
   await storeOrder(store, orderOf())
   await start(left)
   assert.equal(storedOrder(store), undefined)
@@ -101,9 +108,9 @@ test('RECOVERY-3: everything in the log counts, and indexes and terms go on far 
   const log = await openWal({ directory })
   t.after(() => log.close())
   const again = await DrivenReplica.open(store, left.clock)
-  assert.equal(again.digest, `${entries.length + recoveryRaise}: ${digest}`)
+  assert.equal(again.stateHash, `${entries.length + recoveryRaise}: ${stateHash}`)
   const { shard, membership: stored } = again.replica.durable
-  const restored = await restoreGroup({
+  const restored = await restoreRaftGroup({
     group,
     recovered: log.recovered().find((each) => each.group === group),
     durable: {
@@ -123,7 +130,7 @@ test('RECOVERY-3: everything in the log counts, and indexes and terms go on far 
 test('RECOVERY-4: a crash at any write, and the next start does the rest', async (t) => {
   for (let writes = 0; ; writes += 1) {
     const left = await survivor(t)
-    const { store, digest } = left
+    const { store, stateHash } = left
     await storeOrder(store, orderOf())
     const isDone = await start(left, writes).then(
       () => true,
@@ -132,7 +139,7 @@ test('RECOVERY-4: a crash at any write, and the next start does the rest', async
     await start(left)
     assert.equal(storedOrder(store), undefined)
     const again = await DrivenReplica.open(store, left.clock)
-    assert.equal(again.digest.split(' ')[1], digest, `after ${writes} writes`)
+    assert.equal(again.stateHash.split(' ')[1], stateHash, `after ${writes} writes`)
     assert.ok(again.replica.appliedIndex >= recoveryRaise)
     if (isDone) return assert.ok(writes >= 4, 'some writes were seen')
   }
@@ -141,7 +148,7 @@ test('RECOVERY-4: a crash at any write, and the next start does the rest', async
 test('what goes on elsewhere is lost here, and what nobody has begins empty', async (t) => {
   const left = await survivor(t)
   const { store } = left
-  const other = 2 as GroupId
+  const other = 2 as RaftGroupId
   const keep = [{ group: other, number: 3, emptyAfter: 900 }]
   await storeOrder(store, orderOf({ keep, leave: [group] }))
   await start(left)

@@ -8,18 +8,18 @@
 //   RECOVERY-4. Every step can be repeated after a crash. The instructions stay on disk, and no
 //       replica starts, until all steps are done.
 
-import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import { type RaftGroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
 import { ShardReplica } from '#engine/shard/replica'
 import { emptyShardMeta } from '#machine'
 import type { Membership, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
-import type { LogStore, RecoveredGroup, StateMachine } from '#raft/host/ports'
+import type { RaftGroupHandle } from '#raft/host'
+import type { LogStore, RecoveredRaftGroup, StateMachine } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
 import { readNumber } from '../membership/node-identity.ts'
-import { beginGroup, DataLossError } from '../membership/restore-group.ts'
+import { beginRaftGroup, DataLossError } from '../membership/restore-raft-group.ts'
 import { MetadataMachine, movedMetadata } from '../metadata/metadata-machine.ts'
 import type { GivenUp } from '../metadata/recovery.ts'
 import { metadataGroupId } from '../metadata/topology.ts'
@@ -39,7 +39,7 @@ export interface RecoveryFiles {
 export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder): Promise<void> {
   const { self, store, log } = files
   const records = new MemberRecords(store)
-  const recovered = new Map(log.recovered().map((group) => [group.group, group]))
+  const recovered = new Map(log.recovered().map((raftGroup) => [raftGroup.group, raftGroup]))
   for (const { group, number, emptyAfter } of order.keep) {
     const record = records.find(group)
     if (record?.state === 'live' && record.number === number) continue
@@ -49,8 +49,8 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
     await records.begin(group, number, membership)
   }
   const reason = 'a majority of its group was lost, and it goes on from another replica'
-  const left = order.leave.map((group) => {
-    return { group, number: records.find(group)?.number ?? 0, reason }
+  const left = order.leave.map((raftGroup) => {
+    return { group: raftGroup, number: records.find(raftGroup)?.number ?? 0, reason }
   })
   await records.lose(left)
   const lost = order.lost.map((given) => withIncarnation(store, given))
@@ -69,15 +69,15 @@ function withIncarnation(store: StateStore, { node, incarnation }: GivenUp): Giv
   return { node, incarnation: incarnation || (readNumber(store, `peer/${node}`) ?? 0) }
 }
 
-interface NewGroup {
-  readonly group: GroupId
+interface NewRaftGroup {
+  readonly group: RaftGroupId
   readonly membership: Membership
 }
 
 async function goOn(
   files: RecoveryFiles,
-  recovered: RecoveredGroup | undefined,
-  { group, membership }: NewGroup,
+  recovered: RecoveredRaftGroup | undefined,
+  { group, membership }: NewRaftGroup,
 ): Promise<void> {
   const { store, log } = files
   if (recovered === undefined) {
@@ -117,9 +117,9 @@ function movedShard(stored: Uint8Array, { index, term, membership }: SnapshotMet
 
 async function beginEmpty(
   { store, log }: RecoveryFiles,
-  { group, membership, after }: NewGroup & { readonly after: number },
+  { group, membership, after }: NewRaftGroup & { readonly after: number },
 ): Promise<void> {
-  await beginGroup({ group, afresh: true, write: (writes) => log.write(writes), store })
+  await beginRaftGroup({ group, afresh: true, write: (writes) => log.write(writes), store })
   const index = (after + recoveryRaise) as LogIndex
   const term = recoveryRaise as Term
   const shard = { ...emptyShardMeta, appliedIndex: index, appliedTerm: term }
@@ -135,13 +135,13 @@ async function beginEmpty(
 
 interface Machine extends Pick<StateMachine, 'apply' | 'attach'> {
   readonly appliedIndex: LogIndex
-  bind(handle: GroupHandle, onApplied: () => void): void
+  bind(handle: RaftGroupHandle, onApplied: () => void): void
   flush(): Promise<void>
 }
 
 async function openMachine(
   files: RecoveryFiles,
-  { group, membership }: NewGroup,
+  { group, membership }: NewRaftGroup,
 ): Promise<{ machine: Machine; close: () => Promise<void> }> {
   const { store, clock } = files
   let failure: unknown
@@ -171,11 +171,11 @@ async function openMachine(
 /** Applies the whole log as if it were committed, and flushes. */
 async function applyAll(
   machine: Machine,
-  { snapshot, entries }: RecoveredGroup,
+  { snapshot, entries }: RecoveredRaftGroup,
   membership: Membership,
 ): Promise<void> {
   const termAt = (index: number): Term => entries[index - snapshot.index - 1]?.term ?? snapshot.term
-  const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = {
+  const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
     appliedMeta: () => {
       const { appliedIndex: index } = machine
       return { index, term: termAt(index), membership }
@@ -183,7 +183,7 @@ async function applyAll(
     flushed: () => {},
   }
   // A state machine uses no other method of its handle.
-  machine.bind(handle as GroupHandle, () => {})
+  machine.bind(handle as RaftGroupHandle, () => {})
   const last = snapshot.index + entries.length
   while (machine.appliedIndex < last) {
     const resumed = new Promise<void>((resolve) => machine.attach(resolve))

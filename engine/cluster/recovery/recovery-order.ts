@@ -2,7 +2,7 @@
 // the instructions that force-recovery.ts carries out at the next start. Afterwards it stores a
 // report for each recovered Raft group, until the metadata group has committed it.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { StateStore } from '#storage'
 import { readValue, writeValues } from '../membership/node-identity.ts'
@@ -12,13 +12,13 @@ import type { GivenUp, RecoverGroup } from '../metadata/recovery.ts'
 export interface RecoveryOrder {
   /** The Raft groups that continue from this node's replica, each under a new member number. */
   readonly keep: readonly {
-    readonly group: GroupId
+    readonly group: RaftGroupId
     readonly number: number
     /** It is set if no replica survived. The Raft group then starts empty, above this index. */
     readonly emptyAfter?: number
   }[]
   /** The Raft groups that continue from another node. Their local replicas are rebuilt. */
-  readonly leave: readonly GroupId[]
+  readonly leave: readonly RaftGroupId[]
   readonly lost: readonly GivenUp[]
 }
 

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId } from '#base/brand'
-import type { GroupReport, NodeReport } from '../metadata/node-status.ts'
-import { recoverGroup } from '../metadata/recovery.ts'
+import type { RaftGroupId } from '#base/brand'
+import type { RaftGroupReport, NodeReport } from '../metadata/node-status.ts'
+import { recoverRaftGroup } from '../metadata/recovery.ts'
 import { applyTopology } from '../metadata/topology-commands.ts'
 import { emptyTopology, type Topology, wantedIn } from '../metadata/topology.ts'
 import { planRecovery } from './recovery-plan.ts'
@@ -36,7 +36,7 @@ interface Told {
 }
 
 function reportOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeReport> {
-  const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupReport => ({
+  const raftGroupOf = ({ group, last, lastTerm, leads = false }: Told): RaftGroupReport => ({
     group,
     last,
     lastTerm,
@@ -51,8 +51,8 @@ function reportOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<n
       return { node, number, votes: true, match: 0, heard: leads && node > 2, takesSnapshot: false }
     }),
   })
-  const nodes = Object.entries(all).map(([id, groups]) => {
-    return [Number(id), { groups: groups.map(groupOf) } as unknown as NodeReport] as const
+  const nodes = Object.entries(all).map(([id, raftGroups]) => {
+    return [Number(id), { groups: raftGroups.map(raftGroupOf) } as unknown as NodeReport] as const
   })
   return new Map(nodes)
 }
@@ -105,7 +105,7 @@ test('TOPOLOGY-16: survivor and lost nodes get new numbers, and old data is refu
       [3, 3],
     ],
   )
-  assert.equal(wantedIn(after, 1 as GroupId).voters.length, 3)
+  assert.equal(wantedIn(after, 1 as RaftGroupId).voters.length, 3)
   const old = applyTopology(after, { type: 'RecordNode', node: 2, incarnation: 22 }, 2)
   assert.partialDeepStrictEqual(old.outcome, { admission: 'replaced' })
   const fresh = applyTopology(after, { type: 'ReadmitNode', node: 2, incarnation: 23 }, 3)
@@ -114,11 +114,11 @@ test('TOPOLOGY-16: survivor and lost nodes get new numbers, and old data is refu
   const other = { ...command, group: 3, number: 1 }
   const { state: last } = applyTopology(fresh.state, other, 4)
   assert.equal(last.admissions?.find(({ node }) => node === 2)?.incarnation, 23)
-  assert.equal(recoverGroup(last, other).state, last, 'said twice, done once')
+  assert.equal(recoverRaftGroup(last, other).state, last, 'said twice, done once')
 })
 
 test('a shard of which nothing is left goes to a node that had none of it', () => {
   const lost = [{ node: 1, incarnation: 11 }]
   const command = { type: 'RecoverGroup', group: 1, node: 5, number: 1, lost } as const
-  assert.deepEqual(recoverGroup(state, command).state.placement[0], [5, 2, 3])
+  assert.deepEqual(recoverRaftGroup(state, command).state.placement[0], [5, 2, 3])
 })

@@ -5,8 +5,8 @@
 //   RECOVERY-2. The survivor that would win an election continues: highest last term, then longest
 //       log. No other survivor has more acknowledged entries.
 
-import { hasMajority } from '../metadata/group-status.ts'
-import type { GroupReport, NodeReport } from '../metadata/node-status.ts'
+import { hasMajority } from '../metadata/raft-group-status.ts'
+import type { RaftGroupReport, NodeReport } from '../metadata/node-status.ts'
 import { metadataGroupId, numberIn, type Topology } from '../metadata/topology.ts'
 
 export interface PlannedRecovery {
@@ -25,7 +25,7 @@ export interface PlannedRecovery {
   readonly others: readonly number[]
 }
 
-interface Survivor extends GroupReport {
+interface Survivor extends RaftGroupReport {
   readonly node: number
 }
 
@@ -35,15 +35,15 @@ export function planRecovery(known: {
   readonly lost: readonly number[]
   readonly reports: ReadonlyMap<number, NodeReport>
 }): readonly PlannedRecovery[] {
-  const groups = [metadataGroupId, ...known.state.placement.map((_, position) => position + 1)]
+  const raftGroups = [metadataGroupId, ...known.state.placement.map((_, position) => position + 1)]
   const planned: PlannedRecovery[] = []
-  for (const group of groups) {
+  for (const raftGroup of raftGroups) {
     const survivors = [...known.reports].flatMap(([node, report]): Survivor[] =>
-      report.groups.filter((each) => each.group === group).map((each) => ({ ...each, node })),
+      report.groups.filter((each) => each.group === raftGroup).map((each) => ({ ...each, node })),
     )
     const [best, ...others] = survivors.sort(byLog)
     if (best === undefined)
-      planned.push(emptyAt(known.state, [...known.reports.keys()], group, planned))
+      planned.push(emptyAt(known.state, [...known.reports.keys()], raftGroup, planned))
     else if (hasLostMajority(survivors, known.lost))
       planned.push(continuing(known.state, best, others))
   }
@@ -79,13 +79,13 @@ function continuing(state: Topology, best: Survivor, others: readonly Survivor[]
 function emptyAt(
   state: Topology,
   nodes: readonly number[],
-  group: number,
+  raftGroup: number,
   planned: readonly PlannedRecovery[],
 ): PlannedRecovery {
   const held = (node: number): number =>
     state.placement.filter((nodes) => nodes.includes(node)).length +
     planned.filter((each) => each.isEmpty && each.node === node).length
   const [node = 0] = nodes.toSorted((a, b) => held(a) - held(b) || a - b)
-  const number = numberIn(state, group, node) + 1
-  return { group, node, number, isEmpty: true, last: 0, clockMs: 0, others: [] }
+  const number = numberIn(state, raftGroup, node) + 1
+  return { group: raftGroup, node, number, isEmpty: true, last: 0, clockMs: 0, others: [] }
 }

@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import { installed, orSkip } from '#test-tools'
@@ -131,7 +131,7 @@ async function talk(
     (error: Error) => error.message,
   )
   const message = { type: 'TimeoutNow', from: claims as NodeId, to, term: 1 as Term } as const
-  from.send(to, 1 as GroupId, message)
+  from.send(to, 1 as RaftGroupId, message)
   from.flush()
   if (answer === 'answered') await came
   return { answer, heard: [...new Set(heard)] }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { list, natural, record } from '#engine/shard/testing/random-values'
 import { internalCodec } from '#proto'
 import {
@@ -39,7 +39,7 @@ const beatMessage: fc.Arbitrary<BeatMessage> = fc
     toNumber: number,
   })
   .map(({ group, message: drawn, fromNumber, toNumber }) => ({
-    group: group as GroupId,
+    group: group as RaftGroupId,
     message: { ...drawn, from: memberId(from, fromNumber), to: memberId(to, toNumber) },
   })) as fc.Arbitrary<BeatMessage>
 
@@ -76,16 +76,19 @@ test('columns that do not fit together are refused by name', () => {
 })
 
 test('a beat of more messages than anybody sends is refused, not allocated for', () => {
-  const groups = Array.from({ length: beatMessagesMax }, (_, i) => i)
-  assert.equal(beatFromWire({ replies: { groups } }, from, to).messages.length, beatMessagesMax)
-  const wire = { heartbeats: { groups: [1] }, replies: { groups } }
+  const raftGroups = Array.from({ length: beatMessagesMax }, (_, i) => i)
+  assert.equal(
+    beatFromWire({ replies: { groups: raftGroups } }, from, to).messages.length,
+    beatMessagesMax,
+  )
+  const wire = { heartbeats: { groups: [1] }, replies: { groups: raftGroups } }
   assert.throws(() => beatFromWire(wire, from, to), /4097 messages; at most 4096/)
 })
 
 test('a beat of sixteen groups takes less than half the bytes of their messages', (t) => {
   const messages = Array.from({ length: 16 }, (_, i): BeatMessage => {
     const at = { from, to, term: 12, commit: 40_000 + i, readContext: 0 }
-    return { group: (i + 1) as GroupId, message: { type: 'Heartbeat', ...at } as never }
+    return { group: (i + 1) as RaftGroupId, message: { type: 'Heartbeat', ...at } as never }
   })
   const one = beats.encode(beatToWire(beatOf(messages))).length
   const each = messages.map(({ group, message: sent }) => messageToWire(group, sent))

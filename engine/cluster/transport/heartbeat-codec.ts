@@ -4,7 +4,7 @@
 // group.
 
 import {
-  type GroupId,
+  type RaftGroupId,
   type LogIndex,
   memberId,
   type NodeId,
@@ -61,8 +61,8 @@ function notesToWire(notes: readonly SleepNotice[]): WireColumns | null {
 
 function notesFromWire(wire: WireColumns | null | undefined): SleepNotice[] {
   const notes: SleepNotice[] = []
-  read(wire, (group, { term, commit }) => {
-    notes.push({ group, term: term as Term, index: commit as LogIndex })
+  read(wire, (raftGroup, { term, commit }) => {
+    notes.push({ group: raftGroup, term: term as Term, index: commit as LogIndex })
   })
   return notes
 }
@@ -91,7 +91,7 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
   if (count > beatMessagesMax) {
     throw new RangeError(`a beat has ${count} messages; at most ${beatMessagesMax} are taken`)
   }
-  read(heartbeats, (group, row) => {
+  read(heartbeats, (raftGroup, row) => {
     const message = {
       type: 'Heartbeat',
       from: memberId(from, row.fromNumber),
@@ -100,9 +100,9 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
       commit: row.commit as LogIndex,
       readContext: row.context,
     } as const
-    messages.push({ group, message })
+    messages.push({ group: raftGroup, message })
   })
-  read(replies, (group, row) => {
+  read(replies, (raftGroup, row) => {
     const message = {
       type: 'HeartbeatReply',
       from: memberId(from, row.fromNumber),
@@ -110,7 +110,7 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
       term: row.term as Term,
       readContext: row.context,
     } as const
-    messages.push({ group, message })
+    messages.push({ group: raftGroup, message })
   })
   return { messages, sleeps: notesFromWire(sleeps), asleep: notesFromWire(asleep) }
 }
@@ -125,7 +125,7 @@ interface Row {
 
 function read(
   columns: WireColumns | null | undefined,
-  take: (group: GroupId, row: Row) => void,
+  take: (raftGroup: RaftGroupId, row: Row) => void,
 ): void {
   if (columns === null || columns === undefined) return
   const { groups } = columns
@@ -134,8 +134,8 @@ function read(
   const contexts = fitting('contexts', columns.contexts, groups.length)
   const fromNumbers = fitting('from_numbers', columns.fromNumbers, groups.length)
   const toNumbers = fitting('to_numbers', columns.toNumbers, groups.length)
-  for (const [i, group] of groups.entries()) {
-    take(group as GroupId, {
+  for (const [i, raftGroup] of groups.entries()) {
+    take(raftGroup as RaftGroupId, {
       term: terms[i] ?? 0,
       commit: commits[i] ?? 0,
       context: contexts[i] ?? 0,

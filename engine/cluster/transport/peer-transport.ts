@@ -18,7 +18,7 @@ import {
   type ServiceError,
   status,
 } from '@grpc/grpc-js'
-import { type GroupId, memberId, type NodeId, nodeOf, type Term } from '#base/brand'
+import { type RaftGroupId, memberId, type NodeId, nodeOf, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import type { PeerMessage } from '#raft/core'
@@ -207,8 +207,8 @@ export class PeerTransport implements PeerNetwork {
     this.pingAll()
   }
 
-  send(to: NodeId, group: GroupId, message: PeerMessage): void {
-    this.linkTo(nodeOf(to))?.queue(messageToWire(group, message))
+  send(to: NodeId, raftGroup: RaftGroupId, message: PeerMessage): void {
+    this.linkTo(nodeOf(to))?.queue(messageToWire(raftGroup, message))
   }
 
   sendBeat(to: NodeId, beat: NodeBeat): void {
@@ -421,7 +421,7 @@ export class PeerTransport implements PeerNetwork {
     const { name, first, asks } = header
     const head = { meta: snapshotFromWire(header.meta), term: header.term as Term, name }
     const route = {
-      group: header.group as GroupId,
+      group: header.group as RaftGroupId,
       from: memberId(header.from as NodeId, header.fromNumber ?? 0),
       to: memberId(header.to as NodeId, header.toNumber ?? 0),
     }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { natural, record } from '#engine/shard/testing/random-values'
 import { internalCodec } from '#proto'
 import type { SnapshotMeta } from '#raft/core'
@@ -23,7 +23,7 @@ interface WireFrame {
 
 const frames = internalCodec<WireFrame>('RaftFrame')
 const snapshots = internalCodec<WireSnapshotMeta>('SnapshotMeta')
-const group = 5 as GroupId
+const raftGroup = 5 as RaftGroupId
 const overTheWire = (messages: WireMessage[]): WireMessage[] =>
   frames.decode(frames.encode({ messages })).messages
 
@@ -31,14 +31,14 @@ test('every message is read as it was sent, through the bytes of a frame', () =>
   const inFrames = message.filter(({ type }) => type !== 'InstallSnapshot')
   fc.assert(
     fc.property(fc.array(inFrames, { maxLength: 5 }), (sent) => {
-      const wire = overTheWire(sent.map((one) => messageToWire(group, one)))
+      const wire = overTheWire(sent.map((one) => messageToWire(raftGroup, one)))
       const read = wire.map((one, i) => {
         const { from, to } = sent[i] ?? { from: 0 as NodeId, to: 0 as NodeId }
         return messageFromWire(one, nodeOf(from), nodeOf(to))
       })
       assert.deepEqual(
         read,
-        sent.map((one) => ({ group, message: one })),
+        sent.map((one) => ({ group: raftGroup, message: one })),
       )
     }),
     { numRuns: 500 },
@@ -51,7 +51,7 @@ test('a snapshot is announced by its stream: in a frame it is refused', () => {
     { numRuns: 5, seed: 1 },
   )
   for (const one of announced) {
-    const [wire] = overTheWire([messageToWire(group, one)])
+    const [wire] = overTheWire([messageToWire(raftGroup, one)])
     assert.ok(wire !== undefined)
     assert.throws(
       () => messageFromWire(wire, nodeOf(one.from), nodeOf(one.to)),
@@ -73,9 +73,9 @@ test('a snapshot’s place and membership are read as they were sent', () => {
 test('what a newer build sends is refused by name', () => {
   const from = 1 as NodeId
   const to = 2 as NodeId
-  const wire = { group, type: 42, term: 1 }
+  const wire = { group: raftGroup, type: 42, term: 1 }
   assert.throws(() => messageFromWire(wire, from, to), /message type 42 is unknown/)
   const entries = [{ index: 1, term: 1, kind: 9, payload: new Uint8Array(0) }]
-  const append = { group, type: 3, term: 1, entries }
+  const append = { group: raftGroup, type: 3, term: 1, entries }
   assert.throws(() => messageFromWire(append, from, to), /entry kind 9 is unknown/)
 })

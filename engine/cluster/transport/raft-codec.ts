@@ -1,7 +1,7 @@
 // Converts Raft messages to and from the flat protobuf messages of sched.internal.v1.
 
 import {
-  type GroupId,
+  type RaftGroupId,
   type LogIndex,
   memberId,
   type NodeId,
@@ -9,7 +9,7 @@ import {
   type Term,
 } from '#base/brand'
 import type { Entry, EntryKind, PeerMessage, SnapshotMeta } from '#raft/core'
-import type { GroupMessage } from '#raft/host/ports'
+import type { RaftGroupMessage } from '#raft/host/ports'
 
 const kinds: readonly EntryKind[] = ['command', 'empty', 'membership']
 
@@ -59,9 +59,9 @@ export interface WireMessage {
  * Converts a message for encoding. It sets every field, so that the encoder always sees the same
  * object shape and stays optimized. Fields that are 0 are not sent.
  */
-export function messageToWire(group: GroupId, message: PeerMessage): WireMessage {
+export function messageToWire(raftGroup: RaftGroupId, message: PeerMessage): WireMessage {
   const wire: Required<WireMessage> = {
-    group,
+    group: raftGroup,
     type: types[message.type],
     term: message.term,
     index: 0,
@@ -152,10 +152,10 @@ function entryFromWire(wire: WireEntry): Entry {
 }
 
 /** Converts a message between the nodes `from` and `to`. Throws RangeError for an unknown type. */
-export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): GroupMessage {
+export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): RaftGroupMessage {
   const sender = memberId(from, wire.fromNumber ?? 0)
   const message = peerMessage(wire, sender, memberId(to, wire.toNumber ?? 0))
-  return { group: wire.group as GroupId, message }
+  return { group: wire.group as RaftGroupId, message }
 }
 
 /**

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import type { SnapshotHead, SnapshotRoute, TransportHandler } from '#raft/host/ports'
 import { PeerTransport } from './peer-transport.ts'
 
-const route: SnapshotRoute = { group: 3 as GroupId, from: 1 as NodeId, to: 2 as NodeId }
+const route: SnapshotRoute = { group: 3 as RaftGroupId, from: 1 as NodeId, to: 2 as NodeId }
 const membership = { voters: [1, 2] as NodeId[], votersOutgoing: [], learners: [] }
 const head: SnapshotHead = {
   meta: {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import type { RemovalTombstone } from '../membership/removal-tombstone.ts'
@@ -78,7 +78,7 @@ async function sendEverything({ from }: Pair): Promise<{ call: string; snapshot:
     (error: Error) => error.message,
   )
   // The stream is open by then, or was refused.
-  from.send(2 as NodeId, 1 as GroupId, heartbeat)
+  from.send(2 as NodeId, 1 as RaftGroupId, heartbeat)
   from.flush()
   const membership = {
     voters: [1 as NodeId],
@@ -91,7 +91,7 @@ async function sendEverything({ from }: Pair): Promise<{ call: string; snapshot:
     yield Buffer.from('x')
   }
   const snapshot = await from.sendSnapshot(
-    { group: 1 as GroupId, from: 1 as NodeId, to: 2 as NodeId },
+    { group: 1 as RaftGroupId, from: 1 as NodeId, to: 2 as NodeId },
     {
       meta: { index: 1 as LogIndex, term, membership },
       term,

@@ -3,7 +3,7 @@
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { internalCodec } from '#proto'
-import type { GroupMessage, NodeBeat } from '#raft/host/ports'
+import type { RaftGroupMessage, NodeBeat } from '#raft/host/ports'
 import type { WireFrame } from './frame-codec.ts'
 import { beatFromWire } from './heartbeat-codec.ts'
 import { messageFromWire, type WireSnapshotMeta } from './raft-codec.ts'
@@ -18,7 +18,7 @@ export function frameFromWire(
   { messages, beat }: WireFrame,
   from: NodeId,
   to: NodeId,
-): { readonly messages: readonly GroupMessage[]; readonly beat: NodeBeat | undefined } {
+): { readonly messages: readonly RaftGroupMessage[]; readonly beat: NodeBeat | undefined } {
   return {
     messages: messages.map((wire) => messageFromWire(wire, from, to)),
     beat: beat === null || beat === undefined ? undefined : beatFromWire(beat, from, to),

@@ -222,14 +222,14 @@ function requestOf(
     throw new PublishError('IMPOSSIBLE', why)
   }
   // In a standard queue a group is a tenant with a fair share. Other tasks are not grouped.
-  const group = messageGroupId || (isFifo(queueUrl) ? taskId : '')
+  const raftGroup = messageGroupId || (isFifo(queueUrl) ? taskId : '')
   return {
     bytes,
     request: {
       Id: '',
       MessageBody: text.toString(),
       MessageAttributes: attributes,
-      ...(group === '' ? {} : { MessageGroupId: idOf(group) }),
+      ...(raftGroup === '' ? {} : { MessageGroupId: idOf(raftGroup) }),
       ...(isFifo(queueUrl) ? { MessageDeduplicationId: idOf(deduplicationId) } : {}),
     },
   }

@@ -440,8 +440,8 @@ export interface ShardMeta {
    * The two halves of the state hash, a rolling hash of every change so far. It is equal on all
    * replicas at the same `appliedIndex`.
    */
-  readonly digestHigh: number
-  readonly digestLow: number
+  readonly stateHashHigh: number
+  readonly stateHashLow: number
   readonly taskCount: number
   readonly sessions: readonly SessionRecord[]
   /** Rows that were written by builds which did not count tasks have no counts. */
@@ -477,8 +477,8 @@ export const emptyShardMeta: ShardMeta = {
   appliedTerm: 0,
   clockMs: 0,
   nextNumber: 1,
-  digestHigh: 0,
-  digestLow: 0,
+  stateHashHigh: 0,
+  stateHashLow: 0,
   taskCount: 0,
   sessions: [],
   counts: [],

@@ -11,7 +11,7 @@ const terminal = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 test('task states keep their stored numbers', () => {
   assert.deepEqual(namesByCode(taskStates, 'record'), [...live, ...terminal])
   assert.deepEqual([...namesByCode(taskStates, 'event')], [undefined, ...live, ...terminal])
-  assert.deepEqual([...namesByCode(taskStates, 'digest')], [undefined, ...live, ...terminal])
+  assert.deepEqual([...namesByCode(taskStates, 'stateHash')], [undefined, ...live, ...terminal])
   assert.deepEqual([liveStates, terminalStates], [live, terminal])
 })
 

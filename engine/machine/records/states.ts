@@ -8,15 +8,15 @@
  * next attempt is due (`stateAt`).
  */
 export const taskStates = {
-  PENDING: { record: 0, event: 1, digest: 1, isTerminal: false, isLeased: false },
-  CLAIMED: { record: 1, event: 2, digest: 2, isTerminal: false, isLeased: true },
-  RUNNING: { record: 2, event: 3, digest: 3, isTerminal: false, isLeased: true },
-  RETRYING: { record: 3, event: 4, digest: 4, isTerminal: false, isLeased: false },
-  COMPLETED: { record: 4, event: 5, digest: 5, isTerminal: true, isLeased: false },
-  FAILED: { record: 5, event: 6, digest: 6, isTerminal: true, isLeased: false },
-  CANCELLED: { record: 6, event: 7, digest: 7, isTerminal: true, isLeased: false },
-  EXPIRED: { record: 7, event: 8, digest: 8, isTerminal: true, isLeased: false },
-  SKIPPED: { record: 8, event: 9, digest: 9, isTerminal: true, isLeased: false },
+  PENDING: { record: 0, event: 1, stateHash: 1, isTerminal: false, isLeased: false },
+  CLAIMED: { record: 1, event: 2, stateHash: 2, isTerminal: false, isLeased: true },
+  RUNNING: { record: 2, event: 3, stateHash: 3, isTerminal: false, isLeased: true },
+  RETRYING: { record: 3, event: 4, stateHash: 4, isTerminal: false, isLeased: false },
+  COMPLETED: { record: 4, event: 5, stateHash: 5, isTerminal: true, isLeased: false },
+  FAILED: { record: 5, event: 6, stateHash: 6, isTerminal: true, isLeased: false },
+  CANCELLED: { record: 6, event: 7, stateHash: 7, isTerminal: true, isLeased: false },
+  EXPIRED: { record: 7, event: 8, stateHash: 8, isTerminal: true, isLeased: false },
+  SKIPPED: { record: 8, event: 9, stateHash: 9, isTerminal: true, isLeased: false },
 } as const
 
 /**

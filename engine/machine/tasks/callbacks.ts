@@ -69,14 +69,14 @@ export function insertCallback(
  */
 function freeCallbackKey(state: State, task: TaskRecord, event: CallbackEvent): string {
   if (!follows(state, 'callbacksAreNamedByEvent')) return callbackKey(task.key, state.nextNumber)
-  const digest = { high: 0, low: 0 }
+  const fingerprint = { high: 0, low: 0 }
   // A schedule's run that is recreated after a restore gets a new task number, so use the
   // schedule's number, which does not change.
-  mix(digest, task.origin?.run?.scheduleNumber ?? task.number)
-  mix(digest, callbackEvents.indexOf(event))
-  mix(digest, task.extra?.redriveCount ?? 0)
-  mix(digest, event === 'ATTEMPT_FAILURE' ? task.attemptCount : 0)
-  for (let number = digest.high * 256 + (digest.low % 256); ; number += 1) {
+  mix(fingerprint, task.origin?.run?.scheduleNumber ?? task.number)
+  mix(fingerprint, callbackEvents.indexOf(event))
+  mix(fingerprint, task.extra?.redriveCount ?? 0)
+  mix(fingerprint, event === 'ATTEMPT_FAILURE' ? task.attemptCount : 0)
+  for (let number = fingerprint.high * 256 + (fingerprint.low % 256); ; number += 1) {
     const key = callbackKey(task.key, number)
     if (state.tasks.read(key) === undefined) return key
   }

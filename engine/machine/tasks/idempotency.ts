@@ -156,8 +156,8 @@ export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord
 
 export function removeReservation(state: State, reservation: ReservationRecord): void {
   state.reservations.remove(reservation)
-  mix(state.digest, reservation.number)
-  mix(state.digest, 0)
+  mix(state.stateHash, reservation.number)
+  mix(state.stateHash, 0)
 }
 
 function hold(
@@ -172,8 +172,8 @@ function hold(
   const withAttempt = attempt === 0 ? plain : { ...plain, attempt }
   const reservation = cancelled === 0 ? withAttempt : { ...plain, attempt, cancelled }
   state.reservations.insert(reservation)
-  mix(state.digest, reservation.number)
-  mix(state.digest, untilMs)
+  mix(state.stateHash, reservation.number)
+  mix(state.stateHash, untilMs)
   const timer = timerOfReservation(reservation)
   if (timer !== undefined) state.timers.set(timer)
 }

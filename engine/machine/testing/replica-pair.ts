@@ -37,7 +37,7 @@ const entriesPerSeed = 160
 export interface Entry {
   readonly batch: CommandBatch
   readonly outcomes: readonly Outcome[]
-  readonly digest: string
+  readonly stateHash: string
 }
 
 export interface World {
@@ -74,15 +74,15 @@ export function forEachSeed(seeds: number, play: (world: World) => void): void {
   }
 }
 
-function digestOf(machine: Machine): string {
-  const { digestHigh, digestLow } = machine.meta()
-  return `${digestHigh}-${digestLow}`
+function stateHashOf(machine: Machine): string {
+  const { stateHashHigh, stateHashLow } = machine.meta()
+  return `${stateHashHigh}-${stateHashLow}`
 }
 
 function propose(world: World, batch: CommandBatch): readonly Outcome[] {
   const { leader, log } = world
   const outcomes = leader.apply(log.length + 1, batch)
-  log.push({ batch, outcomes, digest: digestOf(leader.machine) })
+  log.push({ batch, outcomes, stateHash: stateHashOf(leader.machine) })
   return outcomes
 }
 
@@ -98,7 +98,7 @@ function follow(world: World, count: number): void {
       entry.outcomes,
       `outcomes of entry ${index}`,
     )
-    assert.equal(digestOf(replica.machine), entry.digest, `digest after entry ${index}`)
+    assert.equal(stateHashOf(replica.machine), entry.stateHash, `digest after entry ${index}`)
   }
 }
 

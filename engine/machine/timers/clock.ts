@@ -30,7 +30,7 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   if (command.sparesSessions) spareSessions(state, jumpMs)
   state.clockMs += jumpMs
   if (jumpMs > 0) closeLostPeriod(state)
-  mix(state.digest, state.clockMs)
+  mix(state.stateHash, state.clockMs)
   expireSessions(state)
   settleEndedMembers(state)
   runMaintenance(state, command.removalsMax ?? Infinity, command.sparedLeases)

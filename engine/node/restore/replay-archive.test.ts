@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { type GroupId, logIndex, type Term } from '#base/brand'
+import { type RaftGroupId, logIndex, type Term } from '#base/brand'
 import { ArchiveReader, surveyArchive } from '#engine/cluster/backup/archive-reader'
 import { encodeSegment, type Run, segmentPlace } from '#engine/cluster/backup/archive-segment'
 import { backupIdOf, beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
@@ -19,14 +19,14 @@ import { keys } from '#storage'
 import { replayArchive } from './replay-archive.ts'
 import { choosePoint } from './restore-point.ts'
 
-const shard = 1 as GroupId
+const shard = 1 as RaftGroupId
 const scheduleId = '1a2b3c4d'
 const hourMs = 3_600_000
 const part = { index: 0, term: 0, rows: 0, checksum: 0, bytes: 0 }
 
 function manifestAt(createdMs: number) {
   const backupId = backupIdOf(createdMs, scheduleId)
-  const parts = [0, shard].map((group) => ({ ...part, group }))
+  const parts = [0, shard].map((raftGroup) => ({ ...part, group: raftGroup }))
   const times = { createdMs, completedMs: createdMs }
   return { backupId, scheduleId, clusterName: 'c', shards: 1, version: 't', parts, ...times }
 }
@@ -93,7 +93,8 @@ test('an archive that gives way to a newer backup made by hand is named', async 
   const { scheduleId: _, ...manual } = manifestAt(4_000)
   for (const manifest of [scheduled, manual]) {
     await beginBackup(source, manifest)
-    for (const group of [0, shard]) await source.write(manifest.backupId, partName(group), [])
+    for (const raftGroup of [0, shard])
+      await source.write(manifest.backupId, partName(raftGroup), [])
     await completeBackup(source, manifest)
   }
   const { manifest, passedOver } = await choosePoint(source, {})

@@ -5,25 +5,25 @@
 
 import { crc32 } from 'node:zlib'
 import { defined } from '#base/assert'
-import type { GroupId, LogIndex } from '#base/brand'
+import type { RaftGroupId, LogIndex } from '#base/brand'
 import type { ArchivedRun, ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { flaw } from '#engine/cluster/backup/part-file'
 import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
 import type { Entry } from '#raft/core'
 import type { StateStore } from '#storage'
-import { type OfflineGroup, openOfflineGroup } from './offline-group.ts'
+import { type OfflineRaftGroup, openOfflineRaftGroup } from './offline-raft-group.ts'
 
 export interface ReplayOrder {
   readonly store: StateStore
   readonly reader: ArchiveReader
-  readonly groups: readonly GroupId[]
+  readonly groups: readonly RaftGroupId[]
   readonly toMs: number | undefined
   /** When the lost period begins. */
   readonly completeMs: number
 }
 
 interface Replay {
-  readonly group: OfflineGroup
+  readonly group: OfflineRaftGroup
   readonly from: LogIndex
   /** Of each applied entry, in order. */
   readonly checksums: number[]
@@ -37,8 +37,13 @@ export async function replayArchive(order: ReplayOrder): Promise<number> {
   const replayOf = (id: number): Replay => defined(replays.get(id), 'only own groups are read')
   try {
     for (const id of groups) {
-      const group = await openOfflineGroup(store, id)
-      replays.set(id, { group, from: group.appliedIndex(), checksums: [], isCut: false })
+      const raftGroup = await openOfflineRaftGroup(store, id)
+      replays.set(id, {
+        group: raftGroup,
+        from: raftGroup.appliedIndex(),
+        checksums: [],
+        isCut: false,
+      })
     }
     const starts = new Map([...replays].map(([id, { from }]) => [id, from]))
     for await (const run of reader.continuing(starts)) {
@@ -74,9 +79,9 @@ async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefin
     await group.apply(entry)
     checksums.push(checksumOf(entry))
   }
-  const digest = group.digestAt(run.last)
-  if (run.digest === undefined || digest === undefined) return
-  if (digest.high === run.digest[0] && digest.low === run.digest[1]) return
+  const stateHash = group.stateHashAt(run.last)
+  if (run.digest === undefined || stateHash === undefined) return
+  if (stateHash.high === run.digest[0] && stateHash.low === run.digest[1]) return
   throw flaw(run.path, `shard ${run.group} does not reach the state that it had at ${run.last}`)
 }
 

@@ -97,7 +97,7 @@ async function pointOf(
 ): Promise<RestorePoint> {
   const { backupId, createdMs, completedMs } = manifest
   const archive = ignoresArchive ? undefined : await surveyArchive(source, manifest)
-  const times = archive?.groups.map((group) => group.completeMs) ?? [createdMs]
+  const times = archive?.groups.map((raftGroup) => raftGroup.completeMs) ?? [createdMs]
   const completeMs = Math.min(...times)
   if (toMs === undefined) {
     return {

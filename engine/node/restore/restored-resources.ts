@@ -15,7 +15,7 @@ import type { NodeConfig } from '#engine/kernel/config'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec } from '#proto'
 import type { StateStore } from '#storage'
-import { openMetadataMachine } from './offline-group.ts'
+import { openMetadataMachine } from './offline-raft-group.ts'
 import { restoredOperations } from './restored-operations.ts'
 import { RestoreError, type RestorePoint } from './restore-point.ts'
 

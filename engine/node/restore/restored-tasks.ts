@@ -2,7 +2,7 @@
 // the overdue ones on request.
 
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { createOverdueEnder } from '#engine/cluster/backup/overdue-tasks'
 import { flaw } from '#engine/cluster/backup/part-file'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
@@ -27,17 +27,17 @@ export interface TaskPass {
   readonly outlook: TaskOutlook
 }
 
-export async function passOverTasks(group: GroupId, pass: TaskPass): Promise<void> {
+export async function passOverTasks(raftGroup: RaftGroupId, pass: TaskPass): Promise<void> {
   const { store, expireUntilMs } = pass
-  const headKey = keys.metaKey(group)
+  const headKey = keys.metaKey(raftGroup)
   const head = defined(store.get(headKey), 'a restored shard has a head')
   if (decodeMeta(head).shard.taskCount === 0) return
-  const end = expireUntilMs === undefined ? undefined : createOverdueEnder(group, expireUntilMs)
+  const end = expireUntilMs === undefined ? undefined : createOverdueEnder(raftGroup, expireUntilMs)
   end?.({ key: keys.rowOfKey(headKey), value: head })
-  for await (const page of store.scan(keys.taskRange(group))) {
+  for await (const page of store.scan(keys.taskRange(raftGroup))) {
     const batch = store.batch()
     for (const { key, value } of page) {
-      count(decoded(group, value), pass)
+      count(decoded(raftGroup, value), pass)
       const ended = end?.({ key: keys.rowOfKey(key), value }).value ?? value
       if (ended !== value) batch.put(key, ended)
     }
@@ -45,11 +45,11 @@ export async function passOverTasks(group: GroupId, pass: TaskPass): Promise<voi
   }
 }
 
-function decoded(group: GroupId, value: Uint8Array): TaskRecord {
+function decoded(raftGroup: RaftGroupId, value: Uint8Array): TaskRecord {
   try {
     return decodeTask(value)
   } catch (error) {
-    throw flaw(`shard ${group} of the backup`, `a task can not be read (${String(error)})`)
+    throw flaw(`shard ${raftGroup} of the backup`, `a task can not be read (${String(error)})`)
   }
 }
 

@@ -3,7 +3,7 @@
 // to a `Pacer`, so that long scans yield to the event loop.
 
 import { defined } from '#base/assert'
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { decodeTask } from '#engine/shard/codec/record-codec'
 import { indexTermOf } from '#engine/shard/index-terms'
 import { splitKey, timerKinds } from '#machine'
@@ -13,7 +13,7 @@ import type { Span } from '#engine/kernel/time-span'
 
 export interface Reading {
   readonly view: Pick<ReadView, 'get' | 'scan'>
-  readonly group: GroupId
+  readonly group: RaftGroupId
   readonly pacer: Pacer
 }
 

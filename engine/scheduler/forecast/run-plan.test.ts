@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { plainSources } from '../schedules/schedule-times.ts'
 import { paceLimits, Pacer } from './pacer.ts'

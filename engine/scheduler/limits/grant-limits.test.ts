@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { GroupId } from '#base/brand'
-import { StandingClock } from '#engine/testing/solo-group'
+import type { RaftGroupId } from '#base/brand'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import {
   LimitPlay,
   type LimitWorld,
@@ -18,7 +18,7 @@ import { GrantLimits } from './grant-limits.ts'
 import { allowanceLimits, RateLimiterHome } from './rate-limiter.ts'
 
 const { queue: place } = playScopes
-const home = 1 as GroupId
+const home = 1 as RaftGroupId
 
 const free = Number.POSITIVE_INFINITY
 

@@ -7,7 +7,7 @@
 //   LIMIT-5. An allowance is invalid if it was requested before the current leadership began, or
 //       too long ago.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostOfTask } from '#engine/shard/task-host'
 import type { TaskRecord } from '#machine'
@@ -24,7 +24,7 @@ export interface GrantLimitsOptions {
   readonly used: (scope: LimitScope) => number
   /** Returns the number of this shard's tasks that wait for the scope's limit. */
   readonly waiting: (scope: LimitScope) => number
-  readonly homeOf: (scope: LimitScope) => GroupId
+  readonly homeOf: (scope: LimitScope) => RaftGroupId
   /**
    * Makes the state machine also count each attempt in flight under the scope that the callback
    * returns. It is used for hosts, which the machine does not count by itself.
@@ -32,7 +32,7 @@ export interface GrantLimitsOptions {
   readonly setLeaseScope?: (scopeOf: (task: TaskRecord) => LimitScope | undefined) => void
   /** Asks a home shard for allowances. It rejects if the home does not respond in time. */
   readonly request: (
-    home: GroupId,
+    home: RaftGroupId,
     demands: readonly AllowanceDemand[],
   ) => Promise<readonly Allowance[]>
   /** Called when more tasks may be able to start. */
@@ -62,8 +62,8 @@ export class GrantLimits {
   private readonly options: GrantLimitsOptions
   private readonly balances = new Map<LimitScope, Balance>()
   /** The home shards to which a request is in flight. */
-  private readonly requesting = new Set<GroupId>()
-  private readonly nextRequestMs = new Map<GroupId, number>()
+  private readonly requesting = new Set<RaftGroupId>()
+  private readonly nextRequestMs = new Map<RaftGroupId, number>()
   private epoch = 0
   /** The limited hosts for which the state machine currently counts attempts in flight. */
   private countedHosts: ReadonlySet<LimitScope> = noHosts
@@ -180,7 +180,7 @@ export class GrantLimits {
    */
   requestAllowances(): number {
     const nowMs = this.options.clock.monotonicMs()
-    const byHome = new Map<GroupId, AllowanceDemand[]>()
+    const byHome = new Map<RaftGroupId, AllowanceDemand[]>()
     let againMs = Number.POSITIVE_INFINITY
     for (const [scope, balance] of this.balances) {
       const wanted = this.options.waiting(scope)
@@ -221,7 +221,7 @@ export class GrantLimits {
     return againMs
   }
 
-  private requestFrom(home: GroupId, demands: readonly AllowanceDemand[], nowMs: number): void {
+  private requestFrom(home: RaftGroupId, demands: readonly AllowanceDemand[], nowMs: number): void {
     const { epoch } = this
     this.requesting.add(home)
     this.nextRequestMs.set(home, nowMs + allowanceLimits.intervalMs)

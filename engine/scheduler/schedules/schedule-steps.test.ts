@@ -7,7 +7,7 @@ import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type Command,

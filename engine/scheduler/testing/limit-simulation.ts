@@ -3,10 +3,10 @@
 // Responses are delayed or lost, leaders change, and attempts end at random times. The simulation
 // only records what happened; the tests check it.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { StandingClock } from '#engine/testing/solo-group'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
@@ -18,7 +18,7 @@ import {
   RateLimiterHome,
 } from '../limits/rate-limiter.ts'
 
-const home = 1 as GroupId
+const home = 1 as RaftGroupId
 /** The index of the simulated shard that is the home of every limit. */
 const homeShard = 0
 const stepMs = 5

@@ -4,7 +4,7 @@
 import type { TestContext } from 'node:test'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { soloGroup, soloNode } from '#engine/testing/solo-group'
+import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { waitListKey } from '#machine'
@@ -63,7 +63,7 @@ function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undef
     clock,
     used: (place) => machine.leasesAt(place),
     waiting: (scope) => machine.heldCount(waitListKey({ type: 'limit', scope })),
-    homeOf: () => soloGroup,
+    homeOf: () => soloRaftGroup,
     request: async (shard, asks) => limiterHome.answer({ shard, asks }),
     onAllowance: () => {},
   })
@@ -79,7 +79,7 @@ export async function startScheduler(
   const started: Attempt[] = []
   const ends: EndAttempt[] = []
   const session = new ExecutorSession({
-    group: soloGroup,
+    group: soloRaftGroup,
     sessionId: ownSession,
     nodeId: soloNode,
     ttlMs,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { defined } from '#base/assert'
-import { groupId } from '#base/brand'
+import { raftGroupId } from '#base/brand'
 import { membership } from '#engine/cluster/testing/random-messages'
 import {
   type DueRow,
@@ -99,8 +99,8 @@ test('the meta row is read as it was written', () => {
     appliedTerm: natural,
     clockMs: natural,
     nextNumber: natural,
-    digestHigh: natural,
-    digestLow: natural,
+    stateHashHigh: natural,
+    stateHashLow: natural,
     taskCount: natural,
     sessions: fc.array(session, { maxLength: 5 }),
   })
@@ -148,7 +148,7 @@ test('a row of the due index is read as it was written: time and number from its
   )
   fc.assert(
     fc.property(rows, (row) => {
-      const key = keys.dueKey(groupId(3), row.dueMs, row.number)
+      const key = keys.dueKey(raftGroupId(3), row.dueMs, row.number)
       assert.deepEqual(decodeDueRow({ key, value: encodeDueValue(row) }), row)
     }),
   )

@@ -113,8 +113,8 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
   appliedTerm: number,
   clockMs: number,
   nextNumber: number,
-  digestHigh: number,
-  digestLow: number,
+  stateHashHigh: number,
+  stateHashLow: number,
   taskCount: number,
   sessions: listOf(
     recordLayout(4, { id: number, nodeId: number, ttlMs: number, expiresAtMs: number }),

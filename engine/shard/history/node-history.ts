@@ -97,15 +97,15 @@ export class NodeHistory {
   }
 
   /** Stops recording a replica that has left this node. Its past history is kept. */
-  unfollow(group: number): void {
-    this.#replicas.delete(group)
+  unfollow(raftGroup: number): void {
+    this.#replicas.delete(raftGroup)
   }
 
   coverageOf(tier: number): ShardCoverage[] {
     for (const { replica } of this.#replicas.values()) this.#catchUp(replica)
-    return [...this.#shards].map(([group, history]) => {
-      const isCurrent = this.#replicas.get(group)?.isCurrent() === true
-      return { ...history.coverageOf(tier), group, isCurrent }
+    return [...this.#shards].map(([raftGroup, history]) => {
+      const isCurrent = this.#replicas.get(raftGroup)?.isCurrent() === true
+      return { ...history.coverageOf(tier), group: raftGroup, isCurrent }
     })
   }
 
@@ -196,11 +196,11 @@ export class NodeHistory {
     this.#shard(group).skipTo({ term, index }, this.#options.clock.wallMs())
   }
 
-  #shard(group: number): ShardHistory {
+  #shard(raftGroup: number): ShardHistory {
     const { tierBytesMax, sharesMin } = historyLimits
     const share = (): number => tierBytesMax / Math.max(sharesMin, this.#shards.size)
-    const history = this.#shards.get(group) ?? new ShardHistory(share)
-    this.#shards.set(group, history)
+    const history = this.#shards.get(raftGroup) ?? new ShardHistory(share)
+    this.#shards.set(raftGroup, history)
     return history
   }
 }
@@ -209,5 +209,5 @@ function* recordsOf(
   shards: Iterable<readonly [number, ShardHistory]>,
   what: 'changes' | 'all',
 ): Generator<Uint8Array> {
-  for (const [group, history] of shards) yield pack({ group, ...history.save(what) })
+  for (const [raftGroup, history] of shards) yield pack({ group: raftGroup, ...history.save(what) })
 }

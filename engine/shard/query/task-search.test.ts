@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
-import { soloGroup } from '#engine/testing/solo-group'
+import { soloRaftGroup } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { type Command, namespaceOf, type TaskRecord, type VisibleTaskState } from '#machine'
 import { keys, scanIndex } from '#storage'
@@ -166,7 +166,7 @@ async function pagesOf(
   asked: { namespace: string; filter: TaskFilter; limit: number },
 ) {
   const { store, replica } = shard
-  const source = { group: soloGroup, store, machine: replica.machine }
+  const source = { group: soloRaftGroup, store, machine: replica.machine }
   const found: string[] = []
   let after = ''
   for (;;) {
@@ -181,7 +181,7 @@ async function pagesOf(
 }
 
 function sourceOf({ store, replica }: SoloShard) {
-  return { group: soloGroup, store, machine: replica.machine }
+  return { group: soloRaftGroup, store, machine: replica.machine }
 }
 
 function matching(shard: SoloShard, namespace: string, filter: TaskFilter): TaskRecord[] {
@@ -256,13 +256,13 @@ async function play(t: TestContext, seed: number): Promise<void> {
   await shard.replica.flush()
   const expected: string[] = []
   const actual: string[] = []
-  for await (const page of scanIndex(shard.store, keys.indexEntriesRange(soloGroup))) {
+  for await (const page of scanIndex(shard.store, keys.indexEntriesRange(soloRaftGroup))) {
     for (const { key, value } of page) {
       const entry = keys.indexEntryOf(key)
       actual.push(`${entry?.term} ${entry?.number} ${keys.decodeLeaseValue(value)}`)
     }
   }
-  for await (const page of shard.store.scan(keys.taskRange(soloGroup))) {
+  for await (const page of shard.store.scan(keys.taskRange(soloRaftGroup))) {
     for (const { value } of page) {
       const task = decodeTask(value)
       const terms = [

@@ -35,7 +35,7 @@ export class Checkers {
     return this.#committed.length
   }
 
-  digestOf(index: LogIndex): number {
+  stateHashOf(index: LogIndex): number {
     return index === 0 ? 0 : (this.#digests[index - 1] ?? -1)
   }
 
@@ -124,10 +124,10 @@ export class Checkers {
 
   /** Checks that all state machines see the same entry and membership at each index. */
   applied(replica: Replica, applied: readonly Applied[]): void {
-    for (const { entry, digest, before, membership } of applied) {
+    for (const { entry, stateHash, before, membership } of applied) {
       const known = this.#digests[entry.index - 1]
-      if (known === undefined) this.#digests[entry.index - 1] = digest
-      else assert(known === digest, 'state machine safety', () => ({ at: replica.id, entry }))
+      if (known === undefined) this.#digests[entry.index - 1] = stateHash
+      else assert(known === stateHash, 'state machine safety', () => ({ at: replica.id, entry }))
       assert(entry.index <= this.#committed.length, 'only committed entries are applied (RAFT-3)')
       const inForce = replica.node.membershipAt(entry.index) ?? membership
       const picture = describeMembership(membership)

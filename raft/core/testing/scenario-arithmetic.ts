@@ -11,7 +11,7 @@ import { assertMembership, planChange } from '../membership.ts'
 import { quorumIndex, voteResult, type Voters } from '../quorum.ts'
 import type { Membership } from '../types.ts'
 import { describeMembership } from './describe.ts'
-import { noMembers } from './scenario-group.ts'
+import { noMembers } from './scenario-raft-group.ts'
 import { changeOf, type Command, idsOf, parseLine, playSections } from './scenario-player.ts'
 
 export function playArithmetic(text: string): string {

@@ -17,7 +17,7 @@ import type { LocalMessage, MembershipChange } from '../messages.ts'
 import type { ProposeResult } from '../node.ts'
 import { describePeer, describeStatus } from './describe.ts'
 import { readMessage } from './message-line.ts'
-import { type Filter, noMembers, ScenarioGroup } from './scenario-group.ts'
+import { type Filter, noMembers, ScenarioRaftGroup } from './scenario-raft-group.ts'
 import type { Replica } from './simulated-replica.ts'
 
 const allWrites = Number.MAX_SAFE_INTEGER
@@ -71,7 +71,7 @@ export function parseLine(line: string): { readonly verb: string; readonly comma
 }
 
 class Player {
-  readonly #group = new ScenarioGroup()
+  readonly #group = new ScenarioRaftGroup()
   readonly #requestNames = new Map<string, string>()
 
   run(line: string): readonly string[] {

@@ -3,13 +3,13 @@
 //
 // In the first phase any fault may happen, and no safety property may be violated (checkers.ts). In
 // the second the faults end, and the Raft group must recover in bounded time
-// (simulated-recovery.ts). simulated-group.ts implements the individual steps.
+// (simulated-recovery.ts). simulated-raft-group.ts implements the individual steps.
 
 import { createPrng } from '#base/prng'
-import { type GroupSize, SimulatedGroup } from './simulated-group.ts'
+import { type RaftGroupSize, SimulatedRaftGroup } from './simulated-raft-group.ts'
 import { converge, heal } from './simulated-recovery.ts'
 
-export interface SimulationOptions extends GroupSize {
+export interface SimulationOptions extends RaftGroupSize {
   readonly seed: number
   readonly steps: number
 }
@@ -25,7 +25,7 @@ export interface SimulationResult {
 
 export function runSimulation(options: SimulationOptions): SimulationResult {
   const prng = createPrng(options.seed)
-  const group = new SimulatedGroup(prng, options)
+  const group = new SimulatedRaftGroup(prng, options)
   const actions = drawAccidents(group)
   for (let step = 0; step < options.steps; step++) prng.pick(actions)()
   heal(group)
@@ -45,7 +45,7 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
  * Returns the possible steps, each repeated according to its weight. This is swarm testing: each
  * seed stresses a different mix, and omits some kinds of faults altogether.
  */
-function drawAccidents(group: SimulatedGroup): readonly (() => void)[] {
+function drawAccidents(group: SimulatedRaftGroup): readonly (() => void)[] {
   const { prng } = group
   const weighted: (readonly [number, () => void])[] = [
     [prng.pick([20, 60, 150]), () => group.tick(group.any())],

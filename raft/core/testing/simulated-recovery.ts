@@ -3,12 +3,12 @@
 
 import { assert, defined } from '#base/assert'
 import { isJoint, members } from '../membership.ts'
-import type { SimulatedGroup } from './simulated-group.ts'
+import type { SimulatedRaftGroup } from './simulated-raft-group.ts'
 import type { Replica } from './simulated-replica.ts'
 
 const none = { numerator: 0, denominator: 1 }
 
-export function heal(group: SimulatedGroup): void {
+export function heal(group: SimulatedRaftGroup): void {
   group.network.heal()
   group.network.faults = { drop: none, duplicate: none, reorder: none }
   for (const replica of group.replicas) if (!replica.isUp) replica.restart(group.prng.next())
@@ -16,7 +16,7 @@ export function heal(group: SimulatedGroup): void {
 }
 
 /** Runs the Raft group until it has recovered, and fails if that takes over `roundsMax` ticks. */
-export function converge(group: SimulatedGroup): void {
+export function converge(group: SimulatedRaftGroup): void {
   const roundsMax = 400
   let target = 0
   for (let round = 0; round < roundsMax; round++) {
@@ -36,7 +36,7 @@ export function converge(group: SimulatedGroup): void {
   assert(false, 'after the faults the group recovers (liveness)', () => group.picture())
 }
 
-function settle(group: SimulatedGroup): void {
+function settle(group: SimulatedRaftGroup): void {
   const deliveriesMax = 20_000
   for (let i = 0; i < deliveriesMax; i++) {
     let isQuiet = true
@@ -58,14 +58,14 @@ function settle(group: SimulatedGroup): void {
   assert(false, 'a group without input falls silent (liveness)', () => group.picture())
 }
 
-function proposeLast(group: SimulatedGroup, leader: Replica): number {
+function proposeLast(group: SimulatedRaftGroup, leader: Replica): number {
   const result = leader.node.propose(new Uint8Array(1))
   const read = leader.node.readIndex()
   if (read.ok) group.checkers.readRequested(leader.id, read.requestId)
   return result.ok ? result.index : 0
 }
 
-function isDone({ replicas }: SimulatedGroup, leader: Replica, target: number): boolean {
+function isDone({ replicas }: SimulatedRaftGroup, leader: Replica, target: number): boolean {
   if (isJoint(leader.node.membership)) return false
   for (const member of members(leader.node.membership)) {
     const replica = defined(replicas[member - 1], 'a member exists')

@@ -26,19 +26,19 @@ export interface Disk {
 /** The state machine: how far it is, and a digest of everything it was given. */
 export interface Machine {
   readonly applied: LogIndex
-  readonly digest: number
+  readonly stateHash: number
   readonly membership: Membership
 }
 
 export interface Applied {
   readonly entry: Entry
-  readonly digest: number
+  readonly stateHash: number
   readonly before: Membership
   readonly membership: Membership
 }
 
-export function nextDigest(digest: number, entry: Entry): number {
-  let hash = (digest ^ (entry.index * 31 + entry.term)) >>> 0
+export function nextStateHash(stateHash: number, entry: Entry): number {
+  let hash = (stateHash ^ (entry.index * 31 + entry.term)) >>> 0
   for (const byte of entry.payload) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0
   return Math.imul(hash, 0x9e3779b1) >>> 0
 }
@@ -123,7 +123,7 @@ export class Replica {
   }
 
   /** Where the simulation finds the digest of an installed snapshot. */
-  digestOf: (index: LogIndex) => number = () => 0
+  stateHashOf: (index: LogIndex) => number = () => 0
 
   #write(output: RaftOutput): void {
     const { disk } = this
@@ -131,7 +131,7 @@ export class Replica {
       disk.snapshot = output.snapshot
       disk.entries = []
       const { index, membership } = output.snapshot
-      this.#flushed = { applied: index, digest: this.digestOf(index), membership }
+      this.#flushed = { applied: index, stateHash: this.stateHashOf(index), membership }
     }
     const first = output.entries[0]
     if (first !== undefined) {
@@ -158,14 +158,14 @@ export class Replica {
     for (const entry of taken) {
       assert(entry.index === this.machine.applied + 1, 'entries are applied once and in order')
       assert(this.onDisk(entry.index) === entry.term, 'only what is on this disk is applied')
-      const digest = nextDigest(this.machine.digest, entry)
+      const stateHash = nextStateHash(this.machine.stateHash, entry)
       this.node.appliedTo(entry.index)
       // By itself: the core may be ahead already, at a snapshot that is not installed yet.
       const isChange = entry.kind === 'membership'
       const before = this.machine.membership
       const membership = isChange ? decodeMembershipEntry(entry.payload).next : before
-      this.machine = { applied: entry.index, digest, membership }
-      applied.push({ entry, digest, before, membership })
+      this.machine = { applied: entry.index, stateHash, membership }
+      applied.push({ entry, stateHash, before, membership })
     }
     return applied
   }

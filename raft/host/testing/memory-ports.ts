@@ -4,16 +4,16 @@
 // faults.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Entry, HardState, Membership, PeerMessage, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '../handle.ts'
+import type { RaftGroupHandle } from '../handle.ts'
 import type {
-  GroupMessage,
-  GroupWrite,
+  RaftGroupMessage,
+  RaftGroupWrite,
   LogStore,
   NodeBeat,
-  RecoveredGroup,
+  RecoveredRaftGroup,
   SnapshotAnswer,
   SnapshotCut,
   SnapshotStream,
@@ -22,7 +22,7 @@ import type {
   TransportHandler,
 } from '../ports.ts'
 
-export const group1 = 1 as GroupId
+export const group1 = 1 as RaftGroupId
 export const nodeIds: readonly NodeId[] = [1, 2, 3] as NodeId[]
 export const membership: Membership = {
   voters: nodeIds,
@@ -78,16 +78,16 @@ export class HeldLog implements LogStore {
     this.held = undefined
   }
 
-  damagedGroups(): readonly [] {
+  damagedRaftGroups(): readonly [] {
     return []
   }
 
-  recovered(): readonly RecoveredGroup[] {
+  recovered(): readonly RecoveredRaftGroup[] {
     const { hardState, snapshot, entries } = this
     return [{ group: group1, hardState, snapshot, entries }]
   }
 
-  async write(round: readonly GroupWrite[]): Promise<void> {
+  async write(round: readonly RaftGroupWrite[]): Promise<void> {
     assert(!this.busy, 'HOST-2: one write in flight')
     this.busy = true
     for (let turns = this.turns(); turns > 0; turns -= 1) await nextTurn()
@@ -98,7 +98,7 @@ export class HeldLog implements LogStore {
     this.busy = false
   }
 
-  private take({ snapshot, entries, hardState }: GroupWrite): void {
+  private take({ snapshot, entries, hardState }: RaftGroupWrite): void {
     if (snapshot !== undefined) {
       this.snapshot = snapshot
       this.entries = []
@@ -134,7 +134,7 @@ export class HeldLog implements LogStore {
 export function portOf(log: HeldLog): LogStore {
   return {
     recovered: () => log.recovered(),
-    damagedGroups: () => log.damagedGroups(),
+    damagedRaftGroups: () => log.damagedRaftGroups(),
     write: (round) => log.write(round),
     release: (_group, meta) => log.releaseUpTo(meta),
     close: () => log.close(),
@@ -198,7 +198,7 @@ export class MemoryNetwork {
   }
 
   transportOf(self: NodeId, disk: HeldLog): Transport {
-    let queued: { to: NodeId; message?: GroupMessage; beat?: NodeBeat }[] = []
+    let queued: { to: NodeId; message?: RaftGroupMessage; beat?: NodeBeat }[] = []
     const leaves = (message: PeerMessage): void => {
       try {
         judge(message, disk)
@@ -260,9 +260,9 @@ export class ListMachine implements StateMachine {
   /** Chunks of a snapshot, as if they were on a disk. */
   private staged: { readonly name: string; readonly chunks: Uint8Array[] } | undefined
   private resume: () => void = () => {}
-  private handle: GroupHandle | undefined
+  private handle: RaftGroupHandle | undefined
 
-  bind(handle: GroupHandle): void {
+  bind(handle: RaftGroupHandle): void {
     this.handle = handle
   }
 

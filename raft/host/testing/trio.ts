@@ -5,7 +5,7 @@ import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type RaftNode } from '#raft/core'
-import type { GroupHandle } from '../handle.ts'
+import type { RaftGroupHandle } from '../handle.ts'
 import { createHost, type Host } from '../host.ts'
 import type { ProposalOutcome, ReadOutcome } from '../pending.ts'
 import {
@@ -25,7 +25,7 @@ export interface TrioNode {
   readonly core: RaftNode
   readonly machine: ListMachine
   readonly host: Host
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly fatal: unknown[]
 }
 
@@ -74,7 +74,7 @@ export function startNode(
     keptAfter: options.keptAfter ?? (() => Infinity),
     onFatal: (error) => fatal.push(error),
   })
-  const handle = host.addGroup({
+  const handle = host.addRaftGroup({
     id: group1,
     core,
     machine,

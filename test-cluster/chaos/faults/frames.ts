@@ -6,7 +6,7 @@ import { basename } from 'node:path'
 import type { Prng } from '#base/prng'
 import { nodeFiles } from '../../../storage/files.ts'
 import { decodeBody, segmentSequence } from '../../../storage/wal-format.ts'
-import { groupsOf } from '../../../storage/wal-parts.ts'
+import { raftGroupsOf } from '../../../storage/wal-parts.ts'
 import { type FoundFrame, scanLog } from '../../../storage/wal-scan.ts'
 
 /** A torn end is no damage: what a crash can tear was never acknowledged. */
@@ -29,7 +29,7 @@ export async function alterFrameOf(
     contradiction: () => {},
   })
   const own = frames.slice(0, -lastFramesLeft).filter(({ frame, version }) => {
-    const groups = groupsOf(decodeBody(frame.head, frame.bytes, version).parts)
+    const groups = raftGroupsOf(decodeBody(frame.head, frame.bytes, version).parts)
     return groups.length === 1 && groups[0] === group
   })
   if (own.length === 0) return undefined

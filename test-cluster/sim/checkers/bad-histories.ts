@@ -1,7 +1,7 @@
 // Histories made by hand, for the tests of the checkers.
 // Owns: a good task, a good arrival, and a listener.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 import { History, type TaskStory, type TaskWrite } from '../history.ts'
 import { epochMs } from '../machine-clock.ts'
 import type { Arrival } from '../receivers.ts'
@@ -66,7 +66,7 @@ export const arrival: Arrival = {
 
 /** Entry 7 is applied at 995 ms, entry 9 at 2995 ms. */
 export function startsOf(history: History, violated: (what: string) => void): StartChecker {
-  const group = 1 as GroupId
+  const group = 1 as RaftGroupId
   const times = new EntryTimes()
   for (const [index, ms] of [
     [6, 500],

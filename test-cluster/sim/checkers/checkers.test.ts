@@ -4,12 +4,12 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import type { Entry, PeerMessage } from '#raft/core'
 import { RaftLogChecker } from './raft-log.ts'
 import { ReplicaChecker } from './replicas.ts'
 
-const group = 1 as GroupId
+const group = 1 as RaftGroupId
 const [one, two, three] = [1, 2, 3] as NodeId[] as [NodeId, NodeId, NodeId]
 const voters = [one, two, three]
 
@@ -102,11 +102,11 @@ describe('the log', () => {
   test('replicas agree at an index, and none goes back', () => {
     const { found, violated } = collector()
     const replicas = new ReplicaChecker(violated)
-    replicas.applied('node 1', group, { index: 5, digest: 'x' })
-    replicas.applied('node 2', group, { index: 5, digest: 'x' })
-    replicas.applied('node 2', group, { index: 6, digest: 'y' })
+    replicas.applied('node 1', group, { index: 5, stateHash: 'x' })
+    replicas.applied('node 2', group, { index: 5, stateHash: 'x' })
+    replicas.applied('node 2', group, { index: 6, stateHash: 'y' })
     assert.deepEqual(found, [])
-    replicas.applied('node 3', group, { index: 6, digest: 'z' })
+    replicas.applied('node 3', group, { index: 6, stateHash: 'z' })
     assert.match(found[0] ?? '', /node 3 has digest z/)
     replicas.fell('node 3', group, { from: 6, to: 5 })
     assert.equal(found.length, 2)

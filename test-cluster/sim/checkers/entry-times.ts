@@ -2,7 +2,7 @@
 // indexes.
 // Owns: each replica's applied index, and when that was seen.  Does not: look.
 
-import type { GroupId } from '#base/brand'
+import type { RaftGroupId } from '#base/brand'
 
 /** Entries up to `index` were applied somewhere by then. */
 interface Mark {
@@ -11,27 +11,27 @@ interface Mark {
 }
 
 export class EntryTimes {
-  private readonly marks = new Map<GroupId, Mark[]>()
+  private readonly marks = new Map<RaftGroupId, Mark[]>()
 
   /** Some replica of the group has applied everything up to `index`. */
-  applied(group: GroupId, index: number, ms: number): void {
+  applied(group: RaftGroupId, index: number, ms: number): void {
     const marks = this.marks.get(group) ?? []
     this.marks.set(group, marks)
     if (index > (marks.at(-1)?.index ?? 0)) marks.push({ index, ms })
   }
 
   /** When it was first seen applied; undefined: it was not. */
-  seenMs(group: GroupId, index: number): number | undefined {
+  seenMs(group: RaftGroupId, index: number): number | undefined {
     return this.marks.get(group)?.[this.placeOf(group, index)]?.ms
   }
 
   /** When somebody last saw that it was not there; undefined: nobody did. */
-  notYetMs(group: GroupId, index: number): number | undefined {
+  notYetMs(group: RaftGroupId, index: number): number | undefined {
     return this.marks.get(group)?.[this.placeOf(group, index) - 1]?.ms
   }
 
   /** Of the first mark at or behind the index. */
-  private placeOf(group: GroupId, index: number): number {
+  private placeOf(group: RaftGroupId, index: number): number {
     const marks = this.marks.get(group) ?? []
     let low = 0
     let high = marks.length

@@ -4,7 +4,7 @@
 
 import type { Violated } from './raft-log.ts'
 
-export interface GroupLook {
+export interface RaftGroupLook {
   /** A healthy node leads it. */
   readonly isLed: boolean
   /** Names of sets of voters that are well, reach each other, and are a majority. */
@@ -29,7 +29,7 @@ export class LeaderChecker {
     this.violated = violated
   }
 
-  look(group: number, nowMs: number, { isLed, quorums }: GroupLook): void {
+  look(group: number, nowMs: number, { isLed, quorums }: RaftGroupLook): void {
     const watched = this.groups.get(group) ?? { ledMs: nowMs, sinceMs: new Map() }
     this.groups.set(group, watched)
     watched.sinceMs = new Map(quorums.map((name) => [name, watched.sinceMs.get(name) ?? nowMs]))

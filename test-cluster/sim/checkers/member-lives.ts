@@ -3,8 +3,8 @@
 // found, and is over when something that its member promised is lost.  Does not: judge
 // (raft-log.ts).
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
-import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
+import type { DamagedRaftGroup, RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 
 /** What one member of a group has promised. */
 export class Life {
@@ -27,7 +27,7 @@ export class Life {
     return Object.assign(copy, { snapshotIndex, last, term, vote, called: { ...this.called } })
   }
 
-  take({ snapshot, entries, hardState }: Omit<GroupWrite, 'erase' | 'group'>): void {
+  take({ snapshot, entries, hardState }: Omit<RaftGroupWrite, 'erase' | 'group'>): void {
     if (snapshot !== undefined) {
       this.snapshotIndex = snapshot.index
       this.terms.clear()
@@ -47,7 +47,7 @@ export class Life {
   }
 
   /** The log that was found has all of it, and is of its term at least, with its vote. */
-  isIn(found: RecoveredGroup): boolean {
+  isIn(found: RecoveredRaftGroup): boolean {
     const { hardState, snapshot, entries } = found
     if (hardState.term < this.term || lastOf(found) < this.last) return false
     if (hardState.term === this.term && this.vote !== 0 && hardState.vote !== this.vote)
@@ -57,7 +57,7 @@ export class Life {
   }
 
   /** What was found lacks rounds since the last durable-end marker at most. */
-  isCalledIn(found: RecoveredGroup): boolean {
+  isCalledIn(found: RecoveredRaftGroup): boolean {
     return found.hardState.term >= this.called.term && lastOf(found) >= this.called.last
   }
 
@@ -75,16 +75,16 @@ export type Finding =
   | 'lost'
 
 export class MemberLives {
-  private readonly current = new Map<NodeId, Map<GroupId, Life>>()
+  private readonly current = new Map<NodeId, Map<RaftGroupId, Life>>()
   /** All there ever were, by group and member. */
   private readonly byMember = new Map<string, Life>()
-  private readonly inFlight = new Map<NodeId, readonly GroupWrite[]>()
+  private readonly inFlight = new Map<NodeId, readonly RaftGroupWrite[]>()
 
-  begins(node: NodeId, round: readonly GroupWrite[]): void {
+  begins(node: NodeId, round: readonly RaftGroupWrite[]): void {
     this.inFlight.set(node, round)
   }
 
-  durable(node: NodeId, round: readonly GroupWrite[]): void {
+  durable(node: NodeId, round: readonly RaftGroupWrite[]): void {
     this.inFlight.delete(node)
     for (const write of round) {
       if (write.erase === true) this.end(node, write.group)
@@ -92,7 +92,7 @@ export class MemberLives {
     }
   }
 
-  private lifeOf(node: NodeId, group: GroupId): Life {
+  private lifeOf(node: NodeId, group: RaftGroupId): Life {
     const lives = this.livesOf(node)
     let life = lives.get(group)
     if (life === undefined) {
@@ -102,7 +102,7 @@ export class MemberLives {
     return life
   }
 
-  livesOf(node: NodeId): Map<GroupId, Life> {
+  livesOf(node: NodeId): Map<RaftGroupId, Life> {
     let lives = this.current.get(node)
     if (lives === undefined) {
       lives = new Map()
@@ -111,7 +111,7 @@ export class MemberLives {
     return lives
   }
 
-  end(node: NodeId, group: GroupId): void {
+  end(node: NodeId, group: RaftGroupId): void {
     const lives = this.livesOf(node)
     const life = lives.get(group)
     if (life !== undefined) life.isOver = true
@@ -125,7 +125,7 @@ export class MemberLives {
   }
 
   /** The sender: the life that it stands for, or why it may not. */
-  speaks(member: NodeId, group: GroupId): Life | string {
+  speaks(member: NodeId, group: RaftGroupId): Life | string {
     const life = this.lifeOf(nodeOf(member), group)
     const known = this.byMember.get(nameOf(group, member))
     if (known?.isOver === true) return 'it lost what it had promised'
@@ -137,7 +137,7 @@ export class MemberLives {
     return life
   }
 
-  member(member: NodeId, group: GroupId): Life | undefined {
+  member(member: NodeId, group: RaftGroupId): Life | undefined {
     const known = this.byMember.get(nameOf(group, member))
     if (known !== undefined) return known
     // The only member of a group sends nothing.
@@ -159,10 +159,10 @@ export class MemberLives {
   /** What a start would make of the log of a node, group by group; changes nothing. */
   findings(
     node: NodeId,
-    groups: readonly RecoveredGroup[],
-    damaged: readonly DamagedGroup[],
-  ): Map<GroupId, Finding> {
-    const findings = new Map<GroupId, Finding>()
+    groups: readonly RecoveredRaftGroup[],
+    damaged: readonly DamagedRaftGroup[],
+  ): Map<RaftGroupId, Finding> {
+    const findings = new Map<RaftGroupId, Finding>()
     for (const [group, life] of this.livesOf(node)) {
       const found = groups.find((each) => each.group === group)
       if (damaged.some((each) => each.group === group)) findings.set(group, 'named as damaged')
@@ -177,7 +177,7 @@ export class MemberLives {
     return findings
   }
 
-  private afterFlight(node: NodeId, group: GroupId, life: Life): Life | undefined {
+  private afterFlight(node: NodeId, group: RaftGroupId, life: Life): Life | undefined {
     const write = this.inFlight.get(node)?.find((each) => each.group === group)
     if (write === undefined) return undefined
     const after = write.erase === true ? new Life() : life.copy()
@@ -186,7 +186,11 @@ export class MemberLives {
   }
 
   /** A restart goes on with what it found. */
-  recovered(node: NodeId, groups: readonly RecoveredGroup[], ended: readonly GroupId[]): void {
+  recovered(
+    node: NodeId,
+    groups: readonly RecoveredRaftGroup[],
+    ended: readonly RaftGroupId[],
+  ): void {
     const flight = this.inFlight.get(node)
     this.inFlight.delete(node)
     for (const group of ended) this.end(node, group)
@@ -206,10 +210,10 @@ export class MemberLives {
   }
 }
 
-function nameOf(group: GroupId, member: NodeId): string {
+function nameOf(group: RaftGroupId, member: NodeId): string {
   return `${group}/${member}`
 }
 
-export function lastOf(found: RecoveredGroup): number {
+export function lastOf(found: RecoveredRaftGroup): number {
   return found.snapshot.index + found.entries.length
 }

@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import { type RaftGroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import type { Entry, PeerMessage } from '#raft/core'
-import type { RecoveredGroup } from '#raft/host/ports'
+import type { RecoveredRaftGroup } from '#raft/host/ports'
 import { RaftLogChecker } from './raft-log.ts'
 
-const group = 1 as GroupId
+const group = 1 as RaftGroupId
 const [one, two, three] = [1, 2, 3] as NodeId[] as [NodeId, NodeId, NodeId]
 const index = (value: number): LogIndex => value as LogIndex
 const term = (value: number): Term => value as Term
@@ -47,7 +47,7 @@ function accepted(follower: NodeId, upTo: number): PeerMessage {
   return { ...reply, from: follower, to: one, term: term(1), index: index(upTo) }
 }
 
-const foundAs = (count: number, of: number, vote: NodeId | 0 = 0): RecoveredGroup => {
+const foundAs = (count: number, of: number, vote: NodeId | 0 = 0): RecoveredRaftGroup => {
   const membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [] }
   return {
     group,

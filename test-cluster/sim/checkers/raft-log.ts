@@ -5,9 +5,9 @@
 // PITFALL-13, PITFALL-18, PITFALL-20, STORAGE-1, HOST-1, NODE-1, NODE-2, NODE-3).  Does not: look
 // into a replica.
 
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
+import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
-import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup, RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 import { lastOf, type Life, MemberLives } from './member-lives.ts'
 
 export type Violated = (what: string) => void
@@ -19,7 +19,7 @@ export class RaftLogChecker {
   /** Group, term and voter → candidate. */
   private readonly votes = new Map<string, NodeId>()
   /** Group and index → term of the entry that some replica applied. */
-  private readonly committed = new Map<GroupId, Map<number, number>>()
+  private readonly committed = new Map<RaftGroupId, Map<number, number>>()
   /** Group, index and term → what the entry says. */
   private readonly contents = new Map<string, number>()
   /** Members that lost something, and were found out by their node. */
@@ -29,7 +29,7 @@ export class RaftLogChecker {
     this.violated = violated
   }
 
-  left(from: NodeId, group: GroupId, message: PeerMessage): void {
+  left(from: NodeId, group: RaftGroupId, message: PeerMessage): void {
     const { type, term, to } = message
     const speaker = message.from
     if (nodeOf(speaker) !== from) {
@@ -54,7 +54,7 @@ export class RaftLogChecker {
     }
   }
 
-  private leads(speaker: NodeId, group: GroupId, term: number): void {
+  private leads(speaker: NodeId, group: RaftGroupId, term: number): void {
     const key = `${group}/${term}`
     const leader = this.leaders.get(key)
     if (leader === undefined) this.leaders.set(key, speaker)
@@ -65,7 +65,7 @@ export class RaftLogChecker {
 
   private vote(
     life: Life,
-    group: GroupId,
+    group: RaftGroupId,
     of: { readonly voter: NodeId; readonly candidate: NodeId; readonly term: number },
   ): void {
     const { voter, candidate, term } = of
@@ -81,14 +81,18 @@ export class RaftLogChecker {
     this.violated(`member ${voter} of group ${group} votes in term ${term}, not on its disk`)
   }
 
-  writes(node: NodeId, round: readonly GroupWrite[]): void {
+  writes(node: NodeId, round: readonly RaftGroupWrite[]): void {
     this.lives.begins(node, round)
     for (const { group, entries } of round) {
       for (const entry of entries) this.checkEntry(node, group, entry)
     }
   }
 
-  private checkEntry(node: NodeId, group: GroupId, entry: GroupWrite['entries'][number]): void {
+  private checkEntry(
+    node: NodeId,
+    group: RaftGroupId,
+    entry: RaftGroupWrite['entries'][number],
+  ): void {
     const { index, term, payload } = entry
     const key = `${group}/${index}/${term}`
     const sum = sumOf(payload)
@@ -105,18 +109,18 @@ export class RaftLogChecker {
     }
   }
 
-  durable(node: NodeId, round: readonly GroupWrite[]): void {
+  durable(node: NodeId, round: readonly RaftGroupWrite[]): void {
     this.lives.durable(node, round)
   }
 
   /** What a restart found, against what was acknowledged before it. */
   recovered(
     node: NodeId,
-    groups: readonly RecoveredGroup[],
-    damaged: readonly DamagedGroup[],
+    groups: readonly RecoveredRaftGroup[],
+    damaged: readonly DamagedRaftGroup[],
     wasDamaged: boolean,
   ): void {
-    const ended: GroupId[] = []
+    const ended: RaftGroupId[] = []
     for (const [group, finding] of this.lives.findings(node, groups, damaged)) {
       if (finding === 'whole' || finding === 'torn') continue
       ended.push(group)
@@ -140,7 +144,7 @@ export class RaftLogChecker {
   }
 
   applied(
-    group: GroupId,
+    group: RaftGroupId,
     entry: { readonly index: number; readonly term: number; readonly voters: readonly NodeId[] },
   ): void {
     const { index, term, voters } = entry

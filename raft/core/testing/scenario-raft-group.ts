@@ -35,7 +35,7 @@ export interface Filter {
   readonly countMax?: number
 }
 
-export class ScenarioGroup {
+export class ScenarioRaftGroup {
   readonly replicas: Replica[] = []
   config: Omit<RaftConfig, 'self' | 'seed'> = { ...defaultRaftConfig }
   #underWay: PeerMessage[] = []
@@ -59,10 +59,10 @@ export class ScenarioGroup {
           snapshot: { index: start, term: term(0), membership },
           entries,
         },
-        machine: { applied: start, digest: 0, membership },
+        machine: { applied: start, stateHash: 0, membership },
       },
     )
-    replica.digestOf = (index) => this.#digests.get(index) ?? 0
+    replica.stateHashOf = (index) => this.#digests.get(index) ?? 0
     this.replicas.push(replica)
   }
 
@@ -92,7 +92,7 @@ export class ScenarioGroup {
 
   apply(replica: Replica): readonly string[] {
     const applied = replica.apply(Number.MAX_SAFE_INTEGER)
-    for (const { entry, digest } of applied) this.#digests.set(entry.index, digest)
+    for (const { entry, stateHash } of applied) this.#digests.set(entry.index, stateHash)
     return applied.map(({ entry }) => `${replica.id}: applied ${describeEntry(entry)}`)
   }
 

@@ -2,7 +2,7 @@
 // log is in memory, and a test can block the log's writes. Its clock is frozen until the test
 // advances it.
 
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock, type Timer } from '#base/clock'
 import {
   createRaftNode,
@@ -13,10 +13,10 @@ import {
   type RaftNode,
   type RestoredState,
 } from '#raft/core'
-import { createHost, type GroupHandle, type Host } from '#raft/host'
-import type { GroupWrite, LogStore, StateMachine, Transport } from '#raft/host/ports'
+import { createHost, type RaftGroupHandle, type Host } from '#raft/host'
+import type { RaftGroupWrite, LogStore, StateMachine, Transport } from '#raft/host/ports'
 
-export const soloGroup = 1 as GroupId
+export const soloRaftGroup = 1 as RaftGroupId
 export const soloNode = 1 as NodeId
 export const soloMembership: Membership = {
   voters: [soloNode],
@@ -95,11 +95,11 @@ class HeldLog implements LogStore {
     return []
   }
 
-  damagedGroups(): readonly [] {
+  damagedRaftGroups(): readonly [] {
     return []
   }
 
-  write(writes: readonly GroupWrite[]): Promise<void> {
+  write(writes: readonly RaftGroupWrite[]): Promise<void> {
     for (const { hardState, entries } of writes) {
       if (hardState !== undefined) this.hardState = hardState
       const [first] = entries
@@ -123,9 +123,9 @@ const nobody: Transport = {
   close: async () => {},
 }
 
-export interface SoloGroup {
+export interface SoloRaftGroup {
   readonly host: Host
-  readonly handle: GroupHandle
+  readonly handle: RaftGroupHandle
   readonly core: RaftNode
   readonly clock: StandingClock
   readonly log: HeldLog
@@ -135,10 +135,10 @@ export interface SoloGroup {
 }
 
 /** Starts the Raft group as a follower. Call `handle.campaign()` to make it the leader. */
-export function startSoloGroup(
+export function startSoloRaftGroup(
   machine: StateMachine,
   options: { readonly clock?: StandingClock; readonly restored?: RestoredState } = {},
-): SoloGroup {
+): SoloRaftGroup {
   const { clock = new StandingClock(), restored = freshState } = options
   const log = new HeldLog(restored)
   const fatal: unknown[] = []
@@ -156,7 +156,7 @@ export function startSoloGroup(
     heartbeatTicks: defaultRaftConfig.heartbeatTicks,
     onFatal: (error) => fatal.push(error),
   })
-  const handle = host.addGroup({ id: soloGroup, core, machine, onLeadership: () => {} })
+  const handle = host.addRaftGroup({ id: soloRaftGroup, core, machine, onLeadership: () => {} })
   host.start()
   const stop = async (): Promise<void> => {
     log.letThrough()

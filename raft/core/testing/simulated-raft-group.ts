@@ -24,13 +24,13 @@ const blank: Membership = {
   autoLeave: false,
 }
 
-export interface GroupSize {
+export interface RaftGroupSize {
   readonly voters: number
   /** The number of replicas that start empty and may be added by a membership change. */
   readonly spares: number
 }
 
-export class SimulatedGroup {
+export class SimulatedRaftGroup {
   readonly prng: Prng
   readonly replicas: Replica[] = []
   readonly network: Network
@@ -40,7 +40,7 @@ export class SimulatedGroup {
   crashes = 0
   #payloads = 0
 
-  constructor(prng: Prng, size: GroupSize) {
+  constructor(prng: Prng, size: RaftGroupSize) {
     this.prng = prng
     this.network = new Network(prng, drawFaults(prng))
     const count = size.voters + size.spares
@@ -64,10 +64,10 @@ export class SimulatedGroup {
           snapshot: { index: start, term: term(0), membership },
           entries: [],
         },
-        machine: { applied: start, digest: 0, membership },
+        machine: { applied: start, stateHash: 0, membership },
       },
     )
-    replica.digestOf = (index) => this.checkers.digestOf(index)
+    replica.stateHashOf = (index) => this.checkers.stateHashOf(index)
     return replica
   }
 

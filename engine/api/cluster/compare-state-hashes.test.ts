@@ -2,30 +2,34 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId } from '#base/brand'
-import type { DigestAnswer } from '#engine/cluster/node-calls'
-import { DigestRing, digestsRetained, type IndexedDigest } from '#engine/shard/digest-ring'
+import type { RaftGroupId } from '#base/brand'
+import type { StateHashAnswer } from '#engine/cluster/node-calls'
+import {
+  StateHashRing,
+  stateHashesRetained,
+  type IndexedStateHash,
+} from '#engine/shard/state-hash-ring'
 import { wholeMessage } from '#proto'
 import type { ReplicaView } from './cluster-view.ts'
-import { commonIndex, compareDigests } from './compare-digests.ts'
+import { commonIndex, compareStateHashes } from './compare-state-hashes.ts'
 
-const group = 1 as GroupId
+const raftGroup = 1 as RaftGroupId
 
 /** What a replica remembers that has applied everything up to `until`, from `from` on. */
-function told(from: number, until: number, salt = 0): DigestAnswer {
-  const digests: IndexedDigest[] = []
+function told(from: number, until: number, salt = 0): StateHashAnswer {
+  const stateHashes: IndexedStateHash[] = []
   for (let index = from; index <= until; index += 1)
-    digests.push({ index, high: 7, low: index + salt })
-  return { applied: until, digests }
+    stateHashes.push({ index, high: 7, low: index + salt })
+  return { applied: until, digests: stateHashes }
 }
 
 const replicas = [1, 2, 3].map(
   (nodeId): ReplicaView => wholeMessage('Replica', { nodeId, alive: true }),
 )
 
-function compare(answers: ReadonlyMap<number, DigestAnswer>): Promise<object> {
+function compare(answers: ReadonlyMap<number, StateHashAnswer>): Promise<object> {
   const tryCall = async (node: number) => answers.get(node)
-  return compareDigests({ cluster: { tryCall } as never }, group, replicas)
+  return compareStateHashes({ cluster: { tryCall } as never }, raftGroup, replicas)
 }
 
 test('replicas are compared at the newest entry that all of them remember', async () => {
@@ -71,9 +75,9 @@ test('silent replicas are left out; a single replica proves nothing', async () =
 })
 
 test('a ring remembers the last entries, each under its own index', () => {
-  const ring = new DigestRing()
+  const ring = new StateHashRing()
   assert.equal(ring.latest, undefined)
-  const last = digestsRetained + 10
+  const last = stateHashesRetained + 10
   for (let index = 1; index <= last; index += 1) ring.note(index, { high: 1, low: index })
   assert.deepEqual(ring.latest, { index: last, high: 1, low: last })
   assert.equal(ring.at(10), undefined)

@@ -1,7 +1,7 @@
 // One replica inside the host: its mailbox, proposal and apply queues, and log retention.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex, NodeId } from '#base/brand'
+import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
 import type { Entry, LeadershipChange, PeerMessage, RaftNode, RaftOutput } from '#raft/core'
 import { ApplyQueue, entryOverheadBytes } from './apply-queue.ts'
 import {
@@ -45,8 +45,8 @@ interface QueuedProposal {
   readonly waiter: Waiter<ProposalOutcome>
 }
 
-export interface GroupOptions {
-  readonly id: GroupId
+export interface RaftGroupOptions {
+  readonly id: RaftGroupId
   readonly core: RaftNode
   readonly machine: StateMachine
   readonly onLeadership: (change: LeadershipChange) => void
@@ -56,8 +56,8 @@ export interface GroupOptions {
   readonly mayPostpone?: () => boolean
 }
 
-export class Group {
-  readonly id: GroupId
+export class RaftGroup {
+  readonly id: RaftGroupId
   /** This replica's member id. */
   readonly self: NodeId
   readonly core: RaftNode
@@ -109,7 +109,7 @@ export class Group {
   private readonly retainedBytesMin: number
   private readonly followsLazily: boolean
 
-  constructor(options: GroupOptions & { retainedBytes: number; nowMs: () => number }) {
+  constructor(options: RaftGroupOptions & { retainedBytes: number; nowMs: () => number }) {
     this.id = options.id
     this.core = options.core
     this.self = options.core.status().self

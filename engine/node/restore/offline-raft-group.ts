@@ -4,7 +4,7 @@
 //       moved to a time at which the old cluster ran, is in doubt.
 
 import { unpack } from 'msgpackr'
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { compareText } from '#base/order'
 import { removalsOf } from '#engine/catalog/resource-table'
@@ -16,20 +16,20 @@ import {
 } from '#engine/cluster/metadata/metadata-machine'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
-import type { IndexedDigest } from '#engine/shard/digest-ring'
+import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { flushBytesMax, flushRecordsMax } from '#engine/shard/flush-policy'
 import { ShardReplica } from '#engine/shard/replica'
 import type { Entry, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
+import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import { EarlyStarts, type LostTimes } from './early-starts.ts'
 
-export interface OfflineGroup {
+export interface OfflineRaftGroup {
   appliedIndex(): LogIndex
   apply(entry: Entry): Promise<void>
   /** When it was proposed; 0: it does not say. */
   timeOf(entry: Entry): number
-  digestAt(index: number): IndexedDigest | undefined
+  stateHashAt(index: number): IndexedStateHash | undefined
   /** Looks at an entry that is not restored. */
   noteLater(entry: Entry): void
   /** Applies what `noteLater` has found (ARCHIVE-9). */
@@ -38,7 +38,10 @@ export interface OfflineGroup {
   close(): Promise<void>
 }
 
-export function openOfflineGroup(store: StateStore, id: GroupId): Promise<OfflineGroup> {
+export function openOfflineRaftGroup(
+  store: StateStore,
+  id: RaftGroupId,
+): Promise<OfflineRaftGroup> {
   return id === metadataGroupId ? openMetadata(store) : openShard(store, id)
 }
 
@@ -56,7 +59,7 @@ export function openMetadataMachine(store: StateStore): Promise<MetadataMachine>
   })
 }
 
-async function openMetadata(store: StateStore): Promise<OfflineGroup> {
+async function openMetadata(store: StateStore): Promise<OfflineRaftGroup> {
   const machine = await openMetadataMachine(store)
   machine.bind(handleAt(() => machine.durable))
   const revoked = new Set<string>()
@@ -71,7 +74,7 @@ async function openMetadata(store: StateStore): Promise<OfflineGroup> {
       if (command?.type !== 'Note') return 0
       return Math.max(0, ...[...command.events, ...command.audits].map(({ atMs }) => atMs))
     },
-    digestAt: () => undefined,
+    stateHashAt: () => undefined,
     noteLater(entry) {
       const command = commandOf(entry)
       if (command?.type !== 'ChangeResources') return
@@ -93,11 +96,11 @@ async function openMetadata(store: StateStore): Promise<OfflineGroup> {
   }
 }
 
-async function openShard(store: StateStore, group: GroupId): Promise<OfflineGroup> {
+async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<OfflineRaftGroup> {
   const failure = Promise.withResolvers<never>()
   // It is awaited only while something waits for the store.
   failure.promise.catch(() => {})
-  const options = { group, store, clock: systemClock, bootstrap: noMembership }
+  const options = { group: raftGroup, store, clock: systemClock, bootstrap: noMembership }
   const replica = await ShardReplica.open({ ...options, onFatal: failure.reject })
   const { machine, entries: coder } = replica
   const position = (): SnapshotMeta => {
@@ -116,7 +119,7 @@ async function openShard(store: StateStore, group: GroupId): Promise<OfflineGrou
     appliedIndex: () => replica.appliedIndex,
     apply,
     timeOf: (entry) => coder.decode(entry).atMs,
-    digestAt: (index) => replica.digests.at(index),
+    stateHashAt: (index) => replica.stateHashes.at(index),
     noteLater(entry) {
       for (const command of coder.decode(entry).commands) early.note(command)
     },
@@ -137,7 +140,10 @@ function entryAfter(
 }
 
 /** A state machine uses no other method of its handle. */
-function handleAt(appliedMeta: () => SnapshotMeta): GroupHandle {
-  const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = { appliedMeta, flushed: () => {} }
-  return handle as GroupHandle
+function handleAt(appliedMeta: () => SnapshotMeta): RaftGroupHandle {
+  const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
+    appliedMeta,
+    flushed: () => {},
+  }
+  return handle as RaftGroupHandle
 }

@@ -4,10 +4,10 @@
 //       vote twice or forget entries that it has acknowledged. It is rebuilt from its peers as a
 //       new member.
 
-import type { GroupId, LogIndex, Term } from '#base/brand'
+import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { lastInstall } from '#engine/shard/shard-snapshot'
 import type { Membership, RestoredState, SnapshotMeta } from '#raft/core'
-import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
+import type { DamagedRaftGroup, RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 import { noMembership } from './member-record.ts'
 
@@ -30,38 +30,38 @@ const remedy =
   '"A node with damaged data")'
 
 /** Creates the error for damaged replicas that no peer can rebuild (NODE-1). */
-export function unrebuildable(losses: readonly DamagedGroup[]): DataLossError {
+export function unrebuildable(losses: readonly DamagedRaftGroup[]): DataLossError {
   const reasons = losses.map(({ group, reason }) => `group ${group}: ${reason}`)
   return new DataLossError(`${reasons.join('; ')}. ${remedy}`, { isFinal: true })
 }
 
 /** Writes to the write-ahead log, serialized with the Raft host's own writes. */
-export type WriteLog = (writes: readonly GroupWrite[]) => Promise<void>
+export type WriteLog = (writes: readonly RaftGroupWrite[]) => Promise<void>
 
 /**
  * Initializes a member with an empty log and state. With `afresh`, it first erases old data. It is
  * safe to repeat after a crash at any point.
  */
-export async function beginGroup(options: {
-  readonly group: GroupId
+export async function beginRaftGroup(options: {
+  readonly group: RaftGroupId
   readonly afresh: boolean
   readonly write: WriteLog
   readonly store: StateStore
-}): Promise<RecoveredGroup> {
+}): Promise<RecoveredRaftGroup> {
   const { group, afresh, write, store } = options
   const zero = 0 as LogIndex
   const hardState = { term: 0 as Term, vote: 0 as const, commit: zero }
   if (afresh) {
     await write([{ group, erase: true, entries: [], hardState }])
-    await store.eraseGroup(group)
+    await store.eraseRaftGroup(group)
   } else await write([{ group, entries: [], hardState }])
   const snapshot = { index: zero, term: 0 as Term, membership: noMembership }
   return { group, hardState, snapshot, entries: [] }
 }
 
 export interface RestoreOptions {
-  readonly group: GroupId
-  readonly recovered: RecoveredGroup | undefined
+  readonly group: RaftGroupId
+  readonly recovered: RecoveredRaftGroup | undefined
   /** The stored state's applied index, with the term and the membership at that index. */
   readonly durable: SnapshotMeta
   readonly bootstrap: Membership
@@ -73,7 +73,7 @@ export interface RestoreOptions {
  * Returns the state from which Raft resumes. Throws {@link DataLossError} if the log and the stored
  * state do not fit together, which means that one of them has lost data (NODE-1).
  */
-export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
+export async function restoreRaftGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options
   if (recovered === undefined) {
     throw new DataLossError(`the local log of Raft group ${group} is missing`)
@@ -108,7 +108,7 @@ export async function restoreGroup(options: RestoreOptions): Promise<RestoredSta
 
 function termIn(
   snapshot: SnapshotMeta,
-  entries: RecoveredGroup['entries'],
+  entries: RecoveredRaftGroup['entries'],
   index: LogIndex,
 ): Term | undefined {
   if (index === snapshot.index) return snapshot.term

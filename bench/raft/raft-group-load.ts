@@ -3,7 +3,7 @@
 // grows until it is full or the one before returns.
 // Owns: the commands that wait and that are on their way.  Does not: measure time (nowMs is given).
 
-import type { GroupHandle, ProposalOutcome } from '#raft/host'
+import type { RaftGroupHandle, ProposalOutcome } from '#raft/host'
 import { LatencyHistogram } from '../latency-histogram.ts'
 import { encodeCommands } from './counting-machine.ts'
 
@@ -15,7 +15,7 @@ const singlesInFlightMax = 4_096
 export const commandsQueuedMax = 500_000
 const deadlineMs = 60_000
 
-export class GroupLoad {
+export class RaftGroupLoad {
   readonly latencies = new LatencyHistogram()
   readonly failed: string[] = []
   acknowledged = 0
@@ -26,14 +26,14 @@ export class GroupLoad {
   private commandsInFlight = 0
   private scheduled = false
   private ended = false
-  private readonly handle: GroupHandle
+  private readonly handle: RaftGroupHandle
   private readonly shape: { readonly commandBytes: number; readonly commandsPerEntryMax: number }
   private readonly numbers: { next: number }
   private readonly nowMs: () => number
   private readonly isClosedLoop: boolean
 
   constructor(options: {
-    readonly handle: GroupHandle
+    readonly handle: RaftGroupHandle
     readonly shape: { readonly commandBytes: number; readonly commandsPerEntryMax: number }
     /** The next command's number: it goes on from load to load. */
     readonly numbers: { next: number }

@@ -6,15 +6,15 @@ import { test, type TestContext } from 'node:test'
 import type { LogIndex, Term } from '#base/brand'
 import { installName } from '#engine/shard/shard-snapshot'
 import {
-  soloGroup as group,
+  soloRaftGroup as group,
   soloMembership as membership,
   soloNode,
-} from '#engine/testing/solo-group'
+} from '#engine/testing/solo-raft-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry, HardState, RestoredState } from '#raft/core'
-import type { GroupWrite, RecoveredGroup } from '#raft/host/ports'
+import type { RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
-import { restoreGroup } from './restore-group.ts'
+import { restoreRaftGroup } from './restore-raft-group.ts'
 
 const index = (value: number): LogIndex => value as LogIndex
 const term = (value: number): Term => value as Term
@@ -23,7 +23,7 @@ const hardState: HardState = { term: term(3), vote: soloNode, commit: index(7) }
 const durable = { index: index(7), term: term(2), membership }
 
 /** A log that starts behind `from` and holds entries of these terms. */
-function logOf(from: number, terms: readonly number[]): RecoveredGroup {
+function logOf(from: number, terms: readonly number[]): RecoveredRaftGroup {
   const entries = terms.map((of, i): Entry => {
     const payload = new Uint8Array(0)
     return { index: index(from + i + 1), term: term(of), kind: 'command', payload }
@@ -35,16 +35,16 @@ function logOf(from: number, terms: readonly number[]): RecoveredGroup {
 interface Restored {
   readonly state: RestoredState
   /** What was written to the log meanwhile. */
-  readonly written: readonly GroupWrite[]
+  readonly written: readonly RaftGroupWrite[]
 }
 
-async function restored(store: StateStore, recovered?: RecoveredGroup): Promise<Restored> {
-  const written: GroupWrite[] = []
-  const write = async (writes: readonly GroupWrite[]): Promise<void> => {
+async function restored(store: StateStore, recovered?: RecoveredRaftGroup): Promise<Restored> {
+  const written: RaftGroupWrite[] = []
+  const write = async (writes: readonly RaftGroupWrite[]): Promise<void> => {
     written.push(...writes)
   }
   const bootstrap = membership
-  const state = await restoreGroup({ group, recovered, durable, bootstrap, write, store })
+  const state = await restoreRaftGroup({ group, recovered, durable, bootstrap, write, store })
   return { state, written }
 }
 

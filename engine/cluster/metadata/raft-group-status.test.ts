@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isStillChanging } from './group-status.ts'
-import type { GroupReport } from './node-status.ts'
+import { isStillChanging } from './raft-group-status.ts'
+import type { RaftGroupReport } from './node-status.ts'
 
 const member = { number: 0, votes: true, match: 9, heard: true, takesSnapshot: false }
 
-function reportOf(isChanging: boolean, leads: boolean = false): GroupReport {
+function reportOf(isChanging: boolean, leads: boolean = false): RaftGroupReport {
   const members = [1, 2, 3].map((node) => ({ ...member, node }))
   const log = { term: 2, last: 9, commit: 9, applied: 9 }
   return { group: 1, leads, leader: 1, isChanging, members, ...log }

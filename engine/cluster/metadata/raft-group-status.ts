@@ -1,21 +1,21 @@
 // Collects the status of each Raft group from its leader, and answers questions about it. Decisions
 // such as moving a replica use the leader's report, because a follower's may be out of date.
 
-import { type GroupId, memberId, type NodeId } from '#base/brand'
-import type { GroupReport, NodeReport } from './node-status.ts'
+import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
+import type { RaftGroupReport, NodeReport } from './node-status.ts'
 import { type Topology, wantedIn } from './topology.ts'
 
 /** The leaders' reports, keyed by Raft group. A group is missing if no leader answered. */
-export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
+export type ReportedRaftGroupStatus = ReadonlyMap<number, RaftGroupReport>
 
-export async function reportedGroupStatus(
+export async function reportedRaftGroupStatus(
   cluster: {
     tryCall(to: number, name: 'status', request: object): Promise<NodeReport | undefined>
   },
   nodes: readonly number[],
-): Promise<ReportedGroupStatus> {
+): Promise<ReportedRaftGroupStatus> {
   const answers = await Promise.all(nodes.map((node) => cluster.tryCall(node, 'status', {})))
-  const status = new Map<number, GroupReport>()
+  const status = new Map<number, RaftGroupReport>()
   for (const report of answers.flatMap((answer) => answer?.groups ?? [])) {
     // A deposed leader that does not know it yet has a lower term.
     const isNewer = report.term > (status.get(report.group)?.term ?? -1)
@@ -25,17 +25,21 @@ export async function reportedGroupStatus(
 }
 
 /** Returns whether the Raft group's voters are exactly those that the topology assigns to it. */
-export function isAsWanted(state: Topology, group: number, status: ReportedGroupStatus): boolean {
-  const report = status.get(group)
+export function isAsWanted(
+  state: Topology,
+  raftGroup: number,
+  status: ReportedRaftGroupStatus,
+): boolean {
+  const report = status.get(raftGroup)
   if (report === undefined || report.isChanging) return false
   const voting = report.members.filter(({ votes }) => votes)
   const members = voting.map(({ node, number }) => memberId(node as NodeId, number))
-  const { voters } = wantedIn(state, group as GroupId)
+  const { voters } = wantedIn(state, raftGroup as RaftGroupId)
   return members.length === voters.length && voters.every((voter) => members.includes(voter))
 }
 
 /** Returns whether a majority of voters responds to the leader, not counting node `without`. */
-export function hasMajority({ members }: GroupReport, without: number = 0): boolean {
+export function hasMajority({ members }: RaftGroupReport, without: number = 0): boolean {
   const voting = members.filter(({ votes }) => votes)
   const living = voting.filter(({ heard, node }) => heard && node !== without)
   return 2 * living.length > voting.length
@@ -47,8 +51,8 @@ export function hasMajority({ members }: GroupReport, without: number = 0): bool
  * of the nodes' `reports`.
  */
 export function isStillChanging(
-  best: GroupReport | undefined,
-  reports: readonly { readonly id: number; readonly report: GroupReport }[],
+  best: RaftGroupReport | undefined,
+  reports: readonly { readonly id: number; readonly report: RaftGroupReport }[],
 ): boolean {
   const voting = best?.members.filter(({ votes }) => votes).map(({ node }) => node) ?? []
   return reports.some(

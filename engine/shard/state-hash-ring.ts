@@ -4,36 +4,36 @@
 /**
  * The number of entries that are remembered. Replicas that are further apart cannot be compared.
  */
-export const digestsRetained = 8_192
+export const stateHashesRetained = 8_192
 
-export interface IndexedDigest {
+export interface IndexedStateHash {
   readonly index: number
   readonly high: number
   readonly low: number
 }
 
-export class DigestRing {
-  private readonly indexes = new Float64Array(digestsRetained)
-  private readonly high = new Uint32Array(digestsRetained)
-  private readonly low = new Uint32Array(digestsRetained)
+export class StateHashRing {
+  private readonly indexes = new Float64Array(stateHashesRetained)
+  private readonly high = new Uint32Array(stateHashesRetained)
+  private readonly low = new Uint32Array(stateHashesRetained)
   private newest = 0
 
-  note(index: number, digest: { readonly high: number; readonly low: number }): void {
-    const slot = index % digestsRetained
+  note(index: number, stateHash: { readonly high: number; readonly low: number }): void {
+    const slot = index % stateHashesRetained
     this.indexes[slot] = index
-    this.high[slot] = digest.high
-    this.low[slot] = digest.low
+    this.high[slot] = stateHash.high
+    this.low[slot] = stateHash.low
     this.newest = index
   }
 
   /** Returns the hash after an entry, or undefined if the entry is too old or not applied yet. */
-  at(index: number): IndexedDigest | undefined {
-    const slot = index % digestsRetained
+  at(index: number): IndexedStateHash | undefined {
+    const slot = index % stateHashesRetained
     if (index <= 0 || this.indexes[slot] !== index) return undefined
     return { index, high: this.high[slot] ?? 0, low: this.low[slot] ?? 0 }
   }
 
-  get latest(): IndexedDigest | undefined {
+  get latest(): IndexedStateHash | undefined {
     return this.at(this.newest)
   }
 }

@@ -2,24 +2,27 @@
 // log index that all have applied. A replica whose hash differs is damaged, and
 // docs/operate/recovery.md describes the repair.
 
-import type { DigestAnswer } from '#engine/cluster/node-calls'
+import type { StateHashAnswer } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'
 import { type ApiNode, unfit } from './api-node.ts'
-import { digestText, type ReplicaView } from './cluster-view.ts'
+import { formatStateHash, type ReplicaView } from './cluster-view.ts'
 
-export async function compareDigests(
+export async function compareStateHashes(
   node: Pick<ApiNode, 'cluster'>,
-  group: number,
+  raftGroup: number,
   replicas: readonly ReplicaView[],
 ): Promise<Output<'CompareShardDigestsResponse'>> {
   const answers = await Promise.all(
-    replicas.map(({ nodeId }) => node.cluster.tryCall(nodeId, 'digests', { group, from: 1 })),
+    replicas.map(({ nodeId }) =>
+      node.cluster.tryCall(nodeId, 'digests', { group: raftGroup, from: 1 }),
+    ),
   )
   const answered = answers.flatMap((answer) => (answer?.digests.length ? [answer] : []))
   const index = commonIndex(answered)
   if (answered.length < 2 || index === 0) {
     throw unfit(
-      `shard ${group}: fewer than two replicas have a recent entry in common; those that were ` +
+      `shard ${raftGroup}: fewer than two replicas have a recent entry in common; ` +
+        'those that were ' +
         'away for long, or that have just started, can be compared after the next entries',
     )
   }
@@ -27,19 +30,21 @@ export async function compareDigests(
     const found = answers[at]?.digests.find((each) => each.index === index)
     return {
       ...replica,
-      digest: found ? digestText(found) : '',
+      digest: found ? formatStateHash(found) : '',
       digestIndex: `${found?.index ?? 0}`,
     }
   })
-  const digests = new Set(compared.map(({ digest }) => digest).filter((digest) => digest !== ''))
-  return { equal: digests.size === 1, index: String(index), replicas: compared }
+  const stateHashes = new Set(
+    compared.map(({ digest }) => digest).filter((stateHash) => stateHash !== ''),
+  )
+  return { equal: stateHashes.size === 1, index: String(index), replicas: compared }
 }
 
 /**
  * Returns the highest log index for which every replica still has a state hash, or 0 if there is
  * none.
  */
-export function commonIndex(all: readonly DigestAnswer[]): number {
+export function commonIndex(all: readonly StateHashAnswer[]): number {
   const [first, ...others] = all
   if (first === undefined) return 0
   const remembered = others.map(({ digests }) => new Set(digests.map(({ index }) => index)))
