@@ -8,9 +8,9 @@
 //   <dir>/node.json    format, cluster id, node id, created; with a CRC
 //   <dir>/schedd.pid   pid and start of the process that has the directory open
 //   <dir>/restoring    present while a backup is restored into it, or after that was interrupted
-//   <dir>/wal/         the Raft log of all groups
-//   <dir>/state/       LevelDB with the state of all groups
-//   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts); a released name
+//   <dir>/wal/         the log of all Raft groups
+//   <dir>/state/       LevelDB with the state of all Raft groups
+//   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts)
 //   <dir>/history      counts of the last week, which may be lost (engine/shard/history/)
 //   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 
@@ -47,7 +47,7 @@ export interface DataDirectory extends DataIdentity {
   readonly createdMs: number
   /** True if this call created the directory. */
   readonly isNew: boolean
-  /** Lets another process have it. Call after the log and the state are closed. */
+  /** Unlocks the directory. Call this after the log and the state are closed. */
   release(): void
 }
 
@@ -79,7 +79,7 @@ export class DataDirectoryError extends Error {
 
 /** The configuration key that messages point to. */
 const setting = 'node.dataDirectory'
-/** With less room the first writes of a node would fail. */
+/** The free space that a start requires. With less, the node's first writes would fail. */
 const roomBytesMin = 2 * 2 ** 20
 
 export interface DataDirectoryRequest extends DataIdentity {
@@ -87,8 +87,9 @@ export interface DataDirectoryRequest extends DataIdentity {
   /** Wall time of the creation, for humans. */
   readonly nowMs: number
   /**
-   * A new directory is marked, and opens for nothing else until `finishRestore`. One that is still
-   * marked is emptied first.
+   * True if a backup is about to be restored here. A new directory gets the marker file
+   * `restoring`, and no node can open it until `finishRestore`. A directory that still has the
+   * marker from an interrupted restore is emptied first.
    */
   readonly isForRestore?: boolean
 }
@@ -127,7 +128,7 @@ function assertRoom(path: string): void {
 }
 
 function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
-  // An explicit mode, because a restore may run under another umask than the node.
+  // The mode is explicit, because a restore may run under another umask than the node.
   const created = fs.mkdirSync(path, { recursive: true, mode: 0o700 })
   if (created !== undefined) syncFolder(dirname(path))
   if (isMarked(path)) discardRestore(path, request)
@@ -163,23 +164,26 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
 
 const isMarked = (path: string): boolean => fs.existsSync(join(path, names.restoring))
 
-/** It belongs to a node, and is not what an interrupted restore has left. */
+/** Returns whether the directory has a node's data. An interrupted restore does not count. */
 export function holdsData(path: string): boolean {
   return fs.existsSync(join(path, names.node)) && !isMarked(path)
 }
 
-/** Call when everything that was restored is durable. */
+/** Removes the restore marker. Call this when everything that was restored is durable. */
 export function finishRestore({ path }: Pick<DataDirectory, 'path'>): void {
   fs.rmSync(join(path, names.restoring))
   syncFolder(path)
 }
 
-/** No node has run on a marked directory, so nothing in it was ever acknowledged. */
+/**
+ * Deletes what an interrupted restore left. That is safe: no node has run on a directory with the
+ * restore marker, so nothing in it was ever acknowledged.
+ */
 function discardRestore(path: string, { isForRestore }: DataDirectoryRequest): void {
   if (!isForRestore) {
     throw new DataDirectoryError(
       'DATA_DIR_UNKNOWN',
-      `the restore into ${path} did not come to its end: repeat "schedctl backup restore"`,
+      `the restore into ${path} did not finish: repeat "schedctl backup restore"`,
     )
   }
   const release = lock(path)
@@ -216,7 +220,7 @@ export function readDataIdentity(path: string): StoredIdentity | undefined {
   if (text === undefined) return undefined
   const { crc, ...fields } = parseObject(text, file)
   const { format, clusterId, nodeId, createdMs } = fields
-  // Before the CRC, which a newer format may compute differently.
+  // Check the format before the CRC, which a newer format may compute differently.
   if (typeof format === 'number' && format > dataFormat) {
     throw new DataDirectoryError(
       'DATA_DIR_FORMAT',
@@ -261,7 +265,7 @@ function assertSameNode(path: string, found: StoredIdentity, request: DataIdenti
   )
 }
 
-/** An interrupted creation leaves only empty folders and may be repeated. */
+/** Throws unless the directory is empty, apart from what an interrupted creation leaves. */
 function assertNothingInside(path: string): void {
   const folders: readonly string[] = [names.wal, names.state]
   for (const name of fs.readdirSync(path)) {
@@ -300,7 +304,9 @@ function lock(path: string): () => void {
   }
 }
 
-/** Atomic: of several processes that try, one gets the name. */
+/**
+ * Creates a hard link, or returns false if `to` exists. Of several processes, only one succeeds.
+ */
 function tryLink(from: string, to: string): boolean {
   try {
     fs.linkSync(from, to)
@@ -311,7 +317,10 @@ function tryLink(from: string, to: string): boolean {
   }
 }
 
-/** Compares the start time too, because pids are reused. */
+/**
+ * Returns whether the process in a pid file is still running. It compares the start time too,
+ * because pids are reused.
+ */
 function isAlive(holder: string): boolean {
   const [pidText, start] = holder.trim().split(' ')
   const pid = Number(pidText)
@@ -319,14 +328,14 @@ function isAlive(holder: string): boolean {
   try {
     process.kill(pid, 0)
   } catch (error) {
-    // EPERM: it lives, as another user.
+    // EPERM means that the process exists and belongs to another user.
     if (codeOf(error) !== 'EPERM') return false
   }
   const startNow = startOf(pid)
   return start === '-' || startNow === undefined || startNow === start
 }
 
-/** When a process started, in clock ticks since boot; undefined where the system does not tell. */
+/** Returns when a process started, in clock ticks since boot, or undefined without /proc. */
 function startOf(pid: number): string | undefined {
   const stat = readIfPresent(`/proc/${pid}/stat`)
   // The second field is the command in parentheses and may hold spaces; start time is the 22nd.

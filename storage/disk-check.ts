@@ -12,10 +12,12 @@ const againMs = 1_000
 const stepBytes = 1 << 20
 
 export interface DiskDamage {
-  /** Relative to the data directory. */
+  /** The path of the file, relative to the data directory. */
   readonly file: string
   readonly what: string
-  /** The running node reads this file; false for logs that only the next start reads. */
+  /**
+   * True if the running node reads this file, and false for logs that only the next start reads.
+   */
   readonly isServed: boolean
 }
 
@@ -33,7 +35,7 @@ export async function findDamage(
   ]
   const found: DiskDamage[] = []
   for (const look of looks) found.push(...(await seenTwice(look)))
-  // One bad frame breaks the chain for all later ones, so report only the first per file.
+  // One bad frame breaks the checksum chain of all later ones, so report only one per file.
   return found.filter(({ file }, i) => found.findIndex((each) => each.file === file) === i)
 }
 

@@ -1,5 +1,6 @@
-// Visits the entries of a row of the due index, for a reader that only counts them. Unlike
-// index-scan.ts it makes no key for each and does not sort, which is most of what a page costs.
+// Visits the entries in a row of the due index (the timers on disk, ordered by time), for readers
+// that only count them. A row is either one entry or a page of several. Unlike index-scan.ts, this
+// neither builds a key for each entry nor sorts them, which is most of the cost of reading a page.
 
 import { assert } from '#base/assert'
 import { blockSize, decodePage, isPageKey } from './index-pages.ts'
@@ -9,7 +10,7 @@ import type { Row } from './state-store.ts'
 const timeBytes = 6
 const entryKeyBytes = headBytes + timeBytes + 8
 
-/** `row` is an entry or a page. Returns the number of entries. */
+/** Calls `visit` for each entry in `row`, and returns the number of entries. */
 export function visitDueEntries(
   row: Row,
   visit: (dueMs: number, number: number, value: Uint8Array) => void,

@@ -38,7 +38,7 @@ export type WalFinding = { readonly name: string } & (
       /** A defect despite a valid checksum. */
       readonly problem: string | undefined
     }
-  /** No valid frame in [offset, until). */
+  /** There is no valid frame in [offset, until). */
   | {
       readonly type: 'unreadable'
       readonly offset: number
@@ -56,7 +56,7 @@ export type WalFinding = { readonly name: string } & (
   | { readonly type: 'failure'; readonly reason: string }
 )
 
-/** Everything readable in the log of `directory`, in file order. */
+/** Yields everything that can be read from the log in `directory`, in file order. */
 export async function* walFindings(
   directory: string,
   files: FilePort = nodeFiles,
@@ -80,12 +80,12 @@ export async function* walFindings(
   if (endMarker !== undefined) yield { type: 'endMarker', name: endMarkerName, endMarker }
 }
 
-/** Includes quarantined segments, which are retained for inspection. */
+/** Returns whether `name` is a segment file, or a damaged one that was kept for inspection. */
 function isSegment(name: string): boolean {
   return segmentSequence(basename(name, damagedSuffix)) !== undefined
 }
 
-/** The findings as lines of text. */
+/** Yields the findings of `walFindings` as lines of text. */
 export async function* dumpWal(
   directory: string,
   files: FilePort = nodeFiles,
@@ -100,7 +100,7 @@ export async function* dumpWal(
 
 type SegmentFindings = AsyncGenerator<WalFinding, ChainPoint | undefined, undefined>
 
-/** Closes `file`. */
+/** Yields the findings of one segment and closes `file`. Returns where its chain of frames ends. */
 async function* segmentFindings(
   file: OpenFile,
   name: string,
@@ -173,7 +173,10 @@ interface ReadHeader {
   readonly problem: string | undefined
 }
 
-/** If the header is damaged, the mark is guessed from it or from the first frame. */
+/**
+ * Reads a segment's header. If it is damaged, guesses the mark (the number with which each frame of
+ * this segment begins) from the header's bytes or from the first frame.
+ */
 async function readHeader(file: OpenFile): Promise<ReadHeader> {
   const bytes = Buffer.alloc(segmentHeaderBytes + 4)
   const count = await file.read(bytes, 0)

@@ -1,7 +1,7 @@
-// File access: the port through which the write-ahead log reaches the disk, its implementation on
-// node:fs, and the classification of file errors. Nothing here retries or hides an error.
+// File access: the interface through which the write-ahead log reaches the disk, its implementation
+// on node:fs, and the classification of file errors. Nothing here retries or hides an error.
 //
-// The port's guarantees; testing/simulated-files.ts loses everything else in a crash:
+// These are the only guarantees. A crash in testing/simulated-files.ts loses everything else.
 //   write    writes all bytes, or rejects with an unknown result; nothing is durable yet
 //   datasync everything written to this file before is durable, and so is the size it needs
 //   writeDurably   the same as write and datasync, of these bytes alone
@@ -23,7 +23,7 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
-/** A file for which a durable write is a write and a datasync: each may fail, or be cut off. */
+/** Adds a `writeDurably` that calls `write` and then `datasync`. Either step may fail. */
 export function inTwoSteps(file: Omit<OpenFile, 'writeDurably'>): OpenFile {
   return {
     ...file,
@@ -39,7 +39,7 @@ export interface FilePort {
   makeDirectory(path: string): Promise<void>
   /** Names in a directory, in no order. */
   list(directory: string): Promise<readonly string[]>
-  /** `create` empties an existing file; `update` and `read` want it to exist. */
+  /** Opens a file. `create` empties an existing file, and `update` and `read` require one. */
   open(path: string, mode: 'create' | 'update' | 'read'): Promise<OpenFile>
   rename(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
@@ -62,14 +62,14 @@ export function isDiskFull(error: unknown): boolean {
 const lostCodes = new Set(['EIO', 'ENOENT', 'ENXIO', 'ENODATA', 'EBADMSG', 'EUCLEAN'])
 
 /**
- * Whether a read failed because the data is gone. Other errors come from this process's permissions
- * or limits, and must never cause a group to be quarantined.
+ * Returns whether a read failed because the data is gone. Other errors come from this process's
+ * permissions or limits, and must never cause a Raft group to be treated as damaged.
  */
 export function isLost(error: unknown): boolean {
   return lostCodes.has(codeOf(error))
 }
 
-/** For the `catch` of a read: `value` if it is lost. */
+/** Returns a `catch` handler that gives `value` if the data is lost, and rethrows other errors. */
 export function whenLost<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (!isLost(error)) throw error
@@ -82,8 +82,8 @@ export function writeSynced(file: string, text: string, mode = 0o666): void {
   fs.writeFileSync(file, text, { mode, flush: true })
 }
 
-// The callback API, measured against FileHandle: 235 µs instead of 282 µs for a write and datasync
-// of 1 kB. Synchronous calls take 178 µs, but a throttled disk would then stop the heartbeats.
+// The callback API is faster than FileHandle: 235 µs instead of 282 µs for a write and datasync of
+// 1 kB. Synchronous calls take 178 µs, but a throttled disk would then stop the heartbeats.
 const read = promisify(fs.read)
 const fstat = promisify(fs.fstat)
 const fdatasync = promisify(fs.fdatasync)
@@ -110,7 +110,7 @@ export const nodeFiles: FilePort = {
   list: (directory) => fs.promises.readdir(directory),
   async open(path, mode) {
     const file = openedFile(await open(path, openFlags[mode]))
-    // Elsewhere the flag is unknown, or promises less than a sync.
+    // Outside Linux, O_DSYNC is unknown or guarantees less than a sync.
     if (mode === 'read' || process.platform !== 'linux') return file
     try {
       return writingDurably(file, await open(path, O_WRONLY | O_DSYNC))
@@ -143,8 +143,8 @@ function openedFile(fd: number): OpenFile {
 }
 
 /**
- * `fd` has O_DSYNC, so a durable write takes one trip to the thread pool instead of two. Measured
- * at 100 tasks/s: a p99 dispatch delay of 16 ms instead of 22.
+ * Makes `writeDurably` use `fd`, which has O_DSYNC. A durable write then takes one trip to the
+ * thread pool instead of two. At 100 tasks/s that cut the p99 dispatch delay from 22 ms to 16.
  */
 function writingDurably(file: OpenFile, fd: number): OpenFile {
   return {
@@ -184,7 +184,7 @@ async function writeFully(fd: number, buffers: readonly Uint8Array[], start: num
 function writeSome(fd: number, buffers: Uint8Array[], position: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const done = (error: NodeJS.ErrnoException | null, count: number): void => {
-      // A disk that takes nothing and reports nothing would loop for ever.
+      // Treat a write of zero bytes as an error, or the caller would loop for ever.
       if (error) reject(error)
       else if (count === 0) reject(new Error('the disk accepted no bytes'))
       else resolve(count)

@@ -1,10 +1,11 @@
-// Index pages: neighbouring entries of the due index or of one index term, stored as one row.
-// A row of LevelDB costs 2.5 µs whatever it holds, and in a burst most rows are index entries.
-// Owns: the bytes of a page, and which entries may share one.  Does not: know what entries mean.
+// The format of index pages. A page stores neighbouring entries of an index, which have the same
+// due time or search term, as one row. A row of LevelDB costs 2.5 µs whatever it holds, and in a
+// burst most rows are index entries.
 //   PAGE-1. An entry is stored once: as a row of its own, or in the page of its block.
-//   PAGE-2. A page holds at least one entry, and only entries that are true.
+//   PAGE-2. A page holds at least one entry, and no entry that has been removed from the index.
 //
-// An entry's key ends in a task number. A block is 32 consecutive numbers under one prefix:
+// An entry's key ends in a task number. A block is 32 consecutive numbers under one prefix, and an
+// entry's place is its position in the block. `places` has a bit for each entry that is present:
 //
 //   key  = key of the block's last entry, 00         so a page sorts behind the rows of its block
 //   page = places u32, then for each set bit, lowest first: length u16, value
@@ -13,7 +14,7 @@ import { assert } from '#base/assert'
 import { bytesPerCharMax, Scratch, writeText } from '#base/scratch'
 import { asBuffer } from './key-bytes.ts'
 
-/** Small, because removing one entry rewrites its page. */
+/** Blocks are small, because removing one entry rewrites its whole page. */
 export const blockSize = 32
 const placeMask = blockSize - 1
 const placesBytes = 4
@@ -46,15 +47,18 @@ export function isPageKey(key: Uint8Array, entryKeyBytes: number): boolean {
   return ((key[entryKeyBytes - 1] as number) & placeMask) === placeMask
 }
 
-/** A page that is not stored. */
+/** The empty page, which represents a block that has no stored page. */
 export const noPage: Uint8Array = Buffer.alloc(placesBytes)
 
-/** A bit for each place that has an entry. */
+/** Returns the page's bit mask, with one bit set for each place that has an entry. */
 export function placesOf(stored: Uint8Array): number {
   return asBuffer(stored).readInt32BE(0)
 }
 
-/** The value of a new entry: some bytes, then the task's key. It is written where it is needed. */
+/**
+ * An entry to add. Its value is `head` followed by the task's key. The two are kept apart so that
+ * they can be encoded directly into the row or page.
+ */
 export interface NewEntry {
   readonly place: number
   readonly head: Uint8Array
@@ -63,16 +67,19 @@ export interface NewEntry {
 
 const scratch = new Scratch()
 
-/** The value as a row of its own, until the next call of this function or of `editPage`. */
+/**
+ * Encodes the value of an entry that gets its own row. The result is valid until the next call of
+ * this function or of `editPage`.
+ */
 export function rowValueOf(entry: NewEntry): Uint8Array {
   scratch.reserve(bytesMaxOf(entry))
   return scratch.lend(writeValue(scratch.bytes, entry, 0))
 }
 
 /**
- * The page without the places in the mask `removed`, and with the entries of `added`, until the
- * next call. Undefined: no entry is left. Entries that stay are copied in runs, which keeps the
- * removal of one cheap.
+ * Returns the page without the places in the mask `removed` and with the entries of `added`, or
+ * undefined if no entry is left. The result is valid until the next call. Entries that stay are
+ * copied in runs, which keeps the removal of a single entry cheap.
  */
 export function editPage(
   page: Uint8Array,
@@ -87,7 +94,7 @@ export function editPage(
   for (const entry of added) byPlace[entry.place] = entry
   scratch.reserve(added.reduce((sum, one) => sum + lengthBytes + bytesMaxOf(one), stored.length))
   const { bytes } = scratch
-  // `[runFrom, readAt)` of the stored page stays, and is not copied yet.
+  // `[runFrom, readAt)` is the run of stored bytes that is kept and has not been copied yet.
   let [runFrom, readAt, writeAt] = [placesBytes, placesBytes, placesBytes]
   for (let place = 0; place < blockSize; place += 1) {
     const bit = 1 << place
@@ -115,13 +122,13 @@ function bytesMaxOf({ head, key }: NewEntry): number {
   return head.length + key.length * bytesPerCharMax
 }
 
-/** Returns its length. */
+/** Writes an entry's value at `from`, and returns its length. */
 function writeValue(bytes: Buffer, { head, key }: NewEntry, from: number): number {
   for (let at = 0; at < head.length; at += 1) bytes[from + at] = head[at] as number
   return head.length + writeText(bytes, key, from + head.length)
 }
 
-/** The values are views of `stored`. */
+/** Decodes a page. The returned values share memory with `stored`. */
 export function decodePage(stored: Uint8Array): Page {
   const bytes = asBuffer(stored)
   const places = placesOf(bytes)

@@ -1,17 +1,18 @@
-// Reads the due index or an index term as if every entry were a row of its own (index-pages.ts).
-//   PAGE-3. A scan returns the same entries in the same order, whichever of them lie in pages.
+// Scans an index as if every entry were a row of its own. On disk, the entries of a block of 32
+// consecutive task numbers may share one row, called a page (index-pages.ts).
+//   PAGE-3. A scan returns the same entries in the same order, whichever of them are in pages.
 
 import { compareBytes } from '#base/order'
 import { blockSize, decodePage, entryKeyOf, isPageKey, pageKeyOf } from './index-pages.ts'
 import { entryKeyBytesOf } from './keys.ts'
 import type { ReadView, Row, ScanRange } from './state-store.ts'
 
-/** The most read at a time: about a thousand entries, whether they are rows or lie in pages. */
+/** The size limit of one read. It is about a thousand entries, whether in rows or in pages. */
 const bytesPerRead = 40 << 10
 /** A generous guess that sizes a short scan's reads. If it is too low, the scan reads again. */
 const bytesPerEntry = 64
 
-/** `source` is a store or a view of it. `range.limitRows` counts entries. */
+/** Yields the entries in `range` in batches. `range.limitRows` counts entries, not stored rows. */
 export async function* scanIndex(
   source: Pick<ReadView, 'scan'>,
   range: ScanRange,
@@ -25,7 +26,7 @@ export async function* scanIndex(
     until: pastBlock(range.until, keyBytes),
     reverse,
     bytesPerRead: Math.min(bytesPerRead, (limitRows + 2 * blockSize) * bytesPerEntry),
-    // At either end the rows of one block may be read in vain.
+    // Allow for one block at each end whose rows are read but not returned.
     ...(range.limitRows === undefined ? {} : { limitRows: limitRows + 2 * blockSize }),
   }
   // Unless the end was moved past a block, the store returns no row beyond the range.
@@ -35,7 +36,7 @@ export async function* scanIndex(
   for await (const rows of source.scan(stored)) {
     let hasPages = entries.length > 0
     for (const row of rows) {
-      // Enough even without the last block, which may be incomplete.
+      // There are enough entries even without the last block, which may be incomplete.
       if (entries.length >= left + blockSize) break
       if (isPageKey(row.key, keyBytes)) {
         addEntries(entries, row, range)
@@ -43,7 +44,7 @@ export async function* scanIndex(
       } else if (isExact || compareBytes(row.key, range.until) < 0) entries.push(row)
     }
     if (hasPages) entries.sort((a, b) => direction * compareBytes(a.key, b.key))
-    // The next read may bring entries that lie between those of the last block.
+    // Hold back the last block: the next read may bring entries that sort between its entries.
     const whole = entries.splice(0, lastBlockFrom(entries))
     if (whole.length >= left) {
       entries = whole
@@ -55,7 +56,7 @@ export async function* scanIndex(
   if (entries.length > 0 && left > 0) yield entries.slice(0, left)
 }
 
-/** An end that lies within a block is moved behind the block's page. */
+/** Moves the end of a range that is inside a block past that block's page, which sorts last. */
 function pastBlock(until: Uint8Array, keyBytes: number): Uint8Array {
   if (until.length < keyBytes) return until
   return Buffer.concat([pageKeyOf(until.subarray(0, keyBytes)), Buffer.of(0)])

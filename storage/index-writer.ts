@@ -1,5 +1,6 @@
-// Collects the changes of one flush to an index, and writes them block by block (index-pages.ts).
-// Owns: the choice between a row and a page.  Does not: write the batch.
+// Collects the changes that one flush makes to an index, and adds them to a write batch block by
+// block. A block covers 32 consecutive task numbers. This file decides whether its entries get a
+// row each or share one row, called a page (index-pages.ts). The caller commits the batch.
 
 import { compareNumbers } from '#base/order'
 import {
@@ -14,20 +15,20 @@ import {
 } from './index-pages.ts'
 import type { StateBatch, StateStore } from './state-store.ts'
 
-/** Fewer new entries of a block become rows: finding its page would cost more than it saves. */
+/** A block with fewer new entries gets rows: looking up its page would cost more than it saves. */
 export const pageEntriesMin = 4
 /**
- * Bytes of pages after which a batch takes no more of an index. Removing one entry rewrites up to
- * 31 others, so scattered removals could otherwise exceed the limit of a batch.
+ * The limit on the bytes of pages that one index adds to a batch. Removing one entry rewrites up to
+ * 31 others, so scattered removals could otherwise exceed the size limit of a batch.
  */
 export const pageBytesPerBatchMax: number = 8 << 20
 
 export interface IndexWriterOptions {
-  /** Every earlier flush of this index has been written to it. */
+  /** The store from which pages are read. It must contain every earlier flush of this index. */
   readonly store: Pick<StateStore, 'get'>
-  /** `prefix` is a due time or an index term. */
+  /** Builds the key of an entry. `prefix` is a due time or a search term. */
   readonly keyOf: (prefix: number, number: number) => Uint8Array
-  /** False: no page is begun, so that a build without pages can read the index. */
+  /** If false, no new page is created, so that an older version can still read the index. */
   readonly makesPages: boolean
 }
 
@@ -35,7 +36,7 @@ export interface IndexWriterOptions {
 interface Block {
   readonly prefix: number
   readonly firstNumber: number
-  /** A bit for each place. */
+  /** The mask of removed entries, with one bit for each position in the block. */
   removed: number
   readonly added: NewEntry[]
 }
@@ -45,7 +46,7 @@ const noHead = new Uint8Array(0)
 export class IndexWriter {
   private readonly options: IndexWriterOptions
   private readonly blocks: Block[] = []
-  /** By first number, then by prefix. */
+  /** The blocks, keyed by their first task number and then by their prefix. */
   private readonly blocksAt = new Map<number, Map<number, Block>>()
   private last: Block | undefined
   private writtenCount = 0
@@ -61,7 +62,7 @@ export class IndexWriter {
     block.removed |= 1 << (number - block.firstNumber)
   }
 
-  /** The entry's value is `head`, followed by the task's key. */
+  /** Adds an entry whose value is `head`, followed by the task's key. */
   add(prefix: number, number: number, key: string, head: Uint8Array = noHead): void {
     const block = this.blockOf(prefix, number)
     block.added.push({ place: (number - block.firstNumber) | 0, head, key })
@@ -71,7 +72,7 @@ export class IndexWriter {
     return this.blocks.length - this.writtenCount
   }
 
-  /** The batch takes no more pages: the blocks that are left are for `writeAsRows`. */
+  /** True if the batch takes no more pages. Write the remaining blocks with `writeAsRows`. */
   get isFull(): boolean {
     return this.pageBytes >= pageBytesPerBatchMax
   }
@@ -111,7 +112,7 @@ export class IndexWriter {
   }
 
   private takeBlock(): Block {
-    // LevelDB finds and inserts a key faster next to the one before.
+    // Sort first: LevelDB finds and inserts a key faster if it is next to the previous one.
     if (this.writtenCount === 0) this.blocks.sort(inIndexOrder)
     this.writtenCount += 1
     return this.blocks[this.writtenCount - 1] as Block
@@ -125,7 +126,7 @@ export class IndexWriter {
     const stored = this.options.store.get(pageKey) ?? noPage
     if (stored === noPage && !isDense) return this.writeRows(batch, block)
     const gone = removed & placesOf(stored)
-    // PAGE-1: what is not in the page is a row.
+    // A removed entry that is not in the page must have a row of its own (PAGE-1).
     this.deleteRows(batch, block, removed & ~gone)
     if (gone === 0 && added.length === 0) return
     const bytes = editPage(stored, gone, added)
@@ -152,7 +153,7 @@ export class IndexWriter {
   }
 
   private deleteRows(batch: StateBatch, block: Block, places: number): void {
-    // Each round takes the lowest bit that is left.
+    // Each iteration handles the lowest remaining bit.
     for (let left = places; left !== 0; left &= left - 1) {
       batch.del(this.keyOf(block, 31 - Math.clz32(left & -left)))
     }

@@ -4,10 +4,15 @@ import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { Scratch } from '#base/scratch'
 
-/** Set in the group field of staged rows. */
+/**
+ * A key begins with its Raft group's id. This bit is set in that id for the rows of a snapshot that
+ * has been received but not yet installed (staged rows).
+ */
 export const stagingBit = 0x8000
 export const nodeLevel = 0xffff
-/** 0x7fff with the staging bit would be the node level, so it is not a group. */
+/**
+ * The highest Raft group id. With the staging bit, 0x7fff would be the prefix of the node's rows.
+ */
 export const raftGroupMax = 0x7ffe
 export const keyBytesMax = 2048
 export const dueMsMax = 2 ** 48 - 1
@@ -37,7 +42,9 @@ export function allocateKey(group: RaftGroupId, kind: number, fieldBytes: number
   return rawKey(checkedRaftGroup(group), kind, fieldBytes)
 }
 
-/** The caller writes every one of the `fieldBytes`, so nothing old can leak into a key. */
+/**
+ * Allocates a key and writes its head. The rest is uninitialized: the caller must fill all of it.
+ */
 export function rawKey(prefix: number, kind: number, fieldBytes: number): Buffer {
   const key = Buffer.allocUnsafe(headBytes + fieldBytes)
   key.writeUInt16BE(prefix, 0)
@@ -54,7 +61,7 @@ export function textKey(prefix: number, kind: number, text: string): Buffer {
 
 const scratch = new Scratch()
 
-/** As `textKey`, but valid only until the next call. */
+/** Builds the same key as `textKey` in a shared buffer, which is valid until the next call. */
 export function lendTextKey(prefix: number, kind: number, text: string): Buffer {
   if (text.length > keyBytesMax - headBytes) return textKey(prefix, kind, text)
   const key = scratch.lend(headBytes + text.length)
@@ -64,7 +71,10 @@ export function lendTextKey(prefix: number, kind: number, text: string): Buffer 
   return key
 }
 
-/** Most keys are short and ASCII, and this loop costs less than one call into Node. */
+/**
+ * Writes `text` if it is ASCII, and returns whether it was. Most keys are short and ASCII, and this
+ * loop costs less than one native call.
+ */
 function tryWriteAscii(bytes: Uint8Array, text: string, from: number): boolean {
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at)
@@ -74,7 +84,7 @@ function tryWriteAscii(bytes: Uint8Array, text: string, from: number): boolean {
   return true
 }
 
-/** `text` as UTF-8, after `gapBytes` that the caller writes. */
+/** Returns a buffer with `gapBytes` bytes for the caller to fill, followed by `text` as UTF-8. */
 export function textAfter(gapBytes: number, text: string): Buffer {
   if (text.length <= keyBytesMax - headBytes) {
     const ascii = Buffer.allocUnsafe(gapBytes + text.length)

@@ -1,5 +1,6 @@
-// The key layout of the state store, the due index included: builders, ranges and parsers.
-// It is a stored format: never change a kind, add a new one.
+// The key layout of the state store, with functions that build keys and ranges and parse them. It
+// is a stored format: never change a kind of key, add a new one. In the table, `g` is the id of a
+// Raft group, `number` is a task's number, and `term` is a search term, not a Raft term.
 //   STORAGE-2. Keys sort as their tuples: numbers are big-endian, text is UTF-8 and comes last.
 //   STORAGE-4. A key is read back to exactly the tuple it was built from; anything else is refused.
 //
@@ -10,15 +11,15 @@
 //   g         | 'e'     | queue hash u64, time  | dead letters, newest first: task key;
 //             |         | left u48, number u64  | time left = 2^48 - 1 - ms of the end
 //   g         | 'l'     | number u64            | lease by number: task key
-//   g         | 'm'     |                       | meta record: applied index, digest, clock
+//   g         | 'm'     |                       | meta record: applied index, state hash, clock
 //   g         | 's'     | key utf-8             | schedule record
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
 //   g         | 'v'     | index u64, atMs u48, count u32 | events up to this index
 //   g         | 'x'     | term u64, number u64  | secondary index: task key
 //   g         | d, e, x | as above, then 00     | a page of that index (index-pages.ts)
 //   g|0x8000  | any     |                       | a staged snapshot of group g (range-install.ts)
-//   0xffff    | 'b'     |                       | batches of each group (state-counts.ts)
-//   0xffff    | 'i'     | group u16             | install marker of a group
+//   0xffff    | 'b'     |                       | batch count per Raft group (state-counts.ts)
+//   0xffff    | 'i'     | group u16             | snapshot install marker of a Raft group
 //   0xffff    | 'n'     | name utf-8            | node metadata
 
 import { assert } from '#base/assert'
@@ -67,7 +68,7 @@ const kinds = {
 } as const
 const nodeKinds = { counts: 0x62, install: 0x69, metadata: 0x6e } as const
 
-/** The indexes whose entries may lie in pages, with the length of an entry's key. */
+/** The indexes whose entries may be stored in pages, with the length of an entry's key. */
 const entryKeyBytes: ReadonlyMap<number, number> = new Map([
   [kinds.due, headBytes + 14],
   [kinds.dead, headBytes + 22],
@@ -112,7 +113,10 @@ export function taskKey(group: RaftGroupId, key: string): Uint8Array {
   return textKey(checkedRaftGroup(group), kinds.task, key)
 }
 
-/** Valid until the next call: for a read or a batch, which keep no key. */
+/**
+ * Builds a task's key in a shared buffer, which is valid until the next call. That is enough for a
+ * read or a batch, since neither retains the key.
+ */
 export function lendTaskKey(group: RaftGroupId, key: string): Uint8Array {
   return lendTextKey(checkedRaftGroup(group), kinds.task, key)
 }
@@ -183,14 +187,17 @@ export function auditRange(group: RaftGroupId): KeyRange {
   return rangeOfKind(group, kinds.audit)
 }
 
-/** Rows of events up to `fromIndex` and later. */
+/** Returns the range of event rows whose last log index is `fromIndex` or later. */
 export function eventsRange(group: RaftGroupId, fromIndex: number = 0): KeyRange {
   const from = allocateKey(group, kinds.events, 8)
   writeNumber(from, headBytes, fromIndex)
   return { from, until: allocateKey(group, kinds.events + 1, 0) }
 }
 
-/** Task `number` has this index term. The value is the task's key, as in the lease index. */
+/**
+ * Builds the key which records that task `number` matches the search term `term`. The row's value
+ * is the task's key, as in the lease index.
+ */
 export function indexEntryKey(group: RaftGroupId, term: number, number: number): Uint8Array {
   const key = allocateKey(group, kinds.index, 16)
   writeNumber(key, headBytes, term)
@@ -198,7 +205,7 @@ export function indexEntryKey(group: RaftGroupId, term: number, number: number):
   return key
 }
 
-/** The key of a staged row; `row` is a live key without its group ({@link rowOfKey}). */
+/** Builds the key of a staged row. `row` is the result of {@link rowOfKey}. */
 export function stagedKey(group: RaftGroupId, row: Uint8Array): Uint8Array {
   return withGroup(checkedRaftGroup(group) | stagingBit, row)
 }
@@ -207,7 +214,7 @@ export function liveKey(group: RaftGroupId, row: Uint8Array): Uint8Array {
   return withGroup(checkedRaftGroup(group), row)
 }
 
-/** A key without its group, as a snapshot carries it. */
+/** Strips the Raft group's id from a key. Snapshots carry keys in this form. */
 export function rowOfKey(key: Uint8Array): Uint8Array {
   return key.subarray(2)
 }
@@ -223,8 +230,8 @@ export function countsKey(): Uint8Array {
 }
 
 /**
- * The group of a live row, staged row or install marker; undefined for the node's own rows.
- * The key may be cut short: it may come from a damaged file.
+ * Returns the Raft group of a live row, staged row or install marker, or undefined for the node's
+ * own rows. The key may be truncated, since it may come from a damaged file.
  */
 export function ownerOf(key: Uint8Array): RaftGroupId | undefined {
   const prefix = prefixOf(key)
@@ -249,15 +256,18 @@ export function nodeMetadataRange(): KeyRange {
   return { from, until: rawKey(nodeLevel, nodeKinds.metadata + 1, 0) }
 }
 
-/** A node metadata entry, outside every group. */
+/** Builds the key of a node metadata entry, which belongs to no Raft group. */
 export function nodeMetadataKey(name: string): Uint8Array {
   return textKey(nodeLevel, nodeKinds.metadata, name)
 }
 
-/** Name of the entry that holds this node's member id in a group. */
+/** Returns the name of the metadata entry that holds this node's member id in a Raft group. */
 export const memberEntry = (group: RaftGroupId): string => `member/${group}`
 
-/** The group that such an entry names. These entries identify the groups of a lost state. */
+/**
+ * Parses the Raft group from a name that `memberEntry` built. After the state is lost, these
+ * entries show which Raft groups it held.
+ */
 export function raftGroupOfEntry(name: string): RaftGroupId | undefined {
   const group = /^member\/(\d+)$/.exec(name)?.[1]
   return group === undefined ? undefined : (Number(group) as RaftGroupId)
@@ -273,7 +283,7 @@ export function stagedRange(group: RaftGroupId): KeyRange {
   return rangeOfPrefix(checkedRaftGroup(group) | stagingBit)
 }
 
-/** Staged rows of every group. */
+/** Returns the range of the staged rows of all Raft groups. */
 export function allStagedRange(): KeyRange {
   return { from: raftGroupPrefix(stagingBit), until: raftGroupPrefix(nodeLevel) }
 }
@@ -340,7 +350,7 @@ export function taskRange(group: RaftGroupId, page: TextPage = {}): KeyRange {
 
 // ----------------------------------------------------------------------------------------- parsers
 
-/** Undefined: not a key of this layout, so damage or a newer format. */
+/** Parses a key. Returns undefined if it is damaged or from a newer format. */
 export function parseKey(bytes: Uint8Array): StateKey | undefined {
   if (bytes.length < headBytes) return undefined
   const key = asBuffer(bytes)
@@ -472,7 +482,7 @@ export function decodeLeaseValue(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('utf8')
 }
 
-/** One past the last time is legal here: it is the open end of the index. */
+/** Builds a range bound at `dueMs`. A time beyond the maximum means the end of the due index. */
 function dueFrom(group: RaftGroupId, dueMs: number): Uint8Array {
   if (dueMs > dueMsMax) return allocateKey(group, kinds.due + 1, 0)
   const key = allocateKey(group, kinds.due, 6)
@@ -480,14 +490,14 @@ function dueFrom(group: RaftGroupId, dueMs: number): Uint8Array {
   return key
 }
 
-/** Undefined unless `bytes` is a key of the secondary index. */
+/** Parses a key of the secondary index. Returns undefined for any other key. */
 export function indexEntryOf(bytes: Uint8Array): { term: number; number: number } | undefined {
   const key = parseKey(bytes)
   assert(key?.type !== 'page', 'an index is read by scanIndex')
   return key?.type === 'index' ? key : undefined
 }
 
-/** The length of an entry's key in the index where this bound of a range lies. */
+/** Returns the length of an entry's key in the index to which the range bound `bound` belongs. */
 export function entryKeyBytesOf(bound: Uint8Array): number {
   const bytes = entryKeyBytes.get(bound[headBytes - 1] ?? 0)
   assert(bytes !== undefined, 'the range lies in an index that has pages')

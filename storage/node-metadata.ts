@@ -9,13 +9,13 @@ import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { nodeFiles, whenLost } from './files.ts'
 
-/** Names and values; the generation grows with each change. */
+/** The metadata entries by name, with a generation number that grows with each change. */
 export interface MetadataCopy {
   readonly generation: number
   readonly metadata: ReadonlyMap<string, Uint8Array>
 }
 
-/** Undefined: there is none, or it is damaged. */
+/** Reads the copy. Returns undefined if it is missing or damaged. */
 export async function readMetadataCopy(file: string): Promise<MetadataCopy | undefined> {
   const text = await readFile(file, 'utf8').catch(whenLost(undefined))
   if (text === undefined) return undefined
@@ -29,7 +29,7 @@ export async function readMetadataCopy(file: string): Promise<MetadataCopy | und
     }
     return { generation: backup.generation, metadata }
   } catch {
-    // Unparsable: the caller falls back on the state store and rewrites this file.
+    // The file cannot be parsed. The caller falls back on the state store and rewrites it.
     return undefined
   }
 }
@@ -41,7 +41,7 @@ interface StoredCopy {
   readonly crc: number
 }
 
-/** Durable when it resolves. */
+/** Replaces the copy, and resolves once it is durable. */
 export async function writeMetadataCopy(file: string, backup: MetadataCopy): Promise<void> {
   const names = [...backup.metadata.keys()].sort()
   const metadata = Object.fromEntries(

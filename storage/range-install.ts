@@ -1,6 +1,7 @@
-// Crash-safe snapshot install: stages a streamed snapshot beside a group's rows, then swaps it in.
-//   STORAGE-14. A group's live rows are untouched until its marker says "installing". From then on
-//       only the staged rows count, and the next opening finishes the copy.
+// Installs a snapshot crash-safely. The streamed rows are first stored beside the Raft group's live
+// rows (staged), and then replace them. A marker row records the phase.
+//   STORAGE-14. A Raft group's live rows are untouched until its marker says "installing". From
+//       then on only the staged rows count, and the next opening finishes the copy.
 //   STORAGE-15. Every step is idempotent: after a crash between any two writes, recoverInstalls()
 //       reaches either the old rows or all of the new ones, never a mixture.
 //   STORAGE-25. An interrupted stream leaves a prefix of itself, durable up to a chunk that is
@@ -58,18 +59,18 @@ const streamNameBytesMax = 200
 
 /** A stream of a snapshot, or the rest of one. */
 export interface StagedStream {
-  /** Unique per sender and cut. */
+  /** A name that is unique to the sender and the snapshot. */
   readonly name: string
   /** The position of the first of `chunks`. */
   readonly first: number
-  /** Throws when it breaks off. */
+  /** The chunks in order. Iteration throws when the connection breaks. */
   readonly chunks: AsyncIterable<Uint8Array>
 }
 
 export interface Staging {
-  /** Complete, verified and on disk. */
+  /** True if the snapshot is complete, verified and on disk. */
   readonly isWhole: boolean
-  /** Else: chunks of this stream that need not be sent again. */
+  /** If it is incomplete, the number of chunks that need not be sent again. */
   readonly chunks: number
 }
 
@@ -203,7 +204,7 @@ function readMarker(store: StateStore, group: RaftGroupId): StagedRange | undefi
   return bytes === undefined ? undefined : decodeMarker(group, bytes)
 }
 
-/** Replaces the live rows by the staged ones. The caller must not touch the group meanwhile. */
+/** Replaces the live rows by the staged ones. The caller must not access them meanwhile. */
 export async function installStaged(
   store: StateStore,
   group: RaftGroupId,
@@ -215,7 +216,7 @@ export async function installStaged(
   await store.clear(raftGroupRange(group))
   const sum = await copyStaged(store, group, options)
   if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {
-    // The marker stays, so the next opening fails the same check and marks the group damaged.
+    // The marker stays, so the next opening fails this check too and marks the replica damaged.
     throw new StateDamageError(`the staged snapshot of group ${group} changed on disk`)
   }
   await deleteMarker(store, group)
@@ -223,7 +224,7 @@ export async function installStaged(
   return installing
 }
 
-/** Forgets a staged snapshot, complete or not. */
+/** Deletes a staged snapshot, complete or not. */
 export async function discardStaged(store: StateStore, group: RaftGroupId): Promise<void> {
   const staged = readMarker(store, group)
   assert(staged?.state !== 'installing', 'an install that began is finished, never discarded')
@@ -232,8 +233,9 @@ export async function discardStaged(store: StateStore, group: RaftGroupId): Prom
 }
 
 /**
- * Call after opening, before any read: finishes interrupted installs and removes leftovers. The
- * caller decides by the log about snapshots still staged. Partial ones stay, to be resumed.
+ * Finishes interrupted installs and removes leftovers. Call it after opening, before any read.
+ * Returns the complete snapshots that are still staged, which the caller installs or discards
+ * according to the Raft log. Partial ones stay, to be resumed.
  */
 export async function recoverInstalls(
   store: StateStore,
@@ -250,7 +252,10 @@ export async function recoverInstalls(
   return { staged }
 }
 
-/** If the staged rows are damaged the group is lost, since its live rows are half replaced. */
+/**
+ * Finishes an interrupted install. If the staged rows are damaged, the replica is marked as damaged
+ * and its rows are deleted, since its live rows are already half replaced.
+ */
 async function finishInstall(
   store: StateStore,
   group: RaftGroupId,
@@ -307,7 +312,7 @@ class RowWriter {
     if (size >= this.options.rowsPerBatch || bytes >= this.options.bytesPerBatch) await this.flush()
   }
 
-  /** Adds a marker to the batch of the rows before it. */
+  /** Adds a marker to the current batch, so that it is written together with the rows before it. */
   mark(key: Uint8Array, marker: Uint8Array): void {
     this.batch ??= this.store.batch()
     this.batch.put(key, marker)
@@ -320,7 +325,7 @@ class RowWriter {
   }
 }
 
-/** Deletes the staged rows of all groups except `keep`. */
+/** Deletes the staged rows of all Raft groups except those in `keep`. */
 async function clearRemains(store: StateStore, keep: ReadonlySet<number>): Promise<void> {
   let { from } = allStagedRange()
   const { until } = allStagedRange()

@@ -1,4 +1,5 @@
-// The snapshot stream format: a group's rows as checksummed chunks, with its writer and reader.
+// The format in which a snapshot is streamed: a Raft group's rows as checksummed chunks. This file
+// has its writer and its reader.
 //   STORAGE-12. Each chunk's checksum continues the previous one's, so a missing, duplicated,
 //       reordered or foreign chunk is refused like an altered one.
 //   STORAGE-13. The checksum of all rows is independent of the chunking: replicas with equal rows
@@ -31,10 +32,10 @@ const headerBytes = 23
 
 export interface RangeHeader {
   readonly group: RaftGroupId
-  /** The snapshot stands for every entry up to this one. */
+  /** The last log index that the snapshot includes. */
   readonly index: number
   readonly term: number
-  /** Opaque here; for example the membership. */
+  /** The caller's metadata, such as the membership. This file does not interpret it. */
   readonly meta: Uint8Array
 }
 
@@ -60,7 +61,7 @@ export class RangeStreamError extends Error {
 
 // ------------------------------------------------------------------------------------------ writer
 
-/** Streams the group's rows in `view`. The caller closes the view afterwards. */
+/** Streams the Raft group's rows in `view`. The caller closes the view afterwards. */
 export async function* encodeRange(
   view: ReadView,
   header: RangeHeader,
@@ -124,7 +125,7 @@ export class RowSum {
   rows = 0
   checksum = 0
 
-  /** `row.key` is without its group. Returns the row as it stands in the stream. */
+  /** Adds a row, whose key has no Raft group prefix, and returns its encoding in the stream. */
   add(row: Row): readonly Uint8Array[] {
     const head = Buffer.allocUnsafe(rowHeadBytes) // every byte is written below
     head.writeUInt16BE(row.key.length, 0)
@@ -183,7 +184,9 @@ export class RangeReader {
     return { header, chunks, crc, rest, rows: this.sum.rows, checksum: this.sum.checksum }
   }
 
-  /** Rows with keys without their group. */
+  /**
+   * Verifies a chunk and returns the rows that it completes. Their keys have no Raft group prefix.
+   */
   accept(bytes: Uint8Array): readonly Row[] {
     const body = this.open(bytes)
     const type = bytes[0]

@@ -10,11 +10,14 @@ import { codeOf } from './files.ts'
 
 const headBytes = 8
 
-/** One write at a time. After a failed one, and after opening, only `replace` is safe. */
+/**
+ * Only one write may run at a time. After opening, and after a failed write, the file may end in a
+ * torn record, so the next write must be `replace`.
+ */
 export interface RecordFile {
   read(): Uint8Array[]
   append(records: Iterable<Uint8Array>): Promise<void>
-  /** Atomically. Takes each record only when it is about to write it. */
+  /** Replaces the file atomically. It consumes `records` lazily, as it writes them. */
   replace(records: Iterable<Uint8Array>): Promise<void>
 }
 

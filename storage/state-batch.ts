@@ -18,7 +18,7 @@ export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
   /** One batch is one record of LevelDB's log and sits in memory twice while it is written. */
   batchBytesMax: 256 * 1024 * 1024,
-  /** Batches that wait for their turn (STORAGE-6). */
+  /** The limit on queued batches. They are written one at a time (STORAGE-6). */
   writesQueuedMax: 256,
   pageRowsMax: 1_000,
   /** Rows per page when a whole range is copied or sent; `pageBytesMax` still applies. */
@@ -33,7 +33,7 @@ export const stateLimits = {
 } as const
 
 export interface StateBatch {
-  /** Both are copied at once, so the caller may reuse their bytes. */
+  /** Adds a row. Key and value are copied at once, so the caller may reuse their bytes. */
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /** Operations so far. */
@@ -63,7 +63,7 @@ export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
   return payload
 }
 
-/** A value as it stands on disk. */
+/** Encodes a value as it is stored on disk, with its version and checksum. */
 export function storedValue(key: Uint8Array, payload: Uint8Array): Buffer {
   return frameInto(Buffer.alloc(valueHeadBytes + payload.length), key, payload)
 }
@@ -76,16 +76,16 @@ function frameInto(stored: Buffer, key: Uint8Array, payload: Uint8Array): Buffer
 }
 
 export class LevelBatch implements StateBatch {
-  // A chained batch copies at put(): measured 0.8 µs a row on the event loop, an array of
-  // operations 1.2 µs, and the array needs one allocation per value where this one reuses its
-  // scratch space.
+  // LevelDB's chained batch costs the event loop 0.8 µs a row, and an array of operations 1.2 µs.
+  // It also copies at put(), so one scratch buffer serves all values, where the array would need an
+  // allocation for each.
   readonly chained: ReturnType<Database['batch']>
   size = 0
   bytes = 0
   private readonly scratch: Scratch
-  /** The groups of its keys; `nodePrefix` stands for the node's own rows. */
+  /** The Raft groups whose rows this batch changes. `nodePrefix` represents the node's own rows. */
   readonly touched = new Set<number>()
-  /** Its changes to the node metadata; undefined deletes an entry. */
+  /** The batch's changes to the node metadata. The value undefined deletes an entry. */
   readonly metadata = new Map<string, Uint8Array | undefined>()
   private lastPrefix = -1
 
@@ -108,7 +108,10 @@ export class LevelBatch implements StateBatch {
     this.note(key, undefined)
   }
 
-  /** Adds the batch counts; call last, when `touched` is final (STORAGE-22). */
+  /**
+   * Adds the row that counts each Raft group's batches, by which a lost batch is detected
+   * (STORAGE-22). Call this last, when `touched` is final.
+   */
   seal(counts: Uint8Array): void {
     const key = countsKey()
     this.chained.put(key, storedValue(key, counts))

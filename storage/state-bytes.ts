@@ -36,7 +36,7 @@ export class LevelDbReader {
     return this.content.readUIntLE(this.skip(count), count)
   }
 
-  /** Seven bits a byte, low ones first, up to 2^53. */
+  /** Reads a varint of up to 53 bits: seven bits per byte, least significant first. */
   varint(): number {
     let value = 0
     for (let scale = 1; ; scale *= 128) {

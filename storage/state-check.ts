@@ -12,10 +12,10 @@ import { StateDamageError } from './state-errors.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
 import { checkBlock, checkStructure, type TableFile, userKey } from './state-table-file.ts'
 
-/** Blocks between two turns of the event loop while the node runs: about 1 ms. */
+/** The number of blocks to check before yielding to the event loop: about 1 ms of work. */
 const blocksPerTurn = 128
 
-/** Write logs and tables. */
+/** Matches the file names of LevelDB's write logs and tables. */
 const dataFile = /\.(?:log|ldb|sst)$/
 
 export interface CheckReport {
@@ -25,7 +25,7 @@ export interface CheckReport {
 
 export interface TableInfo {
   readonly level: number
-  /** In bytes. */
+  /** The file's size in bytes. */
   readonly size: number
   /** First and last key. */
   readonly smallest: Buffer
@@ -33,14 +33,14 @@ export interface TableInfo {
 }
 
 export interface Manifest {
-  /** Batches in older write logs are in tables. */
+  /** The number of the oldest live write log. The batches of older ones are already in tables. */
   logNumber: number
   lastSequence: number
-  /** By file number. */
+  /** The live tables, keyed by file number. */
   readonly tables: Map<number, TableInfo>
 }
 
-/** The check before an open. `data: false` skips the data blocks of tables. */
+/** Checks the directory before it is opened. `data: false` skips the data blocks of tables. */
 export async function checkStateFiles(
   directory: string,
   options: { readonly data: boolean },
@@ -58,10 +58,11 @@ export async function checkStateFiles(
 }
 
 /**
- * Whether the power was lost while LevelDB made the database, before anything could be written to
- * it. LevelDB syncs CURRENT, but not the MANIFEST-000001 that it names first. Then it makes a write
- * log and syncs the folder, all before its first open succeeds; and a log is only deleted when the
- * folder was synced with the next one in it. Where there is none, nothing was ever acknowledged.
+ * Returns whether the power was lost while LevelDB created the database, before anything could be
+ * written to it. LevelDB syncs CURRENT, but not the MANIFEST-000001 that it first points to. It
+ * then creates a write log and syncs the folder, all before its first open succeeds. A log is only
+ * deleted after the folder was synced with the next one in it. So if there is no log, no write was
+ * ever acknowledged.
  */
 export async function isHalfMade(directory: string): Promise<boolean> {
   const names = await namesIn(directory)
@@ -128,7 +129,8 @@ export async function readManifestFile(directory: string, name: string): Promise
   const manifest: Manifest = { logNumber: 0, lastSequence: 0, tables: new Map() }
   const seen = new Set<number>()
   for (const record of readLogFile(bytes, name).records) applyEdit(manifest, record, name, seen)
-  // The first edit has them all, and is synced before CURRENT names the file: no crash takes it.
+  // The first edit has all these tags. It is synced before CURRENT names the file, so a crash
+  // cannot explain a missing one.
   for (const tag of [tags.logNumber, tags.nextFile, tags.lastSequence]) {
     if (!seen.has(tag)) throw new StateDamageError('its beginning is missing', { file: name })
   }
@@ -184,7 +186,7 @@ function addTable(reader: LevelDbReader, tables: Manifest['tables']): void {
 
 // -------------------------------------------------------------------------------------------- logs
 
-/** Number of its first change, u64, and how many it has, u32. */
+/** A batch begins with the sequence number of its first change (u64) and a count (u32). */
 const batchHeadLength = 12
 
 /** The write logs whose batches are not in tables yet, oldest first. */
@@ -204,7 +206,7 @@ async function checkLogs(directory: string, names: string[], manifest: Manifest)
   let next: number | undefined
   for (const file of logs) {
     const log = readLogFile(await readFile(join(directory, file)), file, batchHeadLength)
-    // A younger log is begun when the older is complete, or before anything was written to it.
+    // LevelDB writes to a new log only when the previous one is complete.
     if (torn && log.records.length > 0) {
       throw new StateDamageError('the log before it ends in the middle of a batch', { file })
     }
@@ -306,9 +308,9 @@ async function checkWhole(table: TableFile): Promise<void> {
 class SpareBuffer {
   private bytes = Buffer.alloc(0)
 
-  /** Invalidates the previous result. */
+  /** Returns `length` bytes, and invalidates the previous result. */
   take(length: number): Buffer {
-    // Not zeroed: the caller fills all of it or uses none of it.
+    // The memory is not zeroed, since the caller fills all of it or uses none of it.
     if (this.bytes.length < length) this.bytes = Buffer.allocUnsafeSlow(length)
     return this.bytes.subarray(0, length)
   }

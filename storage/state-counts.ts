@@ -1,11 +1,15 @@
-// Batch counts per group: a row that every batch of the state store carries.
-//   STORAGE-22. Each batch records how many batches every group has had. After a gap in the write
-//       log, the next batch thus shows which groups lost data.
+// Encodes the row that counts the write batches of each Raft group. Every batch of the state store
+// includes this row.
+//   STORAGE-22. Each batch records how many batches every Raft group has had. After a gap in
+//       LevelDB's write log, the next batch thus shows which of them lost data.
 
 import { assert } from '#base/assert'
 import { asBuffer } from './key-bytes.ts'
 
-/** Keyed by group (staged rows included), or by `nodePrefix`. */
+/**
+ * The number of batches for each Raft group, and under `nodePrefix` for the node's own rows.
+ * Batches of an incoming snapshot count too.
+ */
 export type BatchCounts = ReadonlyMap<number, number>
 
 const rowBytes = 8
@@ -30,7 +34,7 @@ export function decodeCounts(bytes: Uint8Array): Map<number, number> {
   return counts
 }
 
-/** The counts after a batch that touched these. */
+/** Returns the counts after one more batch, which changed the Raft groups in `touched`. */
 export function countsAfter(counts: BatchCounts, touched: Iterable<number>): Map<number, number> {
   const next = new Map(counts)
   for (const group of touched) next.set(group, (next.get(group) ?? 0) + 1)

@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli) as LevelDB uses it; node:zlib has only the other CRC-32. Slicing by eight:
-// measured 930 MB/s, so that a whole data directory can be checked before it is opened.
+// Computes CRC-32C (Castagnoli), which LevelDB uses and node:zlib lacks. The slicing-by-8 algorithm
+// reaches 930 MB/s, so that a whole data directory can be checked before it is opened.
 
 const tables = buildTables()
 
@@ -27,7 +27,10 @@ export function crc32c(bytes: Uint8Array, from: number, until: number, seed = 0)
   return ~crc >>> 0
 }
 
-/** LevelDB stores CRCs rotated and shifted, so that a CRC over bytes that hold CRCs stays good. */
+/**
+ * Undoes LevelDB's masking of a stored CRC. LevelDB rotates it and adds a constant, because a CRC
+ * is weak over data that contains plain CRCs.
+ */
 export function unmaskCrc(masked: number): number {
   const rotated = (masked - 0xa282ead8) >>> 0
   return ((rotated >>> 17) | (rotated << 15)) >>> 0

@@ -12,9 +12,9 @@ export class StateDamageError extends Error {
   readonly key: string | undefined
   /** The damaged file, when known. */
   readonly file: string | undefined
-  /** A restart cannot recover: no record is left of which groups the state held. */
+  /** True if a restart cannot recover, because nothing records which Raft groups the state held. */
   readonly isFinal: boolean
-  /** The finding alone, without the advice. */
+  /** The description of the damage, without the advice that `message` adds. */
   readonly what: string
 
   constructor(what: string, where: DamageLocation = {}, options?: ErrorOptions) {
@@ -35,9 +35,9 @@ export class StateDamageError extends Error {
 
 const restartAdvice =
   'This node must not serve it. Start it again: the damage is quarantined, and the shards ' +
-  'that it harms are rebuilt from the other nodes.'
+  'that it affects are rebuilt from the other nodes.'
 const replaceAdvice =
-  'No start can sort that out. Move the whole data directory away and start the node with an ' +
+  'A restart cannot fix this. Move the whole data directory away and start the node with an ' +
   'empty one: the other nodes fill it (docs/operate/recovery.md, "A node that lost its data").'
 
 export interface DamageLocation {
@@ -81,7 +81,9 @@ export class StateLockedError extends Error {
 
 export type StateFailure = StateDamageError | DiskFailure | StateLockedError
 
-/** Classifies an error of LevelDB or the file system; undefined: not a failure of the disk. */
+/**
+ * Classifies an error of LevelDB or the file system. Returns undefined if it is of another kind.
+ */
 export function toStateFailure(error: unknown, at: FailureLocation): StateFailure | undefined {
   if (isStateFailure(error)) return error
   const parts = describe(error)
@@ -112,7 +114,7 @@ function isStateFailure(error: unknown): error is StateFailure {
   )
 }
 
-/** Code and message of an error and of all its causes: the binding reports through either. */
+/** Joins the codes and messages of an error and its causes. The LevelDB binding uses both. */
 function describe(error: unknown): string {
   const parts: string[] = []
   for (let at: unknown = error; at instanceof Error; at = at.cause) {
@@ -131,7 +133,7 @@ function holderOf(file: string): number | undefined {
       if (fields[5]?.split(':')[2] === String(inode)) return Number(fields[4])
     }
   } catch {
-    // Only a hint: other systems have no such file.
+    // The pid is only a hint, and systems other than Linux have no /proc/locks.
   }
   return undefined
 }

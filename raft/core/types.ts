@@ -13,7 +13,7 @@ export interface Entry {
   readonly payload: Uint8Array
 }
 
-/** Names one entry beyond doubt: same index and term means same entry and same prefix (RAFT-6). */
+/** Identifies an entry. Logs that share an index and term are equal up to there (RAFT-6). */
 export interface EntryId {
   readonly index: LogIndex
   readonly term: Term

@@ -1,10 +1,10 @@
 // The unstable log: tracks which entries are durable and which writes are still in flight.
 //   UNSTABLE-1. Entries up to `durable` are on disk and are those of the log in memory.
 //   UNSTABLE-2. durable <= handedOut <= last index. The next output starts above `handedOut`.
-//   UNSTABLE-3. A write in flight claims nothing that the log has replaced since. Comparing index
-//       and term would not do: (12, term 1) may be replaced by (12, term 2) and that again by (12,
-//       term 1) while all three writes are in flight; after the first the disk still ends with the
-//       second (PITFALL-17).
+//   UNSTABLE-3. A completed write never marks an entry as durable if the log has replaced that
+//       entry since. Comparing index and term is not enough: (12, term 1) may be replaced by (12,
+//       term 2) and that again by (12, term 1) while all three writes are in flight. When the first
+//       completes, the second is still going to overwrite it (PITFALL-17).
 
 import { assert } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
@@ -35,7 +35,7 @@ export class UnstableLog {
     this.durableVote = hardState.vote
   }
 
-  /** The log replaced everything from `from` on. */
+  /** Records that the log replaced all entries from index `from` on. */
   truncate(from: LogIndex): void {
     const kept = logIndex(from - 1)
     if (this.durable > kept) this.durable = kept
@@ -43,21 +43,26 @@ export class UnstableLog {
     for (const write of this.#writes) if (write.claim > kept) write.claim = kept
   }
 
-  /** The log now begins after a snapshot that is not on disk yet. */
+  /** Records that the log now begins after a snapshot that is not on disk yet. */
   restore(snapshotIndex: LogIndex): void {
     this.durable = zero
     this.handedOut = snapshotIndex
     for (const write of this.#writes) write.claim = zero
   }
 
-  /** The log up to `mark.index`, and this term and vote, were handed out to be written. */
+  /**
+   * Records that the host was given the log up to `mark.index`, and this term and vote, to write.
+   */
   handOut(mark: EntryId, hardState: { readonly term: Term; readonly vote: NodeId | 0 }): void {
     assert(mark.index >= this.handedOut, 'outputs are handed out in order')
     this.handedOut = mark.index
     this.#writes.push({ mark, claim: mark.index, term: hardState.term, vote: hardState.vote })
   }
 
-  /** The write with this mark and all before it are done. False: it was known already. */
+  /**
+   * Records that the write with this mark, and all before it, are on disk. Returns false if that
+   * was already known.
+   */
   landed(mark: EntryId): boolean {
     const position = this.#find(mark)
     const write = this.#writes[position]
@@ -76,7 +81,10 @@ export class UnstableLog {
     return this.#writes.length
   }
 
-  /** Matches by identity. A copied mark matches the oldest equal write, which is always safe. */
+  /**
+   * Finds the write of a mark by object identity. A copy of a mark matches the oldest equal write,
+   * which is always safe.
+   */
   #find(mark: EntryId): number {
     const byIdentity = this.#writes.findIndex((write) => write.mark === mark)
     if (byIdentity >= 0) return byIdentity

@@ -47,7 +47,10 @@ export function termAfter(current: Term): Term {
   return term(current + 1)
 }
 
-/** Paper 5.4.1. Runs in any role, after terms.ts has decided whether to adopt the term. */
+/**
+ * Answers a request for a vote (paper 5.4.1). It runs in any role, after terms.ts has decided
+ * whether to adopt the candidate's term.
+ */
 export function grantOrDeny(raft: RaftState, message: RequestVote): void {
   // Learners vote too: they may not have applied their promotion yet (PITFALL-11).
   const isFree =

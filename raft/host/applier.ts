@@ -1,6 +1,7 @@
-// Decides when committed entries are applied: after the round's messages and its write have left,
-// so that the network and the disk work meanwhile. Durability needs only the log, so a follower
-// whose state nobody reads can apply them much later.
+// Decides when committed entries are applied. That happens after a round has sent its messages and
+// started its write, so that the network and the disk work meanwhile. Durability needs only the
+// log, so a "lazy" follower, whose state nobody reads, can apply entries much later. Below, a turn
+// is one of the event loop, and the owner is the code that added the Raft group to the host.
 //   HOST-11. Entries that somebody may wait for are applied in the turn of their commit, as far as
 //       its time allows. Those of a lazy follower are due at the next tick, unless its owner lets
 //       it postpone them. They then form a backlog, which the owner works off when it has time.
@@ -9,7 +10,7 @@ import type { Clock } from '#base/clock'
 import { BacklogBudget } from './backlog-budget.ts'
 import type { RaftGroup } from './raft-group.ts'
 
-/** Time that one turn spends on lazy followers, beyond the first slice. */
+/** The time that one turn may spend on lazy followers. It always applies at least one slice. */
 const lazyMsPerTurn = 1
 /** One slice of a backlog is applied this often, so that the speed of catching up is known. */
 export const sampleEveryTicks = 8
@@ -18,13 +19,16 @@ export class Applier {
   readonly #clock: Clock
   readonly #onApplied: (group: RaftGroup) => void
   readonly #awaited = new Set<RaftGroup>()
-  /** Lazy followers before and after their tick. */
+  /** Lazy followers with queued entries wait in `#lazy`. The next tick moves them to `#due`. */
   readonly #lazy = new Set<RaftGroup>()
   readonly #due = new Set<RaftGroup>()
-  /** A follower stays in here until its queue is empty, also when it may postpone no longer. */
+  /**
+   * The followers that have a backlog. Each stays here until its queue is empty, even if it may no
+   * longer postpone entries.
+   */
   readonly #backlogged = new Set<RaftGroup>()
   readonly #budget = new BacklogBudget()
-  /** The bytes that each of those followers may leave in its queue. */
+  /** The number of bytes that each follower with a backlog may leave in its queue. */
   #shares = new Map<RaftGroup, number>()
   #tickCount = 0
 
@@ -41,7 +45,7 @@ export class Applier {
     return this.#backlogged.has(group) && !group.applyQueue.isEmpty
   }
 
-  /** The group has queued entries. */
+  /** Registers a Raft group that has committed entries in its queue. */
   add(group: RaftGroup): void {
     if (group.isAwaited) this.#awaited.add(group)
     else this.#lazy.add(group)
@@ -67,7 +71,7 @@ export class Applier {
     const [first] = this.#backlogged
     if (first === undefined || this.#tickCount % sampleEveryTicks !== 0) return
     this.#due.add(first)
-    // The group moves to the end of the set, so that the groups take turns.
+    // Move the Raft group to the end of the set, so that another one is sampled next.
     this.#backlogged.delete(first)
     this.#backlogged.add(first)
   }
@@ -80,7 +84,10 @@ export class Applier {
     if (this.#due.size > 0) this.#apply(this.#due, this.#clock.monotonicMs() + lazyMsPerTurn)
   }
 
-  /** Groups take turns slice by slice, so that a long queue holds up neither calls nor others. */
+  /**
+   * Applies entries until `untilMs`. The Raft groups take turns slice by slice, so that one long
+   * queue delays neither API calls nor the other Raft groups.
+   */
   #apply(groups: Set<RaftGroup>, untilMs: number): void {
     for (const group of groups) {
       groups.delete(group)
@@ -89,7 +96,7 @@ export class Applier {
     }
   }
 
-  /** Returns whether another slice must follow. */
+  /** Applies one slice of the Raft group's queue, and returns whether another must follow. */
   applySlice(group: RaftGroup): boolean {
     if (group.installing || group.isClosed) return false
     const hasMore = this.hasBacklog(group) ? this.#applyFromBacklog(group) : group.applySlice()
@@ -100,8 +107,8 @@ export class Applier {
   #applyFromBacklog(group: RaftGroup): boolean {
     const { bytes } = group.applyQueue
     const fromMs = this.#clock.monotonicMs()
-    // A whole backlog is applied in slices of the smallest size. A fixed share of it would make
-    // turns so long that the node's other groups stall.
+    // When the whole backlog is needed, apply it in slices of the smallest size. A fixed fraction
+    // of it per slice would take so long that the node's other Raft groups stall.
     const hasMore = group.isAwaited
       ? group.applySlice(0, 0)
       : group.applySlice(this.#shares.get(group))

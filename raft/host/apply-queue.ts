@@ -1,4 +1,4 @@
-// The committed entries of one group that its state machine has not applied yet.
+// The committed entries of one Raft group that its state machine has not applied yet.
 
 import type { Entry } from '#raft/core'
 

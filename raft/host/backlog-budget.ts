@@ -1,19 +1,19 @@
 // Bounds the backlog: the committed entries that followers have written but postponed applying.
 // A follower that is elected must apply its backlog before it can serve, so the bound is a time.
 // The host converts it to bytes by measuring how fast it applies such entries.
-//   HOST-12. A follower applies whatever exceeds its share of `backlogLimits`, even while its
-//       owner lets it postpone entries.
+//   HOST-12. A follower applies whatever exceeds its share of `backlogLimits`, even while it is
+//       allowed to postpone entries.
 
 import { nodeOf } from '#base/brand'
 import type { RaftGroup } from './raft-group.ts'
 
 export const backlogLimits = {
   /**
-   * The time to catch up in all groups that one other node leads. If that node fails, its groups
-   * are divided among the survivors, so each of them usually needs half of this or less.
+   * The time to catch up in all Raft groups that one other node leads. If that node fails, they are
+   * divided among the survivors, so each survivor usually needs half of this or less.
    */
   perLeaderMsMax: 5_000,
-  /** The time to catch up in all groups, in case several nodes fail together. */
+  /** The time to catch up in all Raft groups, in case several nodes fail together. */
   totalMsMax: 10_000,
   /** These two bound the memory, and also the time if the measured speed is too optimistic. */
   groupBytesMax: 4 << 20,
@@ -35,7 +35,7 @@ export class BacklogBudget {
     this.#ms = (this.#ms + tookMs) * kept
   }
 
-  /** Divides the budget among the groups that have a backlog, and returns the bytes for each. */
+  /** Divides the budget among the Raft groups with a backlog, and returns the bytes for each. */
   divide(groups: ReadonlySet<RaftGroup>): Map<RaftGroup, number> {
     const { perLeaderMsMax, totalMsMax, groupBytesMax, totalBytesMax } = backlogLimits
     const bytesMax = Math.min(groupBytesMax, totalBytesMax / groups.size)

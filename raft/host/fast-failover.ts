@@ -1,6 +1,7 @@
-// Fast failover: when a leader's process has ended, its groups elect a successor at once. The
+// Fast failover: when a leader's process has ended, its Raft groups elect a successor at once. The
 // machine of a killed process refuses connections immediately, whereas an election timeout counts
-// ticks, which run late under load. This file decides which voter campaigns when.
+// ticks, which run late under load. The surviving voters take turns at campaigning, and each
+// refused connection attempt advances that schedule by one step.
 //   HOST-10. Fast failover deposes no live leader: it starts with a pre-vote (thesis 9.6), which
 //       voters with a live leader ignore.
 
@@ -8,17 +9,20 @@ import { type NodeId, nodeOf, type Term } from '#base/brand'
 import type { RaftGroup } from './raft-group.ts'
 
 /**
- * Campaigns per voter before the next voter's turn. Peers may notice the failure slightly later and
- * ignore pre-votes until then; overlapping turns would split the vote.
+ * The number of campaigns by one voter before the next voter's turn. Peers may notice the failure
+ * slightly later and ignore pre-votes until then. Overlapping turns would split the vote.
  */
 const campaignsPerTurn = 3
-/** Refused connections to wait for a term's votes. Then the vote counts as split: start over. */
+/**
+ * How long to wait for a term's votes, measured in refused connections. After that the vote is
+ * considered split, and the turns start over.
+ */
 const refusalsPerElection = 2
 
 interface Orphan {
-  /** The node that led. */
+  /** The node of the failed leader. */
   readonly node: NodeId
-  /** Connections it has refused since; negative while an election is running. */
+  /** The connections that this node has refused since. It is negative during an election. */
   refusals: number
   term: Term
 }
@@ -59,7 +63,7 @@ export class FastFailover {
     const turn = Math.floor(orphan.refusals / campaignsPerTurn)
     orphan.refusals += 1
     if (core.leader !== 0 || turn >= survivors.length) this.orphans.delete(group)
-    // Rotating by group spreads the dead node's groups over the survivors.
+    // Offsetting by the id spreads the dead node's Raft groups over the survivors.
     else if (turn >= 0 && survivors[(group.id + turn) % survivors.length] === group.self) {
       core.step({ type: 'Campaign' })
     }

@@ -1,4 +1,5 @@
-// What the owner of a group may ask of its replica.
+// The handle through which the engine uses its replica of a Raft group: proposals, reads,
+// leadership and log compaction. Requests are processed in the host's next round (round.ts).
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
@@ -14,13 +15,19 @@ export interface RaftGroupHandle {
   readonly isLeader: boolean
   readonly leader: NodeId | 0
   readonly voters: readonly NodeId[]
-  /** No other replica can lead, so there is no reason to wait for an election timeout. */
+  /** True if no other replica can lead, so there is no reason to wait for an election timeout. */
   readonly isOnlyVoter: boolean
-  /** `deadlineMs` is on the monotonic clock; afterwards the outcome is `unknown`. */
+  /**
+   * Proposes a command, and calls `settle` once with the outcome. An entry that is not applied by
+   * `deadlineMs`, on the monotonic clock, has the outcome `unknown`.
+   */
   propose(payload: Uint8Array, deadlineMs: number, settle: (outcome: ProposalOutcome) => void): void
   /** Calls `act` just before the next round, which then includes its proposals. */
   beforeRound(act: () => void): void
-  /** Linearizable: `ready` once the local state has all writes acknowledged before the call. */
+  /**
+   * Prepares a linearizable read. The outcome is `ready` once the local state has all writes that
+   * were acknowledged before the call.
+   */
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
   /** Whether this replica has postponed entries as a follower, and not applied them all since. */
   readonly hasBacklog: boolean
@@ -32,15 +39,27 @@ export interface RaftGroupHandle {
   transferLeadership(target: NodeId): void
   proposeMembership(change: MembershipChange): ProposeResult
   status(): RaftStatus
-  /** The applied position for a flush to record. Undefined during a snapshot install: skip it. */
+  /**
+   * Returns the applied position, which a flush of the state records. It is undefined while a
+   * snapshot is being installed, and the caller must then skip the flush.
+   */
   appliedMeta(): SnapshotMeta | undefined
   /** The oldest entry that the log still has. */
   readonly firstIndex: LogIndex
-  /** The applied entries after `index` that the log still has: one, then as many as fit. */
+  /**
+   * Returns the applied entries after `index` that the log still has: as many as fit into
+   * `bytesMax`, but at least one.
+   */
   appliedEntries(index: number, bytesMax: number): readonly Entry[]
-  /** The state is durable up to `meta.index`: the log before it may go, unless it is kept. */
+  /**
+   * Reports that the state is durable up to `meta.index`. The log up to there is released, except
+   * for the entries that the host's option `keptAfter` retains.
+   */
   flushed(meta: SnapshotMeta): void
-  /** Drops what the last flush had to keep and is kept no longer. Cheap if there is nothing. */
+  /**
+   * Releases the entries that `keptAfter` retained at the last flush and no longer retains. The
+   * call is cheap if there are none.
+   */
   releaseLog(): void
 }
 
@@ -172,7 +191,7 @@ export class HostedRaftGroup implements RaftGroupHandle {
     this.#host.log.release(group.id, meta)
   }
 
-  /** Ends the group's sleep and enters it for the next round, which finds the caller's input. */
+  /** Wakes the replica and schedules it for the next round, which handles the caller's input. */
   #rouse(): RaftGroup {
     this.#host.sleep.rouse(this.#group)
     this.#host.runner.wake(this.#group)

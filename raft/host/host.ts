@@ -1,5 +1,5 @@
-// The multi-Raft host: many groups in one process share one ticker, one log and one stream per
-// peer.
+// The multi-Raft host. It runs all Raft groups of a process, which share one ticker, one
+// write-ahead log and one stream per peer.
 
 import { assert } from '#base/assert'
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
@@ -24,7 +24,7 @@ import { RoundRunner } from './round.ts'
 import { SnapshotMover } from './snapshots.ts'
 import { createTicker, type Ticker } from './ticker.ts'
 
-/** Polling interval while a removed group finishes its pending work. */
+/** The polling interval while a removed replica finishes its pending work. */
 const endedLookMs = 20
 
 export interface HostOptions {
@@ -33,14 +33,17 @@ export interface HostOptions {
   readonly transport: Transport
   readonly clock: Clock
   readonly tickMs: number
-  /** As in the configuration of every group's core. */
+  /** This and `heartbeatTicks` must equal the values in each replica's `RaftConfig`. */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Log bytes retained per group; defaults to `retainedBytesMin`. */
+  /** The log bytes that each Raft group retains. The default is `retainedBytesMin`. */
   readonly retainedBytes?: number
-  /** A group's log after this index is kept, in memory and on disk, though its state is durable. */
+  /**
+   * Returns the index after which a Raft group's log must be kept, in memory and on disk, even if
+   * the state is already durable beyond it.
+   */
   readonly keptAfter?: (group: RaftGroupId) => number
-  /** Disk or assertion failure: the process has to end. Called once. */
+  /** Called once after a disk or assertion failure. The process must then exit. */
   readonly onFatal: (error: unknown) => void
 }
 
@@ -53,7 +56,7 @@ export interface HostStats {
   readonly snapshotsResumed: number
   readonly droppedMessages: number
   readonly tickDelayMs: number
-  /** Quiescent groups. */
+  /** The number of idle Raft groups that are asleep (quiescence.ts). */
   readonly groupsAsleep: number
 }
 
@@ -135,7 +138,7 @@ export class Host {
     }
   }
 
-  /** Writes outside a round: the first record of a group, or its reset. */
+  /** Writes to the log outside the normal Raft flow, to create or reset a Raft group. */
   write(writes: readonly RaftGroupWrite[]): Promise<void> {
     return this.runner.write(writes)
   }
@@ -220,7 +223,10 @@ export class Host {
   }
 }
 
-/** Heartbeat replies arrive whenever a group is awake, so they must not keep it awake. */
+/**
+ * Returns whether a message is an ordinary heartbeat reply. These arrive whenever a Raft group is
+ * awake, so they must not keep it awake.
+ */
 function isRoutine({ core }: RaftGroup, { type, term }: PeerMessage): boolean {
   return type === 'HeartbeatReply' && term === core.term
 }

@@ -1,4 +1,6 @@
-// Heartbeat coalescing: heartbeats, their replies and sleep notices travel in one beat per peer.
+// Sends the host's Raft messages, and coalesces the periodic ones. The heartbeats, heartbeat
+// replies and sleep notices (quiescence.ts) of all Raft groups travel in one message per peer,
+// called a beat.
 //   HOST-4. A beat is only an envelope: each core's messages arrive unchanged and unmerged.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
@@ -27,17 +29,17 @@ export class Outgoing {
     } else this.transport.send(message.to, group.id, message)
   }
 
-  /** Proposes sleep for a group that this node leads. */
+  /** Proposes sleep for a Raft group that this node leads. */
   sleep(to: NodeId, note: SleepNotice): void {
     this.gather(to).sleeps.push(note)
   }
 
-  /** Acknowledges the sleep notice of a group that `to` leads. */
+  /** Acknowledges the sleep notice of a Raft group that `to` leads. */
   asleep(to: NodeId, note: SleepNotice): void {
     this.gather(to).asleep.push(note)
   }
 
-  /** The peer's beat, with room for one more item. */
+  /** Returns the peer's pending beat, with room for one more item. A full beat is sent first. */
   private gather(node: NodeId): Gathered {
     let gathered = this.beats.get(node)
     if (gathered !== undefined && gathered.count >= beatMessagesMax) {

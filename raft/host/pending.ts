@@ -1,12 +1,15 @@
-// Pending proposals and reads of one group: matches log positions to the callers that wait.
+// The pending proposals and reads of one Raft group. Matches log positions to the waiting callers.
 //   HOST-3. Every accepted proposal and every read is answered exactly once.
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId, Term } from '#base/brand'
 
 /**
- * `applied`: committed and applied here. `refused`: never entered a log. `dropped`: will never be
- * applied, as when another entry replaced it. `unknown`: may or may not be applied.
+ * How a proposal ended:
+ * - `applied`: it was committed, and applied on this replica.
+ * - `refused`: it never entered a log.
+ * - `dropped`: it will never be applied, for example because another entry replaced it.
+ * - `unknown`: it may or may not be applied.
  */
 export type ProposalOutcome =
   | { readonly type: 'applied'; readonly index: LogIndex; readonly result: unknown }
@@ -33,7 +36,7 @@ interface PendingRead {
   readonly waiters: readonly Waiter<ReadOutcome>[]
 }
 
-/** Overwrites a settled slot, so that the queue does not keep the caller's closure alive. */
+/** A placeholder for settled slots, so that the queue does not keep a caller's closure alive. */
 const answered: PendingProposal = {
   index: 0 as LogIndex,
   term: 0 as Term,
@@ -61,7 +64,7 @@ export class PendingProposals {
     this.queue.push({ index, term, deadlineMs: waiter.deadlineMs, settle: waiter.settle })
   }
 
-  /** The entry at `index` was applied here with `result`. */
+  /** Settles the proposals up to `index`, now that the entry there was applied with `result`. */
   applied(index: LogIndex, term: Term, result: unknown): void {
     while (this.size > 0) {
       const first = this.queue[this.head] as PendingProposal
@@ -138,7 +141,7 @@ export class PendingReads {
     this.fresh.push(waiter)
   }
 
-  /** The core took one read for all fresh waiters. */
+  /** Assigns all fresh reads to the ReadIndex request `requestId`. */
   take(requestId: number): void {
     this.asked.set(requestId, this.fresh)
     this.fresh = []

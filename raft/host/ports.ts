@@ -1,4 +1,6 @@
-// The host's ports: the disk (LogStore), the peers (Transport) and the StateMachine.
+// The interfaces that the Raft host depends on: the disk (LogStore), the peers (Transport) and the
+// StateMachine. A round is one iteration of the host, with one write for all Raft groups. To stage
+// a snapshot is to store it beside the live state, before it is installed.
 
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import type {
@@ -12,22 +14,22 @@ import type {
 
 // -------------------------------------------------------------------------------------------- disk
 
-/** One group's writes in one round. The fields take effect in this order. */
+/** One Raft group's writes in one round. The fields take effect in this order. */
 export interface RaftGroupWrite {
   readonly group: RaftGroupId
   /**
-   * First erases the group, including its term, vote and damage record. Only for a replica that
-   * restarts under a member id that has never voted.
+   * First erases the Raft group, including its term, vote and damage record. This is safe only for
+   * a replica that restarts under a member id that has never voted.
    */
   readonly erase?: true | undefined
-  /** The log now starts after this snapshot: every entry of the group is dropped first. */
+  /** The log now starts after this snapshot. All its existing entries are dropped first. */
   readonly snapshot?: SnapshotMeta | undefined
-  /** Replace everything from `entries[0].index` on; contiguous. */
+  /** Contiguous entries, which replace everything from `entries[0].index` on. */
   readonly entries: readonly Entry[]
   readonly hardState?: HardState | undefined
 }
 
-/** One group's log after a restart. */
+/** One Raft group's log after a restart. */
 export interface RecoveredRaftGroup {
   readonly group: RaftGroupId
   readonly hardState: HardState
@@ -36,32 +38,34 @@ export interface RecoveredRaftGroup {
 }
 
 /**
- * A group that may have lost acknowledged data on this disk. It must not restart under the same
- * member id: it could vote twice in a term, or count in a quorum for entries that it lost.
+ * A Raft group that may have lost acknowledged data on this disk. It must not restart under the
+ * same member id: it could vote twice in a term, or count in a quorum for entries that it lost.
  */
 export interface DamagedRaftGroup {
   readonly group: RaftGroupId
-  /** For operators: file, offset and finding. */
+  /** A description for operators: the file, the offset and what is wrong. */
   readonly reason: string
 }
 
 /**
- * One write-ahead log for all groups of a node. `write` resolves after the bytes are fsynced; it
- * must not be called again before that (HOST-2). If it rejects, the node stops: a failed fsync is
- * never retried.
+ * One write-ahead log for all Raft groups of a node. `write` resolves after the bytes are fsynced,
+ * and must not be called again before that (HOST-2). If it rejects, the node stops: a failed fsync
+ * is never retried.
  */
 export interface LogStore {
-  /** All groups found on disk, in ascending order of id. Valid once, right after opening. */
+  /** Returns the Raft groups on disk, in order of id. Call it once, right after opening. */
   recovered(): readonly RecoveredRaftGroup[]
   /**
-   * Groups quarantined at this or an earlier opening. `recovered` omits them and `write` refuses
-   * them until an `erase`. An expected group that is in neither list is damaged too.
+   * Returns the Raft groups that were found damaged at this or an earlier opening. `recovered`
+   * omits them, and `write` refuses them until an `erase`. An expected Raft group that is in
+   * neither list is damaged too.
    */
   damagedRaftGroups(): readonly DamagedRaftGroup[]
   write(round: readonly RaftGroupWrite[]): Promise<void>
   /**
-   * The group's state up to `snapshot.index` is durable elsewhere: its entries up to there may go.
-   * Takes effect with the next write; space returns when no group needs a segment any more.
+   * Allows the entries up to `snapshot.index` to be deleted, because the state up to there is
+   * durable. It takes effect with the next write. A segment file is freed when no Raft group needs
+   * it any more.
    */
   release(group: RaftGroupId, snapshot: SnapshotMeta): void
   close(): Promise<void>
@@ -69,10 +73,12 @@ export interface LogStore {
 
 // ------------------------------------------------------------------------------------------- peers
 
-/** A state machine's image of one moment, for as long as it is kept open. */
+/** A point-in-time image of a state machine. It stays readable until it is closed. */
 export interface SnapshotCut {
   readonly meta: SnapshotMeta
-  /** Opaque and repeatable; skips the first `from` chunks. */
+  /**
+   * Yields the image as opaque chunks, skipping the first `from`. Each call gives the same ones.
+   */
   chunks(from: number): AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
@@ -82,7 +88,10 @@ export interface SnapshotHead {
   readonly meta: SnapshotMeta
   /** The sending leader's term. */
   readonly term: Term
-  /** Unique per sender, term, log position and cut. Chunks of different names never mix. */
+  /**
+   * A name that is unique to the sender, term, log position and image. Chunks of transfers with
+   * different names are never mixed.
+   */
   readonly name: string
 }
 
@@ -90,12 +99,12 @@ export interface SnapshotHead {
 export interface SnapshotStream extends SnapshotHead {
   /** The position of the first of `chunks`. */
   readonly first: number
-  /** Ordered and checked; throws when the connection breaks. */
+  /** The chunks in order. Iteration throws when the connection breaks. */
   readonly chunks: AsyncIterable<Uint8Array>
 }
 
 export interface SnapshotAnswer {
-  /** It is complete and durable beside the live state. */
+  /** True if the snapshot is complete and durable beside the live state. */
   readonly staged: boolean
   /** If not staged: the number of chunks that are durable and need not be sent again. */
   readonly chunks: number
@@ -108,18 +117,19 @@ export interface SnapshotRoute {
 }
 
 export interface TransportHandler {
-  /** All messages of one frame, in the order in which they were sent. */
+  /** Receives all messages of one network frame, in the order in which they were sent. */
   onMessages(from: NodeId, messages: readonly RaftGroupMessage[]): void
-  /** Before the messages of the frame that it came in. */
+  /** Receives a peer's batched heartbeats, before the other messages of the same frame. */
   onBeat(from: NodeId, beat: NodeBeat): void
   /**
-   * The connection to a peer was lost, and messages may have been dropped. `isRefused`: its
-   * machine refused to connect, so the process has ended. Called for every failed attempt.
+   * Called when the connection to a peer is lost, and for every failed attempt to connect. Messages
+   * may have been dropped. `isRefused` means that the peer's machine refused the connection, so its
+   * process has ended.
    */
   onUnreachable(peer: NodeId, isRefused?: boolean): void
-  /** Stages a snapshot beside the live state. Undefined: another one is under way. */
+  /** Stages an incoming snapshot. Returns undefined if another transfer is in progress. */
   onSnapshot(route: SnapshotRoute, stream: SnapshotStream): Promise<SnapshotAnswer | undefined>
-  /** How many chunks of this snapshot are staged. Undefined: another one is under way. */
+  /** Returns how many chunks of this snapshot are staged, or undefined during another transfer. */
   onSnapshotAsked(route: SnapshotRoute, head: SnapshotHead): number | undefined
 }
 
@@ -128,7 +138,7 @@ export interface RaftGroupMessage {
   readonly message: PeerMessage
 }
 
-/** Messages and sleep notices in one beat; with more groups a peer gets several beats. */
+/** The limit on messages and sleep notices in one `NodeBeat`. Any more go into further beats. */
 export const beatMessagesMax = 4_096
 
 export interface BeatMessage {
@@ -136,41 +146,44 @@ export interface BeatMessage {
   readonly message: Heartbeat | HeartbeatReply
 }
 
-/** A sleep notice: the group is idle in this term, with its whole log committed up to `index`. */
+/** Says that a Raft group is idle in this term, with its whole log committed up to `index`. */
 export interface SleepNotice {
   readonly group: RaftGroupId
   readonly term: Term
   readonly index: LogIndex
 }
 
-/** The heartbeats and heartbeat replies of all groups to one peer. */
+/** The heartbeats and heartbeat replies of all Raft groups to one peer. */
 export interface NodeBeat {
   readonly messages: readonly BeatMessage[]
-  /** Groups that the sender leads and that may sleep (quiescence.ts). */
+  /** Notices for the Raft groups that the sender leads and that may sleep (quiescence.ts). */
   readonly sleeps: readonly SleepNotice[]
-  /** Groups that the receiver leads: notices that the sender accepted since its last beat. */
+  /** Acknowledgements of the receiver's notices that the sender accepted since its last beat. */
   readonly asleep: readonly SleepNotice[]
 }
 
-/** May lose and reorder messages, and drops them when its queue is full. Raft recovers. */
+/**
+ * The network between nodes. It may lose and reorder messages, and drops them when its queue is
+ * full. Raft recovers from all of these.
+ */
 export interface Transport {
   start(handler: TransportHandler): void
-  /** Queues for `to` until `flush()`. */
+  /** Queues a message for `to` until `flush()`. */
   send(to: NodeId, group: RaftGroupId, message: PeerMessage): void
-  /** Queues for the node `to` until `flush()`. */
+  /** Queues a beat for the node `to` until `flush()`. */
   sendBeat(to: NodeId, beat: NodeBeat): void
   /** Sends what is queued, one frame per peer. */
   flush(): void
-  /** Streams a snapshot; undefined: the connection broke at an unknown position. */
+  /** Streams a snapshot. Returns undefined if the connection broke at an unknown position. */
   sendSnapshot(route: SnapshotRoute, stream: SnapshotStream): Promise<SnapshotAnswer | undefined>
-  /** How many chunks of this snapshot the peer has; undefined: it did not answer. */
+  /** Asks how many chunks of this snapshot the peer has. Returns undefined without an answer. */
   askSnapshot(route: SnapshotRoute, head: SnapshotHead): Promise<number | undefined>
   close(): Promise<void>
 }
 
 // ----------------------------------------------------------------------------------- state machine
 
-/** The replicated state machine of one group, as the host drives it. */
+/** The replicated state machine of one Raft group, as the host drives it. */
 export interface StateMachine {
   /** Last index whose effects are in memory. */
   readonly appliedIndex: LogIndex
@@ -179,17 +192,18 @@ export interface StateMachine {
    * It takes fewer if it must load records first, and then calls `resume` (see `attach`).
    */
   apply(entries: readonly Entry[], results: unknown[]): number
-  /** Given by the host before anything else: call `resume` when a stopped apply can go on. */
+  /** The host calls this first. The machine calls `resume` when a partial `apply` can continue. */
   attach(resume: () => void): void
   /**
-   * Cuts a consistent image of the state at an index at or after `appliedIndex` of this moment; its
-   * `meta` names it. Undefined while the state is being replaced. The caller closes the cut.
+   * Takes a consistent image of the state at or after the current `appliedIndex`. Its `meta` has
+   * the exact index. Returns undefined while the state is being replaced. The caller closes the
+   * image.
    */
   cutSnapshot(): Promise<SnapshotCut | undefined>
   /** Puts a streamed image beside the live state, checked and durable. */
   stageSnapshot(stream: SnapshotStream): Promise<SnapshotAnswer>
   /** How many chunks of the stream of this name are staged and durable. */
   stagedChunks(name: string): number
-  /** Swaps the staged image in; crash-safe, afterwards `appliedIndex === meta.index`. */
+  /** Replaces the state by the staged image, crash-safely. Then `appliedIndex === meta.index`. */
   installSnapshot(meta: SnapshotMeta): Promise<void>
 }

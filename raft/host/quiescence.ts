@@ -1,6 +1,6 @@
-// Quiescence: idle groups sleep, without ticks or heartbeats. A sleep notice of three numbers in
-// the beat between two nodes replaces them. raft/core/quiescence.ts decides whether a replica is
-// idle.
+// Quiescence: idle Raft groups sleep, without ticks or heartbeats. Instead, the leader puts a small
+// sleep notice (id, term, index) into the beat, the periodic message that carries all heartbeats
+// from one node to another. raft/core/quiescence.ts decides whether a replica is idle.
 //   HOST-5. A notice (term, index) is sent only by that term's leader, and only when its whole log
 //       is committed, applied and on all members' disks. Within the term it acts as a heartbeat.
 //   HOST-6. A follower sleeps only on a notice that matches its leader, term and last index, with
@@ -45,7 +45,7 @@ export class Quiescence {
     this.noteTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 4))
   }
 
-  /** Ticks all groups and queues their sleep notices. */
+  /** Ticks all Raft groups and queues their sleep notices. */
   tick(groups: Iterable<RaftGroup>, nowMs: number): void {
     this.now += 1
     const isBeat = this.now % this.options.heartbeatTicks === 0
@@ -61,7 +61,7 @@ export class Quiescence {
     if (!group.installing) group.stepInputs()
     group.expire(nowMs)
     if (group.installing) return
-    // Before the tick: a heartbeat that it makes is no reason to stay awake.
+    // Check this before the tick, whose own heartbeat would otherwise keep the leader awake.
     if (group.core.role === 'leader' && this.rests(group)) {
       group.isAsleep = true
       return
@@ -70,7 +70,7 @@ export class Quiescence {
     if (group.core.hasOutput()) this.options.wake(group)
   }
 
-  /** Counts how long a leader has had nothing to do. True: it may sleep, all members agree. */
+  /** Counts a leader's idle ticks. Returns true if it may sleep because all members have agreed. */
   private rests(group: RaftGroup): boolean {
     const { core } = group
     const isAtRest = group.isIdle && core.isQuiet() && group.restIndex === core.lastIndex
@@ -103,12 +103,12 @@ export class Quiescence {
     return most
   }
 
-  /** A sleeping replica whose leader or members fell silent wakes. */
+  /** Wakes a sleeping replica if its leader, or one of its followers, has been silent too long. */
   private watch(group: RaftGroup): void {
     if (this.silentTicks(group) >= this.options.electionTicks) this.rouse(group)
   }
 
-  /** Wakes a group. Call before giving it any input (HOST-8). */
+  /** Wakes a replica. Call this before giving it any input (HOST-8). */
   rouse(group: RaftGroup): void {
     group.restTicks = 0
     if (!group.isAsleep) return
@@ -118,7 +118,7 @@ export class Quiescence {
     this.options.wake(group)
   }
 
-  /** The connection to `node` broke: wakes the groups that depend on it, without a timeout. */
+  /** Immediately wakes the replicas that depend on `node`, whose connection has broken. */
   broken(groups: Iterable<RaftGroup>, node: NodeId): void {
     for (const group of groups) if (group.isAsleep && countsOn(group, node)) this.rouse(group)
   }
@@ -134,7 +134,8 @@ export class Quiescence {
         for (const member of others) outgoing.sleep(nodeOf(member), note)
       } else if (agreed !== undefined) {
         group.agreed = undefined
-        // It may have gone on to another term since: that one has another leader.
+        // Do not acknowledge if the replica has since moved to a new term, which has its own
+        // leader.
         if (agreed.note.term === core.term) outgoing.asleep(agreed.to, agreed.note)
       }
     }

@@ -1,4 +1,6 @@
-// One replica inside the host: its mailbox, proposal and apply queues, and log retention.
+// One replica inside the Raft host: its queues of messages, proposals and committed entries, and
+// the rules for how much of its log stays in memory. Inputs wait here for the next round, in which
+// the host processes all Raft groups and makes one disk write for them (round.ts).
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
@@ -13,11 +15,11 @@ import {
 } from './pending.ts'
 import type { SleepNotice, StateMachine } from './ports.ts'
 
-/** Messages of one group that wait for the next round; further ones are dropped. */
+/** The limit on one Raft group's messages that wait for a round. Further ones are dropped. */
 export const mailboxMessagesMax = 4096
-/** Proposals of one group that wait for the next round. */
+/** The limit on one Raft group's proposals that wait for a round. */
 export const proposalsQueuedMax = 8192
-/** Reads of one group that wait for an answer, whatever they wait for. */
+/** The limit on one Raft group's unanswered reads, at any stage. */
 export const readsQueuedMax = 10_000
 /** Log bytes retained below the flushed state, so that a follower can lag without a snapshot. */
 export const retainedBytesMin: number = 1 << 20
@@ -28,16 +30,16 @@ export const retainedBytesMax: number = 32 << 20
  * passed during the transfer, and every further snapshot would be outdated too.
  */
 export const retainedBytesCatchUpMax: number = 96 << 20
-/** How long the larger limit applies after a snapshot was cut, even if the follower is silent. */
+/** How long the larger limit applies after a snapshot was taken, even to a silent follower. */
 export const catchUpMsMax = 120_000
 /**
- * Total log bytes of one group in memory. Reached only when flushes stall (a hung disk, a blocked
- * state machine); proposals are then refused and appends dropped.
+ * The limit on one Raft group's log in memory. It is reached only when flushes stall (a hung disk,
+ * a blocked state machine). Proposals are then refused and appends dropped.
  */
 export const logBytesMax: number = 128 << 20
-/** Entries that one call applies, in bytes: a few milliseconds of work. */
+/** The bytes of entries that `applySlice` applies at a time: a few milliseconds of work. */
 export const applySliceBytes: number = 8 << 10
-/** A call takes at least this share of what is due, so that no replica falls behind for good. */
+/** A slice is at least this fraction of the due bytes, so that a replica always catches up. */
 const applyShareMin = 1 / 32
 
 interface QueuedProposal {
@@ -50,7 +52,7 @@ export interface RaftGroupOptions {
   readonly core: RaftNode
   readonly machine: StateMachine
   readonly onLeadership: (change: LeadershipChange) => void
-  /** Nobody waits for this group's followers: they may apply a tick late (HOST-11). */
+  /** If true, a follower may wait for the next tick before it applies entries (HOST-11). */
   readonly followsLazily?: boolean
   /** While this returns true, a lazy follower builds up a backlog of entries (HOST-12). */
   readonly mayPostpone?: () => boolean
@@ -76,27 +78,33 @@ export class RaftGroup {
   readonly applyQueue: ApplyQueue = new ApplyQueue()
   /** Callers who wait until the entries up to an index are applied, in the order of the indexes. */
   private readonly appliedWaiters: { readonly index: number; readonly resolve: () => void }[] = []
-  /** Outputs of this group that are not on disk yet. */
+  /** The number of this replica's outputs that are not on disk yet. */
   writesInFlight = 0
-  /** True while a snapshot is swapped in: the group stands still. */
+  /** True while a snapshot is being installed. The replica processes no input meanwhile. */
   installing = false
-  /** A snapshot of this group is being staged. */
+  /** True while a snapshot is being received and stored beside the live state (staged). */
   staging = false
-  /** A staged snapshot waits for the next round, and must not be overwritten until then. */
+  /**
+   * True while a staged snapshot waits for the next round. It must not be overwritten until then.
+   */
   announced = false
   droppedMessages = 0
 
-  // Owned by quiescence.ts.
+  // quiescence.ts uses the following fields to put an idle Raft group to sleep. Sleeping replicas
+  // exchange sleep notices instead of heartbeats.
   isAsleep = false
   /** On a leader: consecutive idle ticks, and the last log index during them. */
   restTicks = 0
   restIndex = 0 as LogIndex
-  /** Tick of the last sleep notice per node: the leader's on a follower, all on a leader. */
+  /**
+   * The tick of the last sleep notice or acknowledgement from each node. A follower tracks only its
+   * leader, and a leader tracks all members.
+   */
   readonly heard: Map<NodeId, number> = new Map()
   /** A sleep notice that this follower accepted and has yet to acknowledge. */
   agreed: { readonly to: NodeId; readonly note: SleepNotice } | undefined
 
-  /** The host stopped or removed the group: no further round will run. */
+  /** True once the host has stopped or has removed this replica. No further round will run. */
   private closed = false
 
   /** Members catching up from a snapshot: its index, and when their extra retention ends. */
@@ -125,7 +133,7 @@ export class RaftGroup {
     return this.closed
   }
 
-  /** Nothing waits here for a round, a write, a load or an answer. */
+  /** True if no message, proposal, read, write, apply or snapshot is pending. */
   get isIdle(): boolean {
     if (this.mailbox.length > 0 || this.proposals.length > 0) return false
     if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return false
@@ -169,7 +177,7 @@ export class RaftGroup {
     } else this.pendingReads.add(waiter)
   }
 
-  /** Steps everything that waits into the core. */
+  /** Feeds all queued messages, proposals and reads to the Raft core. */
   stepInputs(): void {
     const messages = this.mailbox
     if (messages.length > 0) {
@@ -199,7 +207,7 @@ export class RaftGroup {
     }
   }
 
-  /** Whether somebody may wait for the queued entries. */
+  /** Whether something may be waiting for the queued entries, so that they must be applied now. */
   get isAwaited(): boolean {
     if (!this.followsLazily || this.core.role !== 'follower') return true
     if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return true
@@ -216,7 +224,7 @@ export class RaftGroup {
     )
   }
 
-  /** Discards the queue, because a snapshot replaces its entries or because the group ends. */
+  /** Discards the queue, because a snapshot replaces its entries or the replica is closed. */
   clearApplyQueue(): void {
     this.applyQueue.clear()
     this.resolveAppliedWaiters()
@@ -258,7 +266,7 @@ export class RaftGroup {
     return taken
   }
 
-  /** Accounts for appended entries; they may replace a tail. */
+  /** Records the sizes of appended entries, which may replace the end of the log. */
   noteAppended(entries: readonly Entry[]): void {
     const first = entries[0]
     if (first === undefined) return
@@ -272,7 +280,7 @@ export class RaftGroup {
     }
   }
 
-  /** A snapshot replaced the whole log. */
+  /** Records that a snapshot replaced the whole log. */
   noteReplaced(): void {
     this.sizes = []
     this.retainedBytes = 0

@@ -1,6 +1,7 @@
-// The host's round, with group commit: step → send appends → persist (one fsync for all groups)
-// and meanwhile apply → send votes and acknowledgements. Inputs wait in mailboxes until the next
-// round.
+// The main loop of the Raft host. One iteration, a round, does the following for all Raft groups
+// that have work. It feeds them their queued inputs, sends their appends, and starts one write with
+// one fsync for all of them. During the write it applies committed entries. After the write it
+// sends the votes and acknowledgements. A "turn" is one turn of the event loop.
 //   HOST-1. No message that promises durability is sent before its write has returned.
 //   HOST-2. One write is in flight; the rounds that run meanwhile share the next one.
 
@@ -15,7 +16,7 @@ import type { SnapshotMover } from './snapshots.ts'
 
 /** Consecutive rounds before the host yields to the event loop. */
 const roundsPerTurnMax = 4
-/** Time budget of one event-loop turn; the remaining groups wait for the next. */
+/** The time budget of one turn. The remaining Raft groups wait for the next. */
 const turnMsMax = 5
 
 interface Promised {
@@ -24,7 +25,7 @@ interface Promised {
   readonly messages: readonly PeerMessage[]
 }
 
-/** A write that is not the outcome of a round: a group is created or reset. */
+/** A write that is not the outcome of a round. It creates or resets a Raft group. */
 interface DirectWrite {
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
@@ -68,13 +69,13 @@ export class RoundRunner {
     })
   }
 
-  /** The groups have been ticked. */
+  /** The host calls this after it has ticked all Raft groups. */
   tick(): void {
     this.applier.tick()
     this.flushSoon()
   }
 
-  /** The group has something to do: it takes part in the next round. */
+  /** Schedules a Raft group for the next round. */
   wake(group: RaftGroup): void {
     this.dirty.add(group)
     this.flushSoon()
@@ -129,7 +130,10 @@ export class RoundRunner {
     return this.dirty.size > 0 || this.applier.hasWork
   }
 
-  /** A failed assertion or disk ends the node: nothing may act on a state that is in doubt. */
+  /**
+   * Runs `action`, and stops the node if it throws. After a failed assertion or disk operation the
+   * state cannot be trusted.
+   */
   guard(action: () => void): void {
     if (this.stopped) return
     try {
@@ -152,7 +156,7 @@ export class RoundRunner {
     this.dirty.clear()
     for (const [position, group] of groups.entries()) {
       if (position > 0 && this.clock.monotonicMs() >= untilMs) {
-        // For fairness, the skipped groups go before those that woke meanwhile.
+        // For fairness, the skipped Raft groups go before those that woke meanwhile.
         const woken = [...this.dirty]
         this.dirty.clear()
         for (const late of [...groups.slice(position), ...woken]) this.dirty.add(late)
@@ -243,7 +247,7 @@ export class RoundRunner {
       for (const message of messages) this.outgoing.send(group, message)
       this.dirty.add(group)
     }
-    // At once, not in a later turn: a commit waits for this.
+    // Run the next round now instead of in a later turn, because a commit waits for it.
     this.round(this.clock.monotonicMs() + turnMsMax)
     if (this.hasWork && !this.scheduled) {
       this.scheduled = true
@@ -251,7 +255,10 @@ export class RoundRunner {
     }
   }
 
-  /** Installs a staged snapshot: state first, then log. The state reveals a crash between them. */
+  /**
+   * Installs a received snapshot, first in the state machine and then in the log. A crash between
+   * the two is detected at the next start, because the state is then ahead of the log.
+   */
   private install(group: RaftGroup, output: RaftOutput): void {
     const snapshot = output.snapshot
     assert(snapshot !== undefined, 'called with a snapshot')
@@ -284,8 +291,8 @@ export class RoundRunner {
   }
 
   private async installed(group: RaftGroup, output: RaftOutput): Promise<void> {
-    // Writes of this group that are under way belong to the log that the snapshot replaces. Other
-    // groups go on writing meanwhile.
+    // Wait for this replica's writes in flight, which belong to the log that the snapshot replaces.
+    // Other Raft groups continue to write meanwhile.
     while (group.writesInFlight > 0) {
       await (this.writing ?? nextTurn(this.clock))
     }

@@ -1,6 +1,9 @@
-// Snapshot transfer: cut on the leader, streamed beside the log, staged on the follower, resumable.
+// Transfers snapshots between replicas. The leader takes a point-in-time image (a cut) and streams
+// it separately from the Raft messages. The follower stores it beside its live state (stages it). A
+// transfer resumes after a broken connection.
 //   HOST-9. A stream resumes only with the same cut, sent by the same leader in the same term. Its
-//       name holds group, sender, term, log position and cut number; a new name starts from zero.
+//       name holds the Raft group, sender, term, log position and cut number. A stream with a new
+//       name starts from zero.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -15,13 +18,16 @@ import type {
   Transport,
 } from './ports.ts'
 
-/** Snapshots that one node sends at a time. */
+/** The number of snapshots that one node may send at a time. */
 export const snapshotsSentMax = 2
-/** Queued snapshots; a further one is reported as failed, and the core requests it again. */
+/** The limit on queued snapshots. A further one is reported as failed, and is requested again. */
 export const snapshotsWaitingMax = 1_024
 /** Delay between a broken connection and the query for the follower's progress. */
 export const snapshotResumeMs = 500
-/** Resume attempts in a row without progress, enough for a restart. Then the cut is dropped. */
+/**
+ * A transfer is abandoned after this many attempts in a row without progress. That leaves the
+ * follower enough time to restart.
+ */
 export const fruitlessResumesMax = 20
 
 interface Job {
@@ -54,7 +60,7 @@ export class SnapshotMover {
     this.stopped = true
   }
 
-  /** The core needs a snapshot sent to `peer`. */
+  /** Queues the transfer of a snapshot to `peer`. */
   send(group: RaftGroup, peer: NodeId): void {
     if (this.waiting.some((job) => job.group === group && job.peer === peer)) return
     if (this.waiting.length >= snapshotsWaitingMax) {
@@ -120,12 +126,12 @@ export class SnapshotMover {
     let reached = 0
     let first: number | undefined = 0
     for (let fruitless = 0; fruitless < fruitlessResumesMax && isLeading(); ) {
-      // Send nothing while the progress is unknown: a restart would discard the staged chunks.
+      // Send nothing while the progress is unknown: starting over would discard the staged chunks.
       if (first !== undefined) {
         const stream = { ...head, first, chunks: cut.chunks(first) }
         const answer = await this.options.transport.sendSnapshot(route, stream)
         if (answer?.staged === true) return true
-        // Refused, or damaged: the core asks for another one.
+        // The snapshot was refused or damaged. The core will ask for another one.
         if (answer?.chunks === 0) return false
       }
       await pause(this.options.clock, snapshotResumeMs)
@@ -138,7 +144,7 @@ export class SnapshotMover {
     return false
   }
 
-  /** The number of chunks staged here. Undefined: retry, another transfer is running. */
+  /** Returns the number of chunks staged here, or undefined during another transfer. */
   asked(
     group: RaftGroup | undefined,
     route: SnapshotRoute,
@@ -149,7 +155,7 @@ export class SnapshotMover {
     return route.to === group.self ? group.machine.stagedChunks(name) : 0
   }
 
-  /** Stages an incoming snapshot for the core. Undefined: another transfer is running. */
+  /** Stages a snapshot and offers it to the core. Returns undefined during another transfer. */
   async receive(
     group: RaftGroup | undefined,
     route: SnapshotRoute,
@@ -157,7 +163,7 @@ export class SnapshotMover {
   ): Promise<SnapshotAnswer | undefined> {
     const refused = { staged: false, chunks: 0 }
     if (group === undefined) return refused
-    // Addressed to an earlier or a future replica on this node.
+    // The snapshot is addressed to an earlier or a future replica on this node.
     if (route.to !== group.self) return refused
     // A deposed leader's chunks must not overwrite those of its successor.
     if (stream.term < group.core.term) return refused
@@ -193,7 +199,10 @@ function isBusy(group: RaftGroup): boolean {
   return group.staging || group.announced || group.installing
 }
 
-/** Breaks off when the sender is deposed: the next leader does not have to wait for its end. */
+/**
+ * Yields the stream's chunks, and throws once its sender is deposed, so that the next leader does
+ * not have to wait for the stream to end.
+ */
 async function* ofLeader(group: RaftGroup, { term, chunks }: SnapshotStream) {
   for await (const chunk of chunks) {
     if (group.core.term > term) throw new Error('the sender of the snapshot is deposed')

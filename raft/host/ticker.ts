@@ -1,6 +1,8 @@
-// The ticker: one timer gives logical time to all groups of a node.
+// One timer that gives logical time to all Raft groups of a node.
+//
 // A stalled node must not mistake its own stall for its peers' silence (PITFALL-34). So a late tick
-// counts once, and first yields to the event loop, which runs timers before it reads sockets.
+// counts only once, however late it is. It also yields to the event loop first, so that the
+// messages that arrived during the stall are read: Node runs timers before it reads sockets.
 
 import type { Clock, Timer } from '#base/clock'
 

@@ -1,10 +1,10 @@
-// One replica in a simulated process: the real core on a disk and a state machine made of arrays.
-// Owns: the host's side of the order contract (output.ts), step by step, so that a test can stop,
-// lose or reorder everything the contract leaves open.  Does not: choose what happens next.
+// One replica in a simulated process: the real Raft core with an in-memory disk and state machine.
+// Each step of the host's ordering contract (output.ts) is a separate method, so that a test can
+// delay, lose or reorder whatever the contract allows.
 //   1. Outputs reach the disk whole and in order; a crash loses the outputs that did not.
-//   2. The machine's own disk lags behind its memory: a crash takes it back to the last flush.
-//   3. Promises are checked as they leave: what they promise is on this disk (RAFT-1, RAFT-7,
-//   HOST-1).
+//   2. The state machine's stored state lags behind its memory. A crash reverts to the last flush.
+//   3. Each message is checked when it is sent: the term, vote or entries that it reports must be
+//       on this disk (RAFT-1, RAFT-7, HOST-1).
 
 import { assert, defined } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
@@ -23,7 +23,7 @@ export interface Disk {
   entries: Entry[]
 }
 
-/** The state machine: how far it is, and a digest of everything it was given. */
+/** The simulated state machine: its applied index and a hash of all entries that it applied. */
 export interface Machine {
   readonly applied: LogIndex
   readonly stateHash: number
@@ -54,7 +54,7 @@ export class Replica {
   /** Committed entries that wait for the machine. */
   applying: Entry[] = []
   #config: Omit<RaftConfig, 'seed'>
-  /** The machine as its disk has it. */
+  /** The state machine as of its last flush. */
   #flushed: Machine
 
   constructor(
@@ -96,7 +96,7 @@ export class Replica {
     this.node = this.#create(seed)
   }
 
-  /** Takes an output; what it sends now is returned, its write begins. */
+  /** Takes the next output, and queues its write and its committed entries. */
   take(): RaftOutput {
     const output = this.node.takeOutput()
     for (const message of output.sendNow) this.#checkPromise(message)
@@ -106,7 +106,7 @@ export class Replica {
     return output
   }
 
-  /** The next `count` writes reach the disk. Returns what may be sent only now. */
+  /** Completes the next `count` writes, and returns the messages that waited for them. */
   persist(count: number): readonly PeerMessage[] {
     const done = this.writing.splice(0, count)
     const released: PeerMessage[] = []
@@ -122,7 +122,7 @@ export class Replica {
     return released
   }
 
-  /** Where the simulation finds the digest of an installed snapshot. */
+  /** Looks up the state hash of an installed snapshot. The simulation replaces this function. */
   stateHashOf: (index: LogIndex) => number = () => 0
 
   #write(output: RaftOutput): void {
@@ -151,7 +151,7 @@ export class Replica {
     this.node.appliedTo(snapshot.index)
   }
 
-  /** The machine takes up to `count` committed entries. */
+  /** Applies up to `count` committed entries. */
   apply(count: number): readonly Applied[] {
     const taken = this.applying.splice(0, count)
     const applied: Applied[] = []
@@ -160,7 +160,8 @@ export class Replica {
       assert(this.onDisk(entry.index) === entry.term, 'only what is on this disk is applied')
       const stateHash = nextStateHash(this.machine.stateHash, entry)
       this.node.appliedTo(entry.index)
-      // By itself: the core may be ahead already, at a snapshot that is not installed yet.
+      // Track the membership here instead of asking the core, which may already be at a snapshot
+      // that is not installed yet.
       const isChange = entry.kind === 'membership'
       const before = this.machine.membership
       const membership = isChange ? decodeMembershipEntry(entry.payload).next : before
@@ -174,7 +175,7 @@ export class Replica {
     this.#flushed = this.machine
   }
 
-  /** Forgets the log up to `index`, as far as the machine's disk allows. */
+  /** Drops the log up to `index`, but not beyond the state machine's last flush. */
   compact(index: LogIndex): void {
     const until = logIndex(Math.min(index, this.#flushed.applied))
     const term = this.node.termAt(until)
@@ -191,7 +192,7 @@ export class Replica {
     return this.disk.snapshot.index + this.disk.entries.length
   }
 
-  /** The term of an entry on this disk; of one that a snapshot covers, -1. */
+  /** Returns the term of the entry at `index` on this disk, or -1 if a snapshot has replaced it. */
   onDisk(index: number): number | undefined {
     if (index < this.disk.snapshot.index) return -1
     if (index === this.disk.snapshot.index) return this.disk.snapshot.term

@@ -1,5 +1,5 @@
-// A replica for unit tests, and messages to it in few words.
-// Owns: defaults that a test is not about.  Does not: judge.
+// Helpers for unit tests of the Raft core. They create a replica and messages to it, with defaults
+// for everything that a test does not specify.
 
 import { logIndex, type LogIndex, nodeId, term } from '#base/brand'
 import {
@@ -32,7 +32,7 @@ export const entry = (index: number, at: number): Entry => ({
 export interface Start {
   readonly self?: number
   readonly voters?: readonly number[]
-  /** The terms of the entries in its log. */
+  /** The terms of the entries in the replica's log. */
   readonly terms?: readonly number[]
   readonly term?: number
   readonly vote?: number
@@ -61,7 +61,7 @@ export function start(options: Start = {}): RaftNode {
   )
 }
 
-/** From node 2 to node 1, unless it says otherwise. */
+/** Builds an AppendEntries to node 1. The sender is node 2 by default. */
 export function append(
   leaderTerm: number,
   [prevIndex, prevTerm]: readonly [number, number],
@@ -113,7 +113,7 @@ export function acknowledgement(from: number, at: number, index: LogIndex): Peer
   }
 }
 
-/** Does what a host does, until nothing is asked for any more. */
+/** Takes, persists and applies outputs until there are none left, and returns them. */
 export function finish(node: RaftNode): readonly RaftOutput[] {
   const outputs: RaftOutput[] = []
   while (node.hasOutput()) {
@@ -126,7 +126,7 @@ export function finish(node: RaftNode): readonly RaftOutput[] {
   return outputs
 }
 
-/** What a host would have sent meanwhile, in order. */
+/** Returns the messages of `outputs`, in the order in which a host would send them. */
 export function sent(outputs: readonly RaftOutput[]): readonly PeerMessage[] {
   return outputs.flatMap(({ sendNow, sendAfterPersist }) => [...sendNow, ...sendAfterPersist])
 }

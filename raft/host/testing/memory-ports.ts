@@ -1,7 +1,6 @@
-// The ports of a host in memory, for tests: logs whose writes can be held back, a network that can
-// be cut, state machines that are lists of texts.
-// Owns: the ports, and the judgement of what leaves through them (HOST-1).  Does not: choose
-// faults.
+// In-memory implementations of the Raft host's interfaces, for tests: a log whose writes can be
+// held back, a network that can be partitioned, and a state machine that is a list of strings. The
+// network also checks that no message is sent before the data that it reports is on disk (HOST-1).
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
@@ -32,15 +31,15 @@ export const membership: Membership = {
   autoLeave: false,
 }
 
-/** One turn of the event loop for everybody. */
+/** Resolves after one turn of the event loop. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
-/** Nothing in a test takes this long unless it never comes. */
+/** The timeout of `until`. It is long enough that only a test that is stuck reaches it. */
 const waitMsMax = 20_000
 
-/** Waits for a fact, turn by turn; throws if it does not come. */
+/** Polls `holds` in each turn of the event loop until it is true. Throws after `waitMsMax`. */
 export async function until(holds: () => boolean): Promise<void> {
   const givenUpMs = systemClock.monotonicMs() + waitMsMax
   while (!holds()) {
@@ -52,15 +51,15 @@ export async function until(holds: () => boolean): Promise<void> {
 
 // -------------------------------------------------------------------------------------------- disk
 
-/** What is on the disk of one node: it outlives the host. Group 1 only. */
+/** The disk of one node, which outlives its host. It stores only Raft group 1. */
 export class HeldLog implements LogStore {
   hardState: HardState = { term: 0 as Term, vote: 0, commit: 0 as LogIndex }
   snapshot: SnapshotMeta = { index: 0 as LogIndex, term: 0 as Term, membership }
   entries: readonly Entry[] = []
   writes = 0
-  /** Rejects the next write with this. */
+  /** If this is set, writes reject with it. */
   failure: Error | undefined
-  /** How many turns a write takes. */
+  /** Returns how many turns of the event loop a write takes. */
   turns: () => number = () => 0
   private held: Promise<void> | undefined
   private letGo: () => void = () => {}
@@ -111,7 +110,7 @@ export class HeldLog implements LogStore {
     this.hardState = hardState ?? this.hardState
   }
 
-  /** The host's call: the log before this index may go. */
+  /** Drops the entries up to `meta.index`, as `LogStore.release` does. */
   releaseUpTo(meta: SnapshotMeta): void {
     if (meta.index <= this.snapshot.index) return
     this.entries = this.entries.filter((entry) => entry.index > meta.index)
@@ -130,7 +129,10 @@ export class HeldLog implements LogStore {
   async close(): Promise<void> {}
 }
 
-/** The port's `release` is a fact about snapshots; ours lets writes go. */
+/**
+ * Adapts a `HeldLog` for the host. This is needed because `HeldLog.release` resumes held writes,
+ * whereas `LogStore.release` drops entries.
+ */
 export function portOf(log: HeldLog): LogStore {
   return {
     recovered: () => log.recovered(),
@@ -149,7 +151,7 @@ function judge(message: PeerMessage, disk: HeldLog): void {
   if (isPreVote) return
   assert(message.term <= hardState.term, 'HOST-1: its term is on disk', detail)
   if (message.type === 'RequestVote') {
-    // Or a later term is, written together with it.
+    // A later term in the same write may already have replaced the vote.
     const isVote = hardState.term > message.term || hardState.vote === message.from
     assert(isVote, 'HOST-1: its own vote is on disk', detail)
   }
@@ -167,13 +169,13 @@ function judge(message: PeerMessage, disk: HeldLog): void {
 export class MemoryNetwork {
   readonly handlers = new Map<NodeId, TransportHandler>()
   readonly cutOff = new Set<NodeId>()
-  /** Counts what left, by type. */
+  /** The number of sent messages of each type. */
   readonly left = new Map<string, number>()
   beats = 0
-  /** Of snapshots: how many chunks were sent, and the one at which a connection breaks. */
+  /** The number of snapshot chunks sent so far. The connection breaks at chunk `breaksAtChunk`. */
   chunksLeft = 0
   breaksAtChunk = 0
-  /** They are on their way, and do not arrive while this is set. */
+  /** While this is true, snapshot chunks stay in flight. */
   holdsChunks = false
   readonly problems: unknown[] = []
   snapshotsRefused = 0
@@ -255,7 +257,7 @@ export class ListMachine implements StateMachine {
   term = 0 as Term
   texts: string[] = []
   installs = 0
-  /** Applies nothing while this is set, as a machine that has to load records. */
+  /** While this is true the machine applies nothing, as if it had to load records. */
   stalled = false
   /** Chunks of a snapshot, as if they were on a disk. */
   private staged: { readonly name: string; readonly chunks: Uint8Array[] } | undefined

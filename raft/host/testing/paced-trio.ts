@@ -1,12 +1,11 @@
-// Three hosts whose ticks come when a test says so, one node at a time.
-// Owns: their clocks.  Does not: choose faults or judge.
+// A test cluster of three Raft hosts with manual clocks. The test decides when each node ticks.
 
 import { assert } from '#base/assert'
 import { type Clock, systemClock, type Timer } from '#base/clock'
 import { MemoryNetwork, nextTurn, nodeIds } from './memory-ports.ts'
 import { startNode, type TrioNode } from './trio.ts'
 
-/** Time stands until it is moved; turns are those of the event loop. */
+/** A clock whose time moves only when the test advances it. `soon` uses the real event loop. */
 class PacedClock implements Clock {
   private nowMs = 1_000
   private waiting: { atMs: number; act: () => void }[] = []
@@ -37,7 +36,7 @@ class PacedClock implements Clock {
   }
 }
 
-/** Turns in which everything that follows from a tick has happened: three hops and their writes. */
+/** Enough event-loop turns for all effects of a tick: three network hops and their writes. */
 const settleTurns = 16
 
 export const pacedElectionTicks = 12
@@ -45,7 +44,7 @@ export const pacedElectionTicks = 12
 export class PacedTrio {
   readonly network: MemoryNetwork = new MemoryNetwork()
   readonly nodes: TrioNode[]
-  /** Their ticks do not come. */
+  /** The ids of the nodes that get no ticks. */
   readonly stalled: Set<number> = new Set()
   mayPostpone = false
   private readonly clocks: readonly PacedClock[]
@@ -73,7 +72,7 @@ export class PacedTrio {
     for (const { fatal } of this.nodes) assert(fatal.length === 0, String(fatal[0]))
   }
 
-  /** One tick of every node that is not stalled, and what follows from it. */
+  /** Ticks every node that is not stalled `count` times, and waits for the effects of each tick. */
   async tick(count = 1): Promise<void> {
     for (let i = 0; i < count; i += 1) {
       for (const { id } of this.nodes) if (!this.stalled.has(id)) this.clocks[id - 1]?.pass()
@@ -81,7 +80,7 @@ export class PacedTrio {
     }
   }
 
-  /** Ticks until something holds; the number of ticks it took. */
+  /** Ticks until `holds` returns true, and returns the number of ticks that it took. */
   async ticksUntil(what: string, holds: () => boolean, ticksMax = 300): Promise<number> {
     for (let ticks = 0; ticks <= ticksMax; ticks += 1) {
       if (holds()) return ticks

@@ -1,5 +1,4 @@
-// Three hosts on ports in memory, for tests.
-// Owns: their composition.  Does not: choose faults or judge.
+// A test cluster of three Raft hosts, with an in-memory log, network and state machine.
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
@@ -32,7 +31,7 @@ export interface TrioNode {
 export interface TrioOptions {
   readonly clock?: Clock
   readonly seed: number
-  /** A tick takes a millisecond. */
+  /** The election timeout in ticks of one millisecond. */
   readonly electionTicks?: number
   readonly followsLazily?: boolean
   readonly mayPostpone?: () => boolean
@@ -124,7 +123,7 @@ export class Trio {
     for (const { host } of this.nodes) await host.stop()
   }
 
-  /** What must hold at any moment: nothing left too early, nobody ended. */
+  /** Asserts that no message was sent before its write, and that no host had a fatal error. */
   check(): void {
     assert(this.network.problems.length === 0, String(this.network.problems[0]))
     for (const { fatal } of this.nodes) assert(fatal.length === 0, String(fatal[0]))
@@ -133,7 +132,7 @@ export class Trio {
 
 const farMs = 1e12
 
-/** Proposes and waits; without a deadline. */
+/** Proposes `text` and resolves with the outcome. By default there is no deadline. */
 export function propose(
   node: TrioNode,
   text: string,
