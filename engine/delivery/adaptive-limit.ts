@@ -1,29 +1,49 @@
-// Finds how many concurrent requests a receiver takes without queueing them, from their latency,
-// as TCP Vegas finds a window. Time is an argument.
-//   LIMIT-17. The limit grows only while it is used and latency stays near its baseline. Higher
-//       latency shrinks it, and throttling halves it once for all requests that were in flight.
+// Finds how many concurrent requests a receiver can handle without queueing them. Like TCP Vegas,
+// it compares the current latency with a baseline, the lowest latency seen. It measures in rounds
+// and adjusts the limit after each. The caller passes in the time.
+//   LIMIT-17. The limit grows only while it is used and latency stays near the baseline. Higher
+//       latency shrinks it. A throttling response halves it, but only once for all the requests
+//       that were in flight together.
 
 export const adaptiveLimits = {
-  /** A round lasts this long, and for this many responses or one per connection. */
+  /**
+   * A round lasts at least `roundMsMin`. It also needs `samplesMin` responses, or one per
+   * connection if that is more.
+   */
   roundMsMin: 100,
   samplesMin: 16,
-  /** Added to each latency, so that the jitter of a fast receiver is no signal. */
+  /**
+   * This is added to each latency, so that the jitter of a very fast receiver does not look like a
+   * large relative change.
+   */
   slackMs: 10,
-  /** Latency over the baseline: fast growth below the first, shrinking above the second. */
+  /**
+   * Thresholds for the ratio of latency to baseline. The limit grows fast up to `calmRatio`, slowly
+   * up to `queuedRatio`, and shrinks above that.
+   */
   calmRatio: 1.2,
   queuedRatio: 1.5,
   fastGrowth: 1.5,
   slowGrowth: 1.05,
   shrinkage: 0.7,
-  /** The limit is used if this share of it is busy on average. */
+  /** The limit counts as used if, on average, at least this share of it is busy. */
   usedShare: 0.6,
-  /** Latency that stays high with so few requests is not their doing: it is the new baseline. */
+  /**
+   * With so few concurrent requests, high latency is not caused by our load, and becomes the new
+   * baseline.
+   */
   floor: 4,
 } as const
 
-/** Sums of logarithms, because a few very slow responses would dominate a plain mean. */
+/**
+ * The measurements of one round. Latencies are summed as logarithms, because a few very slow
+ * responses would dominate an arithmetic mean.
+ */
 interface Round {
-  /** Responses still to be ignored: their requests began under the previous limit. */
+  /**
+   * The number of responses that are still to be ignored, because their requests began under the
+   * previous limit.
+   */
   skipped: number
   fromMs: number
   count: number
@@ -38,7 +58,9 @@ export class AdaptiveLimit {
   private readonly max: number
   private baselineMs = Infinity
   private round: Round
-  /** Up to the limit that was last throttled, growth is slow. */
+  /**
+   * The limit at which the receiver last throttled. Up to that value the limit grows only slowly.
+   */
   private throttledAt = 0
   private halvedMs = -Infinity
 
@@ -46,7 +68,7 @@ export class AdaptiveLimit {
     this.initial = Math.min(initial, max)
     this.max = max
     this.limit = this.initial
-    // The quickest responses come first, and would set too low a baseline.
+    // Skip the first responses. They are the quickest ones, and would set too low a baseline.
     this.round = roundAfter(2 * this.initial)
   }
 
@@ -78,12 +100,13 @@ export class AdaptiveLimit {
     const { limit, initial, round } = this
     const { floor, usedShare, shrinkage, calmRatio, queuedRatio } = adaptiveLimits
     const { lowMs, highMs } = latencyOf(round)
-    // Little's law.
+    // By Little's law, this is the average number of requests in flight.
     const busy = round.busyMs / (nowMs - round.fromMs)
     const isUnloaded = limit <= floor || (busy <= floor && limit <= initial)
     this.baselineMs = isUnloaded ? highMs : Math.min(this.baselineMs, highMs)
     const shrunk = Math.floor(limit * shrinkage)
-    // An unused limit proves nothing, and must not meet the next burst at its full height.
+    // Shrink an unused limit towards the initial one. Nothing shows that the receiver can still
+    // handle it, and the next burst would use all of it at once.
     if (busy < limit * usedShare) return Math.min(limit, Math.max(initial, shrunk))
     if (lowMs > this.baselineMs * queuedRatio) return Math.max(floor, shrunk)
     const isCalm = lowMs <= this.baselineMs * calmRatio && limit > this.throttledAt
@@ -100,7 +123,10 @@ function roundAfter(skipped: number): Round {
   return { skipped, fromMs: 0, count: 0, busyMs: 0, logSum: 0, logSquareSum: 0 }
 }
 
-/** The geometric mean, two standard errors down and up: chance alone must not move the limit. */
+/**
+ * Returns the geometric mean of the latencies, minus and plus two standard errors. The margin keeps
+ * random variation from moving the limit.
+ */
 function latencyOf({ count, logSum, logSquareSum }: Round): { lowMs: number; highMs: number } {
   const mean = logSum / count
   const margin = 2 * Math.sqrt(Math.max(0, logSquareSum / count - mean * mean) / count)

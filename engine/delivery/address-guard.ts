@@ -1,11 +1,12 @@
-// SSRF protection: a user's URL must not reach addresses that only this machine can reach.
-// Holds the refused networks and ports, and the operator's exceptions.
+// Protects against server-side request forgery (SSRF): a user's URL must not reach addresses that
+// only this machine can reach. This file lists the refused networks and ports, and applies the
+// operator's exceptions.
 //   EGRESS-3. Addresses are compared as numbers; how they were written does not matter.
 
 import { BlockList, isIP } from 'node:net'
 import { isNetwork, networkAdvice } from '#engine/kernel/addresses'
 
-// IANA's special-purpose registries, and multicast.
+// These are the ranges in IANA's special-purpose registries, plus multicast.
 const refusedV4 = [
   '0.0.0.0/8', // this host
   '10.0.0.0/8', // private
@@ -28,7 +29,8 @@ const refusedV4 = [
   '240.0.0.0/4', // reserved, and broadcast
 ]
 
-// Only 2000::/3 is public. Everything outside it is refused, and its special-purpose ranges.
+// Only 2000::/3 is public. Everything outside it is refused, and so are the special-purpose ranges
+// inside it.
 const refusedV6 = [
   '::/3', // unspecified, loopback, compatible, mapped, translated (64:ff9b::/96), discard
   '4000::/2', // not assigned
@@ -41,8 +43,8 @@ const refusedV6 = [
 ]
 
 /**
- * Ports of protocols that could mistake an HTTP request for commands or mail, after the "bad ports"
- * of Fetch. Allowed networks are exempt.
+ * The ports of protocols that could mistake an HTTP request for commands or mail. The list is based
+ * on the "bad ports" of the Fetch standard. Allowed networks are exempt.
  */
 const refusedPorts: readonly number[] = [
   21, // FTP
@@ -61,7 +63,7 @@ const refusedPorts: readonly number[] = [
 
 export const refusedNetworks: readonly string[] = [...refusedV4, ...refusedV6]
 
-/** This node's current configuration refuses every address of the host. */
+/** The error for a host whose addresses are all refused by this node's current configuration. */
 export class AddressRefused extends Error {
   override readonly name = 'AddressRefused'
   readonly code = 'ERR_ADDRESS_REFUSED'
@@ -89,7 +91,7 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
   const allowed = new Networks(allowNetworks)
   return {
     refuses(address, port = 0) {
-      // A zone (fe80::1%eth0) names an interface of ours; the address before it decides.
+      // Strip an IPv6 zone, as in fe80::1%eth0. It only names a local interface.
       const plain = unmapped(address.split('%', 1)[0] ?? '')
       if (isIP(plain) === 0) return true
       return (refused.has(plain) || refusedPorts.includes(port)) && !allowed.has(plain)
@@ -97,7 +99,10 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
   }
 }
 
-/** A guard that follows a list which a reload of the configuration replaces. */
+/**
+ * Creates a guard that rebuilds itself whenever a configuration reload replaces the list of allowed
+ * networks.
+ */
 export function followingGuard(allowNetworks: () => readonly string[]): AddressGuard {
   let networks = allowNetworks()
   let guard = createAddressGuard(networks)
@@ -112,7 +117,10 @@ export function followingGuard(allowNetworks: () => readonly string[]): AddressG
   }
 }
 
-/** A list for each family: one for both would find 8.8.8.8, as ::ffff:8.8.8.8, in ::/3. */
+/**
+ * A set of networks, with a separate list for IPv4 and IPv6. A shared list would treat 8.8.8.8 as
+ * ::ffff:8.8.8.8 and find it in ::/3.
+ */
 class Networks {
   private readonly v4 = new BlockList()
   private readonly v6 = new BlockList()
@@ -136,7 +144,8 @@ class Networks {
 /** Unwraps an IPv4-mapped address (::ffff:127.0.0.1, ::ffff:7f00:1); returns others as is. */
 function unmapped(address: string): string {
   if (isIP(address) !== 6) return address
-  // The URL parser writes addresses in one way only (EGRESS-3).
+  // The URL parser normalizes the address, so every spelling of it gives the same result
+  // (EGRESS-3).
   const canonical = new URL(`http://[${address}]`).hostname
   const match = /^\[::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})\]$/.exec(canonical)
   if (match === null) return address

@@ -1,4 +1,5 @@
-// The executor port: the attempts that the scheduler starts, and the reports that it gets back.
+// The interface between the scheduler and the executors that send webhooks and broker messages. It
+// defines the attempts that the scheduler starts and the reports that it gets back.
 
 import type { AttemptResult, ResultDetails } from '#machine'
 import type { LeaseDeadline } from './lease-deadline.ts'
@@ -7,22 +8,30 @@ import type { LeaseDeadline } from './lease-deadline.ts'
 export interface AttemptBase {
   readonly namespace: string
   readonly taskId: string
-  /** 1 for the first try. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number
-  /** 0: no bound. */
+  /** The maximum number of attempts, or 0 if there is no limit. */
   readonly maxAttempts: number
-  /** Fencing token of the lease: grows with every grant of this task. */
+  /** The fencing token of the lease. It grows with every lease of this task. */
   readonly token: number
   /** The requested due time, however late the attempt runs. */
   readonly scheduledMs: number
   /** The schedule that made the task, or ''. */
   readonly scheduleId: string
-  /** The header `task-awaited`; absent: the task has waited for no others. */
+  /**
+   * The value of the `task-awaited` header. It is absent if the task did not wait for other tasks.
+   */
   readonly awaited?: string | undefined
   readonly timeoutMs: number
-  /** The deadline that `mayBeSent` checks (LEADER-3); absent: none. */
+  /**
+   * The deadline after which the lease may have expired, so that the attempt must no longer be
+   * sent. `mayBeSent` checks it (LEADER-3). If it is absent, there is no deadline.
+   */
   readonly trust?: LeaseDeadline | undefined
-  /** The connections that its namespace may have to the host; absent: the node's default. */
+  /**
+   * The maximum number of connections from the task's namespace to the host. If it is absent, the
+   * node's default applies.
+   */
   readonly connectionsMax?: number | undefined
 }
 
@@ -31,7 +40,7 @@ export interface WebhookAttempt extends AttemptBase {
   readonly message?: undefined
 }
 
-/** The attempt of a task, whose target is at hand as bytes too. */
+/** A webhook attempt of a stored task, which also carries its target in encoded form. */
 export interface StoredWebhookAttempt extends WebhookAttempt {
   readonly webhook: StoredWebhookRequest
 }
@@ -55,13 +64,19 @@ export interface Content {
 export interface WebhookRequest extends Content {
   readonly url: string
   readonly method: string
-  /** Bytes of the response body to retain. */
+  /** The maximum number of bytes of the response body that are kept. */
   readonly responseBytesMax: number
-  /** Name of the secret that signs it; '' or absent: `default`, if there is one. */
+  /**
+   * The name of the secret that signs the request. If it is empty or absent, the secret `default`
+   * is used if it exists.
+   */
   readonly signingSecret?: string
   /** Suppresses the signature even if a secret exists. */
   readonly unsigned?: boolean
-  /** Name of the credential that authenticates the request; '' or absent: none. */
+  /**
+   * The name of the credential that authenticates the request. If it is empty or absent, none is
+   * used.
+   */
   readonly credential?: string
 }
 
@@ -76,30 +91,34 @@ export interface BrokerMessage extends Content {
   readonly destination: MessageDestination
 }
 
-/** Where a message goes; its type is the kind of the connection that takes it. */
+/** The destination of a message within its broker. `type` matches the kind of the connection. */
 export type MessageDestination =
   | {
       readonly type: 'RABBITMQ'
-      /** '' : the default exchange; the routing key names a queue. */
+      /**
+       * The name of the exchange. '' is the default exchange, for which the routing key names a
+       * queue.
+       */
       readonly exchange: string
       readonly routingKey: string
       readonly transient: boolean
     }
   | { readonly type: 'NATS'; readonly subject: string }
-  /** `maxLength`: the stream is trimmed to about this many entries; 0: never. */
+  /** The stream is trimmed to about `maxLength` entries, or never if that is 0. */
   | { readonly type: 'REDIS'; readonly key: string; readonly maxLength: number }
   | { readonly type: 'KAFKA'; readonly topic: string; readonly key: string }
   | { readonly type: 'SQS'; readonly queueUrl: string; readonly messageGroupId: string }
 
 export interface AttemptReport {
   /**
-   * NOT_SENT: a local cause prevented sending, and the attempt does not count. ACCEPTED: the
-   * receiver continues asynchronously and reports within `backoffMs`.
+   * How the attempt ended. NOT_SENT means that a local cause prevented sending, and the attempt
+   * does not count. ACCEPTED means that the receiver continues asynchronously and will report
+   * within `backoffMs`.
    */
   readonly outcome: AttemptResult['outcome']
   /** HTTP status, or 0. */
   readonly status: number
-  /** Why it failed, in words an operator can act on; '' on success. */
+  /** Why the attempt failed, in words that an operator can act on, or '' on success. */
   readonly error: string
   /** First bytes of the response body. */
   readonly response: Uint8Array
@@ -107,19 +126,28 @@ export interface AttemptReport {
   readonly endedAtMs: number
   /** The delay that the receiver requested, or 0. */
   readonly retryAfterMs: number
-  /** Absent for a success with an empty response. */
+  /**
+   * The kind of failure and facts about the response. It is absent for a success with an empty
+   * response.
+   */
   readonly details?: ResultDetails
   /** The delay set by a retry rule; for ACCEPTED, the time the receiver has to report. */
   readonly backoffMs?: number
-  /** SNOOZED: the retry policy counts attempts from 1 again. */
+  /** For the outcome SNOOZED, whether the retry policy counts attempts from 1 again. */
   readonly resetsAttempts?: boolean
-  /** SNOOZED: the retry policy measures the task's age from the end of the snooze. */
+  /**
+   * For the outcome SNOOZED, whether the retry policy measures the task's age from the end of the
+   * snooze.
+   */
   readonly agesAnew?: boolean
-  /** Its node or worker stopped, and cut it short. */
+  /** True if the attempt was aborted because its node or worker shut down. */
   readonly isInterrupted?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
-  /** A worker vouches that the work is done, so its success counts after the lease too. */
+  /**
+   * True if a worker confirms that the work is complete, so that the success counts even after the
+   * lease has ended.
+   */
   readonly acceptsLate?: boolean
 }
 
@@ -128,21 +156,24 @@ export interface RunningAttempt {
   cut(why: string): void
 }
 
-/** `Carried`: an executor may run one kind of attempts only. */
+/** The webhook settings that can be changed while the node runs. */
 export interface WebhookLimits {
   readonly concurrency: number
   readonly connectionsPerOrigin: number
-  /** Networks that webhooks may reach although they are private, as CIDR. */
+  /** The private networks, in CIDR notation, that webhooks may reach. */
   readonly allowNetworks: readonly string[]
 }
 
 export interface Executor<Carried extends AttemptBase = Attempt> {
   readonly inFlight: number
-  /** Attempts that may be started now. */
+  /** The number of attempts that may be started now. */
   readonly room: number
   /** Runs the attempt; `done` is called exactly once, later. Never throws. */
   start(attempt: Carried, done: (report: AttemptReport) => void): RunningAttempt
-  /** Applies to the attempts that start from now on. Absent: it has no such limits. */
+  /**
+   * Sets the limits for the attempts that start from now on. Executors without such limits omit
+   * this method.
+   */
   configure?(limits: WebhookLimits): void
   /** Waits up to `graceMs` for running attempts, then aborts them (reported as TIMED_OUT). */
   stop(graceMs: number): Promise<void>

@@ -1,19 +1,21 @@
-// Circuit breakers and adaptive concurrency limits per target host, so that a dead, hanging, slow
-// or throttling host takes no capacity from the others. Time is an argument.
+// Keeps a circuit breaker and an adaptive concurrency limit for each target host, so that a dead,
+// hanging, slow or throttling host takes no capacity from the others. The caller passes in the
+// time.
 //
 //   closed ──consecutive failures──▶ open ──pause ends──▶ half-open ──probe answered──▶ closed
 //                                     ▲───────probe fails──────┘
 //
-//   LIMIT-6. A responsive host may have as many attempts in flight as it has connections, plus its
-//       responses in the last second, but no more of those than its connections carry in `aheadMs`.
-//       A fast host can soon use all capacity; a slow one never can.
+//   LIMIT-6. A responsive host may have one attempt in flight per connection, plus extra attempts
+//       that wait for a connection. The extra attempts are limited both by its responses in the
+//       last second and by what its connections can complete in `aheadMs`. A fast host can
+//       therefore soon use all capacity, and a slow one never can.
 //   LIMIT-7. A host without recent responses gets at most a quarter of the free capacity, so some
 //       remains however many hosts hang.
 //   LIMIT-8. Enough consecutive failures open the breaker. After each pause, longer every time, it
 //       is half-open and admits one probe. A response closes it.
 //   LIMIT-9. Throttling halves a host's concurrency; each round of responses adds one (AIMD).
-//   LIMIT-18. What a host's own limit allows beyond the node's default never takes the last quarter
-//       of the capacity.
+//   LIMIT-18. If a host's connection limit is raised above the node's default, the additional
+//       attempts never take the last quarter of the node's capacity.
 
 import { assert } from '#base/assert'
 
@@ -22,14 +24,17 @@ export type HostSignal =
   /** The host responded, with any status that is not throttling. */
   | 'ANSWERED'
   | 'THROTTLED'
-  /** No connection, or no response. */
+  /** The host could not be reached or did not respond. */
   | 'SILENT'
   /** No request reached the network. */
   | 'NONE'
 
 export interface HostWait {
   readonly reason: 'SILENT' | 'THROTTLED' | 'BUSY'
-  /** On the caller's clock; 0: until another attempt to the host ends. */
+  /**
+   * The end of the wait on the caller's clock, or 0 if it lasts until another attempt to the host
+   * ends.
+   */
   readonly untilMs: number
   /** When the breaker opened; absent while it is closed. */
   readonly sinceMs?: number
@@ -45,44 +50,53 @@ export interface HostPermit {
   isElsewhere: boolean
 }
 
-/** What is known of the connections to a host. */
+/** Information about the connection pool of one host. */
 export interface HostPool {
-  /** Replaces `perHostMax`. */
+  /** The host's own connection limit, which replaces `perHostMax`. */
   readonly ownLimit?: number | undefined
   /** How long a request occupies a connection. */
   readonly latencyMs?: number | undefined
 }
 
 export interface CircuitBreakerOptions {
-  /** Attempts in flight, over all hosts. */
+  /** The maximum number of attempts in flight over all hosts. */
   readonly concurrency: number
-  /** Connections to one host. */
+  /** The default limit of connections to one host. */
   readonly perHostMax: number
-  /** Absent: attempts are not bound to connections. */
+  /** Returns a host's connection pool. It is absent if attempts do not occupy connections. */
   readonly poolOf?: (host: string) => HostPool
 }
 
 export const hostLimits = {
-  /** Consecutive failures that open a breaker. A slow or throttled one counts up to 7 times. */
+  /**
+   * The number of consecutive failures that opens a breaker. A slow or throttled failure counts up
+   * to `failureWeightMax` times.
+   */
   failureThreshold: 20,
   failureWeightMax: 7,
-  /** A failure counts once more for each such interval that it took. */
+  /** A failure counts once more for each interval of this length that the attempt took. */
   slowFailureMs: 1_000,
   /** The first pause of an open breaker; it doubles with each failed probe. */
   pauseMs: 100,
   /** The longest pause, not counting the duration of the last probe. */
   pauseMsMax: 5_000,
-  /** Cap on the duration of a failed attempt that is added to the pause. */
+  /** The duration of an unanswered attempt is added to the pause, up to this maximum. */
   tookMsMax: 30_000,
   /** The longest Retry-After that an open breaker honours. */
   retryAfterMsMax: 5 * 60_000,
   /** For this long after its first request, a host is expected to respond at any moment. */
   freshMs: 250,
-  /** Attempts that wait for a connection bridge the commits of grant and result, for this long. */
+  /**
+   * How much work may wait for a host's connections. The waiting attempts keep the connections busy
+   * while results and new leases are being committed.
+   */
   aheadMs: 250,
-  /** In flight to a host of unknown latency: what the queue of a broker connection holds. */
+  /**
+   * The maximum number of attempts in flight to a host whose latency is unknown. It equals the
+   * capacity of a broker connection's queue.
+   */
   untimedMax: 1_024,
-  /** Tracked hosts; idle ones with a closed breaker are evicted first. */
+  /** The maximum number of tracked hosts. Idle hosts with a closed breaker are evicted first. */
   hostsMax: 10_000,
 } as const
 
@@ -90,7 +104,10 @@ export const hostLimits = {
 const probesShare = 0.125
 /** The share of the free capacity that a host without recent responses may use. */
 const unknownShare = 0.25
-/** The share of all capacity up to which a raised limit counts (LIMIT-18). */
+/**
+ * A host's raised connection limit applies only until this share of the node's capacity is in use
+ * (LIMIT-18).
+ */
 export const raisedShare = 0.75
 const windowMs = 500
 
@@ -98,7 +115,10 @@ interface Host {
   inFlight: number
   /** When `inFlight` last rose from zero. */
   busySinceMs: number
-  /** Start of the current window; then the responses in it and in the previous one. */
+  /**
+   * The start of the current counting window. The next two fields count the responses in this
+   * window and in the previous one.
+   */
   windowFromMs: number
   answered: number
   answeredBefore: number
@@ -133,7 +153,9 @@ export class CircuitBreakers {
     return this.hosts.size
   }
 
-  /** Admits an attempt; undefined if the host has no capacity now. */
+  /**
+   * Admits an attempt and returns its permit, or returns undefined if the host has no capacity now.
+   */
   enter(name: string, nowMs: number): HostPermit | undefined {
     const known = this.hosts.get(name)
     if (this.roomOf(name, known, nowMs) < 1) return undefined
@@ -149,32 +171,38 @@ export class CircuitBreakers {
     return { host: name, atMs: nowMs, isProbe: open !== undefined, isElsewhere: false }
   }
 
-  /** Another node runs the attempt. */
+  /**
+   * Records that another node runs the attempt. It still counts for its host, but no longer uses
+   * this node's capacity.
+   */
   moveAway(permit: HostPermit): void {
     if (permit.isElsewhere) return
     permit.isElsewhere = true
     this.inFlight -= 1
   }
 
-  /** The number of attempts that could be admitted now. */
+  /** Returns the number of attempts to the host that could be admitted now. */
   roomAt(name: string, nowMs: number): number {
     return this.roomOf(name, this.hosts.get(name), nowMs)
   }
 
-  /** The host just got its first requests and none has failed, so capacity is likely soon. */
+  /**
+   * Returns whether the host has only just received its first requests and none has failed, so that
+   * more capacity is likely soon.
+   */
   isFresh(name: string, nowMs: number): boolean {
     const host = this.hosts.get(name)
     if (host === undefined || host.open !== undefined || host.failures > 0) return false
     return nowMs - host.busySinceMs < hostLimits.freshMs && answeredLately(host, nowMs) === 0
   }
 
-  /** Responses within the last second. */
+  /** Returns the number of responses from the host within the last second. */
   answersOf(name: string, nowMs: number): number {
     const host = this.hosts.get(name)
     return host === undefined ? 0 : answeredLately(host, nowMs)
   }
 
-  /** Why attempts have to wait; undefined if the host has capacity. */
+  /** Returns why attempts to the host have to wait, or undefined if it has capacity. */
   waitAt(name: string, nowMs: number): HostWait | undefined {
     const host = this.hosts.get(name)
     if (this.roomOf(name, host, nowMs) >= 1) return undefined
@@ -187,12 +215,12 @@ export class CircuitBreakers {
     return { reason, untilMs: Math.max(untilMs, nowMs), sinceMs }
   }
 
-  /** Why the breaker is open or half-open; undefined if it is closed. */
+  /** Returns why the breaker is open or half-open, or undefined if it is closed. */
   openReason(name: string): OpenState['reason'] | undefined {
     return this.hosts.get(name)?.open?.reason
   }
 
-  /** When the breaker becomes half-open; 0 if it is closed. */
+  /** Returns the time at which the breaker becomes half-open, or 0 if it is closed. */
   openUntilMs(name: string): number {
     return this.hosts.get(name)?.open?.untilMs ?? 0
   }
@@ -208,7 +236,10 @@ export class CircuitBreakers {
     return found
   }
 
-  /** The attempt ended or never started (NONE). `retryAfterMs` is the host's requested delay. */
+  /**
+   * Releases a permit when its attempt has ended, or with the signal NONE if it never started.
+   * `retryAfterMs` is the delay that the host requested.
+   */
   leave(permit: HostPermit, signal: HostSignal, nowMs: number, retryAfterMs = 0): void {
     const host = this.hosts.get(permit.host)
     assert(
@@ -224,7 +255,7 @@ export class CircuitBreakers {
     }
     if (signal === 'NONE') return
     if (signal === 'ANSWERED') {
-      answered(host, permit, nowMs)
+      recordResponse(host, permit, nowMs)
       return
     }
     if (signal === 'THROTTLED') halve(host, permit, nowMs)
@@ -286,7 +317,10 @@ export class CircuitBreakers {
   }
 }
 
-/** LIMIT-6. More would only wait for a connection, in slots that other hosts could use. */
+/**
+ * Returns how many attempts a host may have in flight (LIMIT-6). Any more would only wait for a
+ * connection, while occupying slots that other hosts could use.
+ */
 function inFlightMax(connections: number, lately: number, pool: HostPool | undefined): number {
   if (pool === undefined) return connections + lately
   if (pool.latencyMs === undefined) return Math.min(connections + lately, hostLimits.untimedMax)
@@ -294,7 +328,7 @@ function inFlightMax(connections: number, lately: number, pool: HostPool | undef
   return connections + Math.min(lately, carried)
 }
 
-function answered(host: Host, permit: HostPermit, nowMs: number): void {
+function recordResponse(host: Host, permit: HostPermit, nowMs: number): void {
   advanceWindow(host, nowMs)
   host.answered += 1
   // This attempt started before the host requested a pause, so it does not close the breaker.
@@ -306,17 +340,25 @@ function answered(host: Host, permit: HostPermit, nowMs: number): void {
   if (host.share > 2 * answeredLately(host, nowMs) + wideShare) host.share = Infinity
 }
 
-/** A limit that exceeds twice the recent responses by this much is dropped. */
+/**
+ * The limit from throttling is lifted once it exceeds twice the recent responses by this margin.
+ */
 const wideShare = 32
 
-/** Halves once for all attempts that were in flight at the first throttling (LIMIT-9). */
+/**
+ * Halves the host's concurrency limit. Attempts that were already in flight at the last halving do
+ * not halve it again (LIMIT-9).
+ */
 function halve(host: Host, permit: HostPermit, nowMs: number): void {
   if (permit.atMs <= host.sharedAtMs) return
   host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
   host.sharedAtMs = nowMs
 }
 
-/** `pauseMs` is the duration of a SILENT attempt, or the delay that a THROTTLED one requested. */
+/**
+ * Counts a failure, and opens the breaker or extends its pause. `pauseMs` is the duration of a
+ * SILENT attempt, or the delay that a THROTTLED one requested.
+ */
 function failed(host: Host, signal: OpenState['reason'], pauseMs: number, nowMs: number): void {
   const { open } = host
   const { failureThreshold, failureWeightMax, slowFailureMs } = hostLimits

@@ -12,7 +12,10 @@ export interface Failure {
   readonly error: string
 }
 
-/** For errors before the response began. `wasSent`: at least part of the request was sent. */
+/**
+ * Classifies an error that occurred before the response began. `wasSent` says whether at least part
+ * of the request was sent.
+ */
 export function failureOf(
   error: Error,
   context: { readonly place: string; readonly wasSent: boolean },
@@ -66,14 +69,15 @@ function whyUnsent(place: string, code: string, cause: Error): string {
 }
 
 function whyUnanswered(place: string, code: string, cause: Error): string {
-  // Its code names the rule in some versions of undici only; its message always does.
+  // Use the parser error's message. Only some versions of undici name the violated rule in the
+  // error code.
   if (cause.name === 'HTTPParserError')
     return `${place} did not keep to HTTP/1.1 (${cause.message})`
   if (code === 'UND_ERR_HEADERS_OVERFLOW') return `${place} sent too many headers (${code})`
   return `${place} ended the connection (${described(code, cause)})`
 }
 
-/** Node's TLS codes, and OpenSSL's codes for rejected certificates. */
+/** Matches Node's TLS error codes, and OpenSSL's codes for rejected certificates. */
 function isTls(code: string): boolean {
   return /CERT|^ERR_(TLS|SSL)|^EPROTO$|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_/.test(code)
 }
@@ -83,7 +87,7 @@ function described(code: string, cause: Error): string {
   return cause.message.includes(code) ? cause.message : `${code}: ${cause.message}`
 }
 
-/** If several addresses were tried, the error of the first. */
+/** Returns the error for the first address, if several addresses were tried. */
 function firstCause(error: Error): Error {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : undefined
   return first instanceof Error ? first : error

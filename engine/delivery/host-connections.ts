@@ -1,6 +1,7 @@
-// How many connections this node may have to each host: the node's default, the host's own number,
-// or an adaptive one. The pool enforces it, and the circuit breakers admit attempts to match.
-// Hosts are named as in host-of.ts.
+// Decides how many connections this node may have to each webhook host: the node's default, a fixed
+// limit for that host, or an adaptive one. The connection pool enforces the limit, and the circuit
+// breakers admit a matching number of attempts. Hosts have the same names here as in the circuit
+// breakers.
 
 import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
@@ -14,23 +15,29 @@ export interface ConnectionSetting {
   readonly isAdaptive: boolean
 }
 
-/** Sent between nodes. */
+/** A node's use of its connections to one host. It is sent between nodes. */
 export interface ConnectionUse {
   readonly host: string
   readonly limit: number
-  /** SLOTS: the node's slots allow less than the host's own limit (LIMIT-18). */
+  /**
+   * Where the limit comes from. SLOTS means that the node's overall concurrency allows less than
+   * the host's own limit (LIMIT-18).
+   */
   readonly source: 'DEFAULT' | 'FIXED' | 'ADAPTIVE' | 'SLOTS'
-  /** Every connection carries an attempt. */
+  /** True if every connection is busy with an attempt. */
   readonly isFull: boolean
-  /** 0: unknown. */
+  /** The mean latency, or 0 if it is unknown. */
   readonly latencyMs: number
 }
 
 /** An attempt in flight. */
 export interface ConnectionTicket {
-  /** Undefined: the host has no limit of its own. */
+  /** The host's own connection limit, or undefined if it has none. */
   readonly ownLimit: number | undefined
-  /** Call once, with the report after the retry rules. */
+  /**
+   * Must be called once when the attempt ends, with its report after the retry rules have been
+   * applied.
+   */
   end(report: AttemptReport): void
 }
 
@@ -42,7 +49,7 @@ interface Options {
 
 /** After this long without an attempt, an adaptive limit starts over. */
 export const adaptiveIdleMs = 60_000
-/** The mean latency follows about this many responses. */
+/** The mean latency is a moving average over about this many responses. */
 const responsesAveraged = 100
 
 interface Host {
@@ -76,7 +83,10 @@ export class HostConnections {
     return { ownLimit: this.ownLimitOf(name, host), latencyMs }
   }
 
-  /** Undefined: this node has sent it no webhook. */
+  /**
+   * Describes the use of the connections to a host. Returns undefined if this node has not sent it
+   * a webhook.
+   */
   useOf(name: string): ConnectionUse | undefined {
     const host = this.hosts.get(name)
     if (host === undefined) return undefined
@@ -88,7 +98,10 @@ export class HostConnections {
     return { host: name, limit, source, isFull: host.inFlight >= limit, latencyMs: host.latencyMs }
   }
 
-  /** Webhooks a second that the limit allows at most; undefined: none has been answered. */
+  /**
+   * Estimates the most webhooks per second that the limit allows. Returns undefined if the host has
+   * not responded yet.
+   */
   rateOf(name: string): number | undefined {
     const latencyMs = this.hosts.get(name)?.latencyMs ?? 0
     const max = this.options.settingOf(name)?.max ?? this.options.limits().connectionsPerOrigin
@@ -126,7 +139,8 @@ export class HostConnections {
     const finder = host.adaptive?.finder
     if (outcome === 'THROTTLED') finder?.throttled(tookMs, host.endedMs)
     if (outcome === 'TIMED_OUT') finder?.answered(tookMs, host.endedMs)
-    // Errors often come at once, and would pass for a receiver with room to spare.
+    // Ignore the latency of errors. They often come immediately, and would make the receiver appear
+    // to have spare capacity.
     if (outcome !== 'SUCCEEDED' && outcome !== 'ACCEPTED') return
     finder?.answered(tookMs, host.endedMs)
     host.responses = Math.min(host.responses + 1, responsesAveraged)

@@ -3,7 +3,10 @@
 import type { AttemptRecord, FailureKind } from '#machine'
 import type { HostSignal } from './circuit-breaker.ts'
 
-/** Takes the attempt as recorded, after the retry rules; undefined if the record is gone. */
+/**
+ * `attempt` is the stored attempt, after the retry rules have been applied. It is undefined if the
+ * record has been deleted.
+ */
 export function signalOf(attempt: AttemptRecord | undefined): HostSignal {
   switch (attempt?.outcome) {
     case 'SUCCEEDED':

@@ -1,4 +1,5 @@
-// An executor's in-flight attempts: concurrency limit, deadlines, report callbacks and shutdown.
+// Tracks an executor's attempts in flight. It enforces the concurrency limit and the deadlines,
+// runs the report callbacks and handles shutdown.
 //   DELIVERY-1. Each attempt gets exactly one report, never from within `start`, whichever comes
 //       first: response, failure, deadline or shutdown.
 //   DELIVERY-6. No attempt starts while `max` are in flight.
@@ -7,28 +8,29 @@ import type { Clock } from '#base/clock'
 
 /** An attempt that has not been reported yet. */
 export interface InFlightAttempt {
-  /** Index in the in-flight list, which maintains it. */
+  /** The attempt's index in the list of InFlightAttempts, which maintains this field. */
   position: number
-  /** By the monotonic clock. */
+  /** The attempt's deadline on the monotonic clock. */
   readonly deadlineMs: number
   /** Whether the attempt has been sent, and has not been reported yet. */
   readonly awaitsAnswer: boolean
-  /** The deadline passed. */
+  /** Called when the deadline has passed. */
   expire(): void
-  /** A local cause prevents sending; the attempt does not count. */
+  /** Called when a local cause prevents sending. The attempt does not count. */
   release(why: string): void
-  /** The shutdown grace period has ended. */
+  /** Called when the shutdown's grace period has ended. */
   stop(): void
   /** Passes the report to the caller's callback. */
   emitReport(): void
 }
 
-/** How late a deadline may be noticed. */
+/** The interval between checks for passed deadlines. */
 const sweepMs = 50
 
 /**
- * Runs after the event loop has read its sockets. A process that stood still runs its timers first,
- * so a timer alone would time out attempts whose answers came long ago, and they would be repeated.
+ * Runs after the event loop has read its sockets. A process that was stalled runs its timers first,
+ * so a timer alone would time out attempts whose responses arrived long ago, and they would be
+ * repeated.
  */
 function expireIfUnanswered(attempt: InFlightAttempt): void {
   if (attempt.awaitsAnswer) attempt.expire()
@@ -38,7 +40,10 @@ export class InFlightAttempts<One extends InFlightAttempt> {
   max: number
   private readonly limit: string
   private readonly clock: Clock
-  /** Dense; each knows its position. */
+  /**
+   * The attempts in flight, without gaps. Each stores its index, so that it can be removed in
+   * constant time.
+   */
   private readonly running: One[] = []
   private finished: One[] = []
   private timer: NodeJS.Timeout | undefined
@@ -60,7 +65,10 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     return this.isStopped ? 0 : this.max - this.running.length
   }
 
-  /** False: the attempt was released and must not be sent. */
+  /**
+   * Adds an attempt. Returns false if there is no room, in which case the attempt has been released
+   * and must not be sent.
+   */
   enter(one: One): boolean {
     const isFull = this.room <= 0
     one.position = this.running.push(one) - 1
@@ -80,7 +88,8 @@ export class InFlightAttempts<One extends InFlightAttempt> {
       this.running[one.position] = last
       last.position = one.position
     }
-    // Deferred: this may run inside a client library that swallows exceptions (DELIVERY-1).
+    // Defer the callback. This may run inside `start` (DELIVERY-1), or inside a client library that
+    // swallows exceptions.
     if (this.finished.push(one) === 1) queueMicrotask(this.emitReport)
   }
 
@@ -91,11 +100,12 @@ export class InFlightAttempts<One extends InFlightAttempt> {
     if (this.running.length === 0) this.drained?.()
   }
 
-  // One timer for all. Measured: a timer for each costs 1 µs of the 18 an attempt takes.
+  // One timer checks all deadlines. A timer for each attempt was measured to cost 1 µs of the 18 µs
+  // that an attempt takes.
   private readonly sweep = (): void => {
     this.timer = undefined
     const nowMs = this.clock.monotonicMs()
-    // Backwards, because a report moves the last attempt into the vacated slot.
+    // Iterate backwards, because a report moves the last attempt into the vacated slot.
     for (let i = this.running.length - 1; i >= 0; i--) {
       const one = this.running[i]
       if (one === undefined || one.deadlineMs > nowMs) continue

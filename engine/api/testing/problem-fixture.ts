@@ -1,4 +1,5 @@
-// The list of problems for tests: steps that cause problems, and the list as lines.
+// A fixture for tests of ListProblems. It has helpers that cause problems, and formats the
+// resulting list as lines.
 
 import type { TestContext } from 'node:test'
 import type { MessageOutputs } from '#proto'
@@ -22,7 +23,7 @@ export class ProblemFixture {
     return this.f.ask<Listing>('ListProblems', { namespace, ...more })
   }
 
-  /** Each problem as `id count`, followed by `(known)` if it is acknowledged. */
+  /** Formats each problem as `id count`, followed by `(known)` if it is acknowledged. */
   async lines(namespace = ''): Promise<string[]> {
     return (await this.list(namespace)).problems.map(
       ({ problemId, count, acknowledgement }) =>
@@ -45,7 +46,7 @@ export class ProblemFixture {
     return this.f.ask('QueueService/CreateQueue', { queue: { queueId, ...more } })
   }
 
-  /** By default it runs every minute. */
+  /** Creates a schedule, which by default runs every minute. */
   addSchedule(scheduleId: string, more: object = {}, template: object = {}): Promise<object> {
     const spec = { intervals: [{ every: { seconds: 60 } }] }
     const schedule = { scheduleId, spec, taskTemplate: { target, ...template }, ...more }
@@ -61,20 +62,20 @@ export class ProblemFixture {
     return tasks.map(({ taskId }) => taskId)
   }
 
-  /** Time passes, and due tasks that have missed their start deadline end. */
+  /** Advances the clock and expires the due tasks that have missed their start deadline. */
   async expireAfter(ms: number): Promise<void> {
     await this.f.cluster.pass(ms)
     const keys = (await this.dueIds()).map((id) => `default/${id}`)
     await this.f.cluster.apply({ type: 'ExpireTasks', keys })
   }
 
-  /** A minute passes, and what is due runs. */
+  /** Advances the clock by a minute and runs every due task with the given outcome. */
   async runMinute(outcome: 'SUCCEEDED' | 'FAILED_PERMANENT'): Promise<void> {
     await this.f.cluster.pass(60_000)
     for (const id of await this.dueIds()) await this.f.cluster.run(id, outcome)
   }
 
-  /** A task that a receiver refuses with its own words. */
+  /** Creates a task and fails its attempt with status 400 and the given response body. */
   async failWith(
     taskId: string,
     response: string,

@@ -1,5 +1,6 @@
-// Random resources of every kind and state, as files may have them: all valid, and in agreement.
-// Owns: what may be in them.  Does not: import fast-check, which is no dependency of the package.
+// Generates random queues, schedules, calendars and connections in every state, as a configuration
+// file might contain them. All are valid and refer only to each other. The caller passes fast-check
+// in, because it is not a dependency of the published package.
 
 import type * as FastCheck from 'fast-check'
 import type { Arbitrary } from 'fast-check'
@@ -8,7 +9,7 @@ import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 type Fc = typeof FastCheck
 type Parts = Record<string, Arbitrary<unknown>>
 
-/** Resources of one namespace; times are counted from `nowMs`. */
+/** Returns an arbitrary for the resources of one namespace. Their times are relative to `nowMs`. */
 export function resourcesArbitrary(fc: Fc, nowMs: number): Arbitrary<object[]> {
   const g = new Generator(fc, nowMs)
   return fc
@@ -34,7 +35,10 @@ interface Names {
   readonly connections: readonly string[]
 }
 
-/** What uses a connection has to fit its kind. */
+/**
+ * A connection's kind is derived from its id, so that a target which uses the connection can be
+ * given the same kind.
+ */
 const isNats = (connectionId: string): boolean => connectionId.length % 2 === 0
 
 class Generator {
@@ -270,7 +274,7 @@ class Generator {
     return seconds.map((count) => toDuration(count * 1_000))
   }
 
-  /** Any of them may be left out. */
+  /** Returns an arbitrary for a record in which every field is optional. */
   private some(parts: Parts): Arbitrary<Record<string, unknown>> {
     return this.fc.record(parts, { requiredKeys: [] })
   }

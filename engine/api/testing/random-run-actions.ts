@@ -1,4 +1,6 @@
-// Random things that happen to a schedule's runs. Each is done to the service and to the model.
+// Random actions on a schedule's runs, for model-based tests. Each action is applied both to the
+// real service and to a simple model, which the test then compares. A "member" is a child task that
+// a run starts and waits for.
 
 import assert from 'node:assert/strict'
 import type { Prng } from '#base/prng'
@@ -44,7 +46,7 @@ function pickTime({ prng, model }: World): number | undefined {
   return pickAny(prng, prng.pick([...live, [...model.ends.keys()]]))
 }
 
-/** A run takes its next step: it is leased, starts a member, or ends. */
+/** Advances a random run by one step: it is leased, starts a member, or ends. */
 async function work(world: World): Promise<void> {
   const { prng, model, fixture } = world
   const run = pickAny(prng, model.runs)
@@ -73,7 +75,7 @@ async function finish(world: World, run: ModelRun, succeeds: boolean): Promise<v
   model.end(run, succeeds ? 'COMPLETED' : givesWay ? 'CANCELLED' : 'FAILED', fixture.nowMs)
 }
 
-/** Several runs fail in a row, so that there is something to redrive. */
+/** Fails up to two runs in a row, so that there is something to redrive. */
 async function failRuns(world: World): Promise<void> {
   for (let count = 0; count < 2; count += 1) {
     const [run] = world.model.runs
@@ -99,7 +101,8 @@ async function expireRun({ model, fixture }: World): Promise<void> {
 
 async function cancel(world: World): Promise<void> {
   const nominalMs = pickTime(world)
-  // The cancel of a failed run would forbid the redrive of its member, which is a rule of groups.
+  // Skip a run that has ended with a member. Cancelling it would forbid the redrive of that member,
+  // which is a rule of task groups and not of schedules.
   if (nominalMs === undefined || world.model.ends.get(nominalMs)?.run.member !== undefined) return
   const taskId = runId(nominalMs)
   if (world.prng.pick([true, false])) await world.fixture.ask('TaskService/CancelTask', { taskId })
@@ -161,7 +164,7 @@ async function redrive({ prng, model, fixture }: World): Promise<void> {
   model.redrive(run)
 }
 
-/** It leaves out the runs that have failed because of a member. */
+/** A bulk redrive leaves out the runs that have failed because of a member. */
 async function bulkRedrive({ model, fixture }: World): Promise<void> {
   await runOperation(fixture, 'QueueService/RedriveDeadLetters', { filter: { scheduleId } })
   for (const run of model.listDeadLetters()) if (run.member === undefined) model.redrive(run)
@@ -174,12 +177,15 @@ async function runNow({ prng, model, fixture }: World): Promise<void> {
   model.runNow(nominalMs)
 }
 
-/** It leaves alone the runs that wait for others, so the model does nothing. */
+/** BulkRunTasks does not start runs that wait for other runs, so the model does not change. */
 async function bulkRunNow({ fixture }: World): Promise<void> {
   await runOperation(fixture, 'OperationService/BulkRunTasks', { filter: { scheduleId } })
 }
 
-/** An edit neither starts a run nor costs it its place, so the model does nothing. */
+/**
+ * An edit neither starts a run nor changes its position among the waiting runs, so the model does
+ * not change.
+ */
 async function editRun({ prng, model, fixture }: World): Promise<void> {
   const nominalMs = pickAny(prng, model.listUnleased())
   if (nominalMs === undefined) return

@@ -1,5 +1,6 @@
-// Changes the zone, hour, day and start time of a daily or monthly schedule at random moments, and
-// counts its runs as a customer would: by the local date that each has in the zone of its time.
+// Changes the time zone, hour, day and start time of a daily or monthly schedule at random moments.
+// It checks that no day or month gets two runs or none unless the update warned about it. A run
+// belongs to its local date in the schedule's time zone at that moment.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -9,7 +10,7 @@ import { startAtLevel } from './run-actions.ts'
 import { at, make } from './schedule-requests.ts'
 
 const hourMs = 3_600_000
-/** No two of them are a whole day apart, so no two local dates share an instant. */
+/** No two of these zones are a whole day apart. */
 const zones = ['Asia/Tokyo', 'Asia/Kolkata', 'Europe/Berlin', 'UTC', 'America/Los_Angeles']
 const actionsPerCase = 40
 

@@ -1,4 +1,5 @@
-// What workers and operators do to the runs of the schedule `s` in a ScheduleFixture.
+// Test helpers that act on the runs of the schedule `s` in a ScheduleFixture, as workers and
+// operators would.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -35,7 +36,7 @@ export async function tryLease(fixture: ScheduleFixture, id: string): Promise<bo
   return grant?.ok === true && grant.granted?.length === 1
 }
 
-/** A running attempt starts a child, which a worker takes at once. Returns the child's id. */
+/** Adds a child to a running task and leases the child to a worker. Returns the child's id. */
 export async function startMember(fixture: ScheduleFixture, parentId: string): Promise<string> {
   const { key, lease, definition } = readRecord(fixture, parentId)
   const name = `c-${fixture.shard.replica.appliedIndex}`
@@ -54,7 +55,7 @@ export async function startMember(fixture: ScheduleFixture, parentId: string): P
   return `s@${name}`
 }
 
-/** Gives a waiting run a start deadline in the past, and lets the leader find that. */
+/** Gives a waiting run a start deadline in the past, and expires it as the leader would. */
 export async function expire(fixture: ScheduleFixture, id: string): Promise<void> {
   const { key, definition: before } = readRecord(fixture, id)
   const definition = { ...before, fireAtMs: fixture.nowMs - 10, startDeadlineMs: 1 }

@@ -1,6 +1,6 @@
-// Schedules for tests from end to end: the services, the router, one shard's machine over LevelDB,
-// and its leader's schedule driver, on a clock that a test moves.
-// Owns: the composition and the leader's turns.  Does not: execute attempts (a test does).
+// A fixture for end-to-end tests of schedules. It combines the services, the router, one shard's
+// state machine on LevelDB and the leader's schedule driver, on a clock that the test moves. It has
+// no executor, so the test starts and ends attempts itself.
 
 import type { TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
@@ -36,10 +36,10 @@ const random = createPrng(1).range
 
 const call = { timeoutMs: 5_000 }
 const sessionId = 7
-/** Turns of the leader until nothing is due: more is a loop. */
+/** The maximum number of planning rounds in `lead`. Needing more indicates an endless loop. */
 const turnsMax = 1_000
 
-/** There is no node that could be drained. */
+/** Stubs for the cluster operations, such as draining a node. The fixture has no other nodes. */
 const aloneInTheCluster = {
   cluster: {
     call: () => Promise.reject(new Error('there is no cluster')),
@@ -54,11 +54,14 @@ export class ScheduleFixture {
   readonly shard: SoloShard
   readonly sessionId: number = sessionId
   readonly warnings: string[] = []
-  /** The events sent to the metadata group. */
+  /** The types of the events that were sent to the metadata group. */
   readonly told: string[] = []
-  /** False: an older node may come to lead the shard. */
+  /**
+   * Set this to false to simulate a rolling upgrade, in which an older node may become the shard's
+   * leader.
+   */
   allowsNewFields = true
-  /** What the node that is asked allows. */
+  /** Sets the payload size limit of the node that serves the calls. */
   set payloadBytesMax(bytes: number) {
     this.handlers = handlersOf({ ...this.context, payloadBytesMax: () => bytes })
   }
@@ -127,17 +130,17 @@ export class ScheduleFixture {
     this.calendarChanges = new CalendarChanges(this.calendarOptions)
   }
 
-  /** Pauses that are over are written down, late queues say so. */
+  /** Runs one round of the job that records expired pauses and reports overdue queues. */
   watchQueues(): Promise<void> {
     return this.queueWatch.round()
   }
 
-  /** Schedules are planned by the days that their calendars have now. */
+  /** Runs one round of the job that replans schedules whose calendars have changed. */
   replanByCalendars(): Promise<void> {
     return this.calendarChanges.round()
   }
 
-  /** What is kept beyond its bounds goes. */
+  /** Runs one round of the job that deletes records beyond their retention limits. */
   trim(): Promise<void> {
     return this.trimmer.round()
   }
@@ -154,7 +157,7 @@ export class ScheduleFixture {
     return fixture
   }
 
-  /** The node ends and starts again; this fixture is over, the one that it gives goes on. */
+  /** Restarts the node and returns a new fixture. This fixture must not be used afterwards. */
   async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
     this.runsOperations = false
     const shard = await restartSoloShard(this.t, this.shard, options)
@@ -165,7 +168,10 @@ export class ScheduleFixture {
     return this.shard.clock.wallMs()
   }
 
-  /** A call as the server sees it, with the defaults of the wire. */
+  /**
+   * Calls an API method. The request is encoded and decoded first, so that it has the defaults that
+   * a server would see.
+   */
   async ask<Answer = Record<string, never>>(
     method: string,
     request: object,
@@ -189,7 +195,7 @@ export class ScheduleFixture {
     return answer.outcomes
   }
 
-  /** Time passes, and the leader does what is due. */
+  /** Advances the clock and lets the leader process the schedules that are due. */
   async pass(ms: number): Promise<void> {
     this.shard.clock.pass(ms)
     await this.lead()
@@ -214,12 +220,15 @@ export class ScheduleFixture {
     return found === undefined ? undefined : decodeOperation(found.value).operation
   }
 
-  /** A page of every operation that is under way, at once. */
+  /**
+   * Starts work on every unfinished long-running operation now, without waiting for the background
+   * job.
+   */
   operate(): void {
     this.runner.startOperations()
   }
 
-  /** An attempt of a task begins and, unless it is to go on, ends. */
+  /** Starts an attempt of a task, and ends it if an outcome is given. */
   async run(id: string, outcome?: AttemptResult['outcome']): Promise<void> {
     const key = `default/${id}`
     const { nowMs } = this
@@ -236,7 +245,10 @@ export class ScheduleFixture {
     await this.report({ task: task?.number ?? 0, token: task?.lease?.token ?? 0 }, outcome)
   }
 
-  /** Whatever the lease is by now. */
+  /**
+   * Reports the result of an attempt under the given lease, even if that lease is no longer
+   * current.
+   */
   async report(
     lease: Pick<AttemptResult, 'task' | 'token'>,
     outcome: AttemptResult['outcome'] = 'SUCCEEDED',

@@ -1,5 +1,5 @@
-// The bytes of a schedule as the first builds wrote them, for tests: there are such on disks.
-// Owns: the old encoding.  Does not: anything that a node does (schedule-spec.ts reads it).
+// Encodes a schedule in the format of the earliest builds, which still exists on disks. Tests use
+// it to check that schedule-spec.ts can read that format.
 
 import { Packr } from 'msgpackr'
 

@@ -1,5 +1,5 @@
-// What tests ask of schedules, and how they are told the answers.
-// Owns: the shapes of what they look at.  Does not: run anything (schedule-fixture.ts).
+// Request helpers and response types for tests of schedules. The requests run against the fixture
+// in schedule-fixture.ts.
 
 import type { TestContext } from 'node:test'
 import { timestampMs, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
@@ -75,7 +75,9 @@ export interface Page {
   readonly nextPageToken: string
 }
 
-/** All pages: `minutes after the start: state`, the newest first. */
+/**
+ * Lists all occurrences of the schedule `s`, newest first, each as `minutes after startMs: state`.
+ */
 export async function occurrences(
   fixture: ScheduleFixture,
   startMs: number,
@@ -96,7 +98,7 @@ export async function occurrences(
   return told
 }
 
-/** A shard at the beginning of a minute. */
+/** Starts a fixture and advances its clock to the beginning of a minute. */
 export async function start(
   t: TestContext,
 ): Promise<{ fixture: ScheduleFixture; startMs: number }> {

@@ -19,7 +19,7 @@ export interface TaskFixture {
   readonly rpc: (method: string, request: object) => Promise<object>
 }
 
-/** `level`: the cluster's feature level. */
+/** Starts the fixture. `level` returns the cluster's feature level. */
 export async function startTaskFixture(
   t: TestContext,
   level: () => number = () => commandLevel,

@@ -1,29 +1,29 @@
-// What tasks are, naively: a map, a clock, and for each call the few lines that its documentation
-// says. For tests that do the same to the services and compare.
-// Owns: the meaning of the calls.  Does not: share a line with the machine.
+// A naive reference model of tasks: a map, a clock and a few lines for each call, written from the
+// documentation. Tests make the same calls to the model and to the real services, and compare the
+// results. It deliberately shares no code with the state machine.
 
 export interface ModelTask {
   readonly id: string
   queue: string
   payload: string
-  /** As asked for; a retry is due at another time. */
+  /** The requested due time. A retry is due at `nextAttemptMs` instead. */
   scheduleMs: number
   nextAttemptMs: number
   maxAttempts: number
   phase: 'waiting' | 'running' | 'COMPLETED' | 'FAILED' | 'CANCELLED'
   attempts: number
-  /** Of those, before it was last put back to work. */
+  /** The number of attempts that were made before the last redrive. */
   attemptsBefore: number
   redrives: number
   hasFailed: boolean
-  /** An attempt was under way when it was cancelled. */
+  /** True if an attempt was running when the task was cancelled. */
   cutOff: boolean
   endedMs: number
-  /** Counts what changes an etag. */
+  /** Increases with every change that changes the task's etag. */
   revision: number
 }
 
-/** A code of the error table, or nothing. */
+/** The error code with which a call fails, or undefined if it succeeds. */
 export type Refusal = string | undefined
 
 export const modelBackoffMs = 10_000
@@ -58,7 +58,7 @@ export class TaskModel {
     return undefined
   }
 
-  /** `revision`: of the etag that was given. */
+  /** Updates a task. `revision` corresponds to the etag in the request, if it has one. */
   change(
     id: string,
     changes: Partial<Pick<ModelTask, 'queue' | 'payload'>>,
@@ -124,7 +124,7 @@ export class TaskModel {
     return undefined
   }
 
-  /** An attempt begins if the task is due. */
+  /** Starts an attempt if the task is due, and returns whether it did. */
   grant(id: string): boolean {
     const task = this.tasks.get(id)
     if (task?.phase !== 'waiting' || task.nextAttemptMs > this.nowMs) return false
@@ -134,7 +134,7 @@ export class TaskModel {
     return true
   }
 
-  /** The attempt under way ends. */
+  /** Ends the running attempt. */
   finish(id: string, succeeded: boolean): void {
     const task = this.tasks.get(id)
     if (task?.phase !== 'running') return
@@ -145,7 +145,7 @@ export class TaskModel {
     } else {
       task.phase = 'waiting'
       task.hasFailed = true
-      // It may have been moved while the attempt ran.
+      // The task may have been rescheduled while the attempt ran.
       task.nextAttemptMs = Math.max(this.nowMs + modelBackoffMs, task.scheduleMs)
       task.revision += 1
     }
@@ -165,7 +165,7 @@ export class TaskModel {
     }
   }
 
-  /** As the API shows it. */
+  /** Returns the task's state as the API reports it. */
   stateOf(task: ModelTask): string {
     if (task.phase === 'running') return 'RUNNING'
     if (task.phase !== 'waiting') return task.phase

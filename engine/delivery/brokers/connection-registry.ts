@@ -1,6 +1,6 @@
-// The broker connections of all namespaces as settings that are ready to open, and TestConnection.
-// The settings stay the same object until the connection, its credential or the allowed networks
-// change.
+// Turns the stored broker connections of all namespaces into the settings needed to open them, and
+// implements TestConnection. The same settings object is returned until the connection, its
+// credential or the allowed networks change, so callers can detect a change by identity.
 
 import type { Clock } from '#base/clock'
 import { parseAddress } from '#engine/catalog/broker-kinds'
@@ -22,23 +22,26 @@ import { type BrokerCredential, messageOf, OpenError } from './publisher.ts'
 interface ConnectionRegistryOptions {
   readonly clock: Clock
   readonly resources: () => ResourceReader
-  /** Networks that brokers may be in although they are private, as CIDR. */
+  /** Returns the private networks, in CIDR notation, that brokers may be in. */
   readonly allowNetworks: () => readonly string[]
   readonly secrets: Pick<SecretSource, 'credential'>
   readonly resolve?: Resolve
 }
 
 interface Known {
-  /** The resources' generation at the last check. A snapshot replaces the table. */
+  /**
+   * The resource table's change counter at the last check. The table itself is compared too,
+   * because installing a snapshot replaces it.
+   */
   generation: number
   table: ResourceReader
   networks: readonly string[]
-  /** Everything that the settings depend on. */
+  /** The JSON of everything that the settings depend on. */
   readonly signature: string
   readonly settings: PublishQueueSettings
 }
 
-/** A test opens a connection of its own. */
+/** The longest time for which a test tries to connect to one address. */
 const testTimeoutMsMax = 10_000
 
 export class ConnectionRegistry implements SettingsSource {
@@ -120,7 +123,10 @@ export class ConnectionRegistry implements SettingsSource {
   }
 }
 
-/** A credential of the namespace for these broker hosts, or the reason why it can not be used. */
+/**
+ * Returns the namespace's credential for use with these broker hosts, or the reason why it cannot
+ * be used.
+ */
 function brokerCredential(
   secrets: Pick<SecretSource, 'credential'>,
   { namespace, id }: QualifiedName,

@@ -11,31 +11,34 @@ import {
   unwanted,
 } from './publisher.ts'
 
-/** The certificate is checked against the host name, although the driver connects by address. */
+/**
+ * Builds the TLS options. The certificate is checked against the host name, although the driver
+ * connects to an IP address.
+ */
 export function tlsOptions({ endpoint, credential, options }: PublisherOptions): ConnectionOptions {
   const own = credential?.type === 'tls' ? credential : undefined
   const ca = own?.caPem || options['ca']
   return {
     ...(isIP(endpoint.host) === 0 ? { servername: endpoint.host } : {}),
     ...(own === undefined ? {} : { cert: own.certificatePem, key: own.privateKeyPem }),
-    // Without one, the CAs of the process apply, including NODE_EXTRA_CA_CERTS.
+    // Without an explicit CA, the CAs of the process apply, including NODE_EXTRA_CA_CERTS.
     ...(ca === undefined ? {} : { ca }),
   }
 }
 
-/** The broker refused the credential or its permissions. */
+/** Builds the error for a broker that rejected the credential or denied it permission. */
 export function notAdmitted(place: string, why: string, cause: unknown): OpenError {
   return new OpenError('CONFIGURATION', `${place} does not let us in (${why})`, cause)
 }
 
-/** Classified and worded like the connection failure of a webhook. */
+/** Builds the error for a failed connection, classified and worded as for a webhook. */
 export function unreachable(error: unknown, place: string): OpenError {
   const cause = error instanceof Error ? error : new Error(String(error))
   const failure = failureOf(rootOf(cause), { place, wasSent: false })
   return new OpenError(failure.kind, failure.error.replace(/^never sent: /, ''), cause)
 }
 
-/** Libraries wrap the informative error. */
+/** Returns the innermost cause, because client libraries wrap the informative error. */
 function rootOf(error: Error): Error {
   let root = error
   for (let depth = 0; depth < 5 && root.cause instanceof Error; depth += 1) root = root.cause
@@ -50,7 +53,10 @@ export interface Held {
   readonly reject: (error: unknown) => void
 }
 
-/** Removes the next batch. An oversized message goes alone: the broker may accept it. */
+/**
+ * Removes and returns the next batch. A message larger than `bytesMax` forms a batch by itself,
+ * because the broker may still accept it.
+ */
 export function takeBatch<T extends Held>(waiting: T[], countMax: number, bytesMax: number): T[] {
   let bytes = 0
   const end = waiting.findIndex((entry, i) => {
@@ -62,7 +68,10 @@ export function takeBatch<T extends Held>(waiting: T[], countMax: number, bytesM
 
 export function ignore(): void {}
 
-/** Call for each message right before its batch is sent (BROKER-10). False: it was rejected. */
+/**
+ * Marks a message as sent, and must be called right before its batch is sent (BROKER-10). If the
+ * message may no longer be sent, it rejects the message's promise and returns false.
+ */
 export function mayLeave({ message, reject }: Held): boolean {
   const isLeaving = message.tryLeave()
   if (!isLeaving) reject(unwanted())

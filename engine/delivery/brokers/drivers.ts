@@ -1,4 +1,5 @@
-// The broker drivers and their optional packages, loaded at first use (decision 16).
+// Loads a broker's driver at its first use. The client libraries are optional packages, which a
+// node may not have (docs/internals/decisions, number 16).
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { codeOf } from './driver-support.ts'
@@ -45,7 +46,7 @@ export function loadDriver(kind: BrokerKind): Promise<Driver> {
   if (known !== undefined) return known
   const loading = load(kind)
   loaded.set(kind, loading)
-  // The next message tries again: the package may have been installed by then.
+  // Do not cache a failure, because the package may be installed before the next message.
   loading.catch(() => loaded.delete(kind))
   return loading
 }

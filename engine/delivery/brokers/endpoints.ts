@@ -1,5 +1,6 @@
-// Resolves the addresses of a broker connection and drops those that the egress guard refuses.
-// A driver gets a checked address, never a name to resolve again (EGRESS-1).
+// Resolves the addresses of a broker connection and drops those that the address guard refuses. A
+// driver is given a checked IP address rather than a name, because a second DNS lookup could return
+// a forbidden address (EGRESS-1).
 
 import { isIP } from 'node:net'
 import type { BrokerAddress } from '#engine/catalog/broker-kinds'
@@ -8,7 +9,7 @@ import type { Resolve } from '../resolver.ts'
 import { type Endpoint, OpenError } from './publisher.ts'
 
 export interface EndpointSource {
-  /** Throws an OpenError if there is none. */
+  /** Returns the allowed endpoints. Throws an OpenError if there are none. */
   list(): Promise<readonly Endpoint[]>
   readonly isRefused: (address: string) => boolean
 }

@@ -1,6 +1,8 @@
-// A RabbitMQ channel for the messages of one exchange: publisher confirms, returns and refusals.
-//   BROKER-8. RabbitMQ refuses a message by closing its channel, without naming the message. So the
-//       first one is sent alone, as a trial: a refusal then applies to that message.
+// A RabbitMQ channel for the messages to one exchange. It handles publisher confirms, returned
+// messages and refusals.
+//   BROKER-8. RabbitMQ refuses a message by closing the channel, without saying which message it
+//       refused. The first message is therefore sent alone, as a "trial", so that a refusal can be
+//       attributed to it.
 
 import type { Channel, Connection, Envelope, ReturnedMessage } from 'rabbitmq-client'
 import { asBuffer, codeOf, ignore } from './driver-support.ts'
@@ -21,11 +23,17 @@ export class ExchangeChannel {
   private readonly opening: Promise<Channel>
   private readonly tried = Promise.withResolvers<void>()
   private isUsed = false
-  /** Not confirmed yet. */
+  /** The number of messages that are not confirmed yet. */
   private underWay = 0
-  /** Why RabbitMQ closed the channel: the library reports it with only one of the messages. */
+  /**
+   * Why RabbitMQ closed the channel. It is kept here because the library reports it for only one of
+   * the failed messages.
+   */
   private reason = 'the channel was closed'
-  /** Messages that came back, by task and token. */
+  /**
+   * The reasons for the messages that RabbitMQ returned as unroutable, by task id and fencing
+   * token.
+   */
   private readonly returned = new Map<string, string>()
 
   constructor(connection: Connection) {
@@ -54,7 +62,10 @@ export class ExchangeChannel {
     return this.isUsed && this.underWay === 0
   }
 
-  /** Resolves on confirmation: to '', or to the reason why no queue took the message. */
+  /**
+   * Publishes a message and waits for its confirmation. Returns '' on success, or the reason why no
+   * queue took the message.
+   */
   async publish(envelope: Envelope, message: OutgoingMessage): Promise<string> {
     const isTrial = !this.isUsed
     this.isUsed = true
@@ -86,7 +97,8 @@ export class ExchangeChannel {
     })
     if (!channel.active) throw new PublishError('UNSENT', this.reason)
     if (!message.tryLeave()) {
-      // The trial did not happen: the waiting messages need another one (BROKER-8).
+      // The trial message was never sent. Close the channel, so that one of the waiting messages
+      // becomes the trial on a new one (BROKER-8).
       if (isTrial) {
         this.isOver = true
         this.close()
@@ -95,7 +107,8 @@ export class ExchangeChannel {
     }
     try {
       const publishing = channel.basicPublish(envelope, asBuffer(message.body))
-      // Replies come in order: this one follows a refusal, but not a delayed confirmation.
+      // End the trial with a harmless request. RabbitMQ handles a channel's frames in order, so its
+      // reply proves that the message was not refused, even if the confirmation is delayed.
       if (isTrial) channel.basicQos({ prefetchCount: 0 }).then(this.tried.resolve, ignore)
       await publishing
     } catch (cause) {
@@ -103,7 +116,7 @@ export class ExchangeChannel {
       const why = 'the broker refused it: a queue is full, or one of its nodes has a problem'
       throw new PublishError('REFUSED', why, { cause })
     }
-    // The library reports a returned message one turn after its confirmation.
+    // The library reports a returned message one event loop turn after its confirmation.
     await new Promise((resolve) => setImmediate(resolve))
     const attempt = `${envelope.messageId} ${envelope.headers?.['task-fencing-token']}`
     const why = this.returned.get(attempt) ?? ''
@@ -116,7 +129,7 @@ export class ExchangeChannel {
   }
 }
 
-/** RabbitMQ closed the channel because of one of its messages. */
+/** Returns whether RabbitMQ closed the channel because of one of its messages. */
 function isRefusal(error: unknown): boolean {
   const isOfChannel = error instanceof Error && error.name === 'AMQPChannelError'
   return isOfChannel && codeOf(error) !== 'CH_CLOSE'
@@ -134,12 +147,12 @@ function refusalOf(cause: unknown, { exchange }: Envelope): PublishError {
   return new PublishError(isTooLong ? 'IMPOSSIBLE' : 'REFUSED', why, { cause })
 }
 
-/** The forbidden routing key, if the error names one. */
+/** Returns the forbidden routing key, if the error message names one. */
 export function topicIn(why: string): string | undefined {
   return /access to topic '(.*)' in exchange /.exec(why)?.[1]
 }
 
-/** The size limit, if the error says that a message exceeded it. */
+/** Returns the size limit, if the error message says that a message exceeded it. */
 export function bytesMaxIn(why: string): number | undefined {
   const found = /message size \d+ .*max(?:imum)? size (\d+)/.exec(why)?.[1]
   return found === undefined ? undefined : Number(found)

@@ -1,6 +1,6 @@
-// The library's producer, made to live with partitions that have no leader. By itself it discards a
-// topic's metadata if one partition has an error, and so stops the whole topic. Like the Java
-// client, this one uses the rest.
+// Patches the Kafka library's producer to tolerate partitions without a leader. Unpatched, it
+// discards a topic's metadata if one partition has an error, which stops the whole topic. Like the
+// Java client, the patched producer keeps using the other partitions.
 
 import type { API, Broker, Callback, Connection, Producer } from '@platformatic/kafka'
 
@@ -21,7 +21,8 @@ export function createProducer(library: KafkaLibrary, options: ProducerOptions):
       callback(error, name === 'Metadata' && api !== undefined ? lenient(library, api) : api)
     })
   const getConnection = producer[library.kGetConnection].bind(producer)
-  // A partition may lose its leader between two tries. The library then looks up broker -1.
+  // A partition may lose its leader between two tries. The library then looks up broker -1 and
+  // passes undefined here.
   producer[library.kGetConnection] = (broker: Broker | undefined, done: Callback<Connection>) => {
     if (broker === undefined) done(new library.ProtocolError('LEADER_NOT_AVAILABLE'))
     else getConnection(broker, done)
@@ -29,7 +30,10 @@ export function createProducer(library: KafkaLibrary, options: ProducerOptions):
   return producer
 }
 
-/** The Metadata call, but a reply whose only errors are those of partitions is a success. */
+/**
+ * Wraps the Metadata call so that a reply counts as a success if all its errors concern single
+ * partitions.
+ */
 function lenient<Call extends object>(library: KafkaLibrary, call: Call): Call {
   return new Proxy(call, {
     apply(target, self, args: unknown[]) {

@@ -1,8 +1,10 @@
-// Publishes through one idempotent Kafka producer: partitioning, batching and error mapping.
-// Kafka deduplicates within one producer only; consumers deduplicate attempts by `idempotency-key`.
-//   BROKER-9. A call carries messages of one partition, so that its reply applies to all of them.
-//       Calls that begin together end before others begin: after a failure the library restarts its
-//       sequence numbers, and Kafka would drop a call in between as a duplicate.
+// Publishes through one idempotent Kafka producer, and does the partitioning, batching and error
+// mapping. Kafka deduplicates only within one producer, so consumers must deduplicate repeated
+// attempts by `idempotency-key`.
+//   BROKER-9. Each produce call carries the messages of one partition, so that its reply applies to
+//       all of them. Calls are made in rounds, and a round ends before the next begins. After a
+//       failure the library restarts its sequence numbers, and Kafka would drop an overlapping call
+//       as a duplicate.
 
 import { asBuffer, codeOf, type Held, ignore, mayLeave, takeBatch } from './driver-support.ts'
 import type { KafkaLibrary, KafkaProducer } from './kafka-producer.ts'
@@ -16,14 +18,20 @@ import {
   type Receipt,
 } from './publisher.ts'
 
-/** Messages of one call. */
+/** The maximum number of messages in one produce call. */
 const batchMax = 500
-/** A topic takes 1,048,588 by default; the rest is left for the batch's own header. */
+/**
+ * By default a topic accepts batches of 1,048,588 bytes. The difference leaves room for the batch's
+ * header.
+ */
 const batchBytesMax = 1_000_000
 /** The largest overhead of a record and of each of its headers. */
 const recordBytes = 40
 const headerBytes = 10
-/** Below the library's own limit, so that it never refreshes metadata between two calls. */
+/**
+ * The maximum age of cached metadata, in milliseconds. It is below the library's own limit, so that
+ * the library never refreshes metadata between two calls.
+ */
 const metadataMaxAge = 240_000
 
 interface Entry extends Held {
@@ -42,7 +50,9 @@ export class KafkaPublisher implements Publisher {
   readonly serverVersion = ''
   private readonly library: KafkaLibrary
   private readonly producer: KafkaProducer
-  /** Why the egress guard refused a broker; '' if it refused none. */
+  /**
+   * `refused` says why the address guard refused one of the brokers, and is '' if it refused none.
+   */
   private readonly guard: { readonly refused: string }
   /** Waiting messages, by topic and partition. */
   private readonly topics = new Map<string, Map<number, Entry[]>>()
@@ -67,8 +77,9 @@ export class KafkaPublisher implements Publisher {
       this.isClosed = true
       onLost(new Error(guard.refused === '' ? 'the producer was closed' : guard.refused))
     })
-    // The library would send every try to the same leader. Asking halfway through the delay gives
-    // an election time, and the reply too.
+    // Refresh the metadata before a retry, because the library would send every try to the same
+    // leader. Doing so halfway through the retry delay leaves time both for an election and for the
+    // reply.
     producer.on('client:performWithRetry:retry', (operation, _attempt, _retries, delayMs) => {
       if (operation !== 'produce') return
       const topic = this.sendingTo
@@ -89,7 +100,8 @@ export class KafkaPublisher implements Publisher {
       bytes += headerBytes + nameBytes.length + valueBytes.length
     }
     const key = Buffer.from(destination.key || taskId)
-    // The Java clients' partitioner, so that their joins by key meet in one partition.
+    // Partition as the Java client does, so that equal keys from Java producers land in the same
+    // partition and can be joined.
     const partition =
       (this.library.murmur2(key) & 0x7fff_ffff) % (await this.leadersOf(topic)).length
     const record = { topic, partition, key, value: asBuffer(body), headers }
@@ -104,7 +116,7 @@ export class KafkaPublisher implements Publisher {
     })
   }
 
-  /** The topic's partitions. `leader` is negative while there is none. */
+  /** Returns the topic's partitions. `leader` is negative for a partition that has no leader. */
   private async leadersOf(topic: string, age: 'CACHED' | 'FRESH' = 'CACHED'): Promise<Leaders> {
     if (this.isClosed) throw disconnected()
     try {
@@ -126,7 +138,10 @@ export class KafkaPublisher implements Publisher {
     return queue
   }
 
-  /** One topic after the other, all of its partitions together (BROKER-9). */
+  /**
+   * Sends the waiting messages in rounds. A round has one batch for each partition of one topic,
+   * and rounds never overlap (BROKER-9).
+   */
   private async send(): Promise<void> {
     for (const [topic, queues] of this.topics) {
       // Round robin: the rest of this topic goes to the end of the map.
@@ -144,7 +159,10 @@ export class KafkaPublisher implements Publisher {
     this.isSending = false
   }
 
-  /** Fails the other batches at once: their retries would hold up the next round (BROKER-9). */
+  /**
+   * Returns the batches whose partition has a leader. The others fail at once, because their
+   * retries would hold up the next round (BROKER-9).
+   */
   private async withLeaders(topic: string, batches: readonly Entry[][]): Promise<Entry[][]> {
     const isLed = (leaders: Leaders, [first]: readonly Entry[]): boolean =>
       (leaders[first?.record.partition ?? 0]?.leader ?? -1) >= 0
@@ -164,7 +182,7 @@ export class KafkaPublisher implements Publisher {
   }
 
   private async sendBatch(topic: string, cut: readonly Entry[]): Promise<void> {
-    // Another topic may have delayed them beyond their deadline.
+    // Drop the messages whose deadline passed while they waited for other topics.
     const batch = cut.filter(mayLeave)
     if (batch.length === 0) return
     const partition = batch[0]?.record.partition ?? 0
@@ -189,7 +207,7 @@ export class KafkaPublisher implements Publisher {
     }
   }
 
-  /** The library could not even fetch the topic's partitions. */
+  /** Converts a failure to fetch the topic's partitions. The message was not sent. */
   private unsent(cause: unknown, topic: string): PublishError {
     const { refused } = this.guard
     if (refused !== '') return new PublishError('UNSENT', refused, { cause, kind: 'BLOCKED' })
@@ -224,9 +242,10 @@ export class KafkaPublisher implements Publisher {
   }
 }
 
-/** Error codes after which Kafka may have the message nevertheless. */
+/** The error codes after which Kafka may nevertheless have stored the message. */
 const unknownAnswers: readonly string[] = [
-  // Also from a leader that has appended it, and lost the partition before the replicas confirmed.
+  // A leader also returns this if it appended the message but lost its leadership before the
+  // replicas confirmed.
   'NOT_LEADER_OR_FOLLOWER',
   'REQUEST_TIMED_OUT',
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -252,7 +271,7 @@ export function leavesOf(error: unknown): unknown[] {
   return error.errors.flatMap(leavesOf)
 }
 
-/** The broker's error code; '' if it did not reply. */
+/** Returns the broker's error code, or '' if the error is not a reply from the broker. */
 export function answerOf(error: unknown): string {
   if (codeOf(error) !== 'PLT_KFK_PROTOCOL') return ''
   return String((error as { apiId?: unknown }).apiId)

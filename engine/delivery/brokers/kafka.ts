@@ -1,6 +1,6 @@
-// The Kafka driver: opens an idempotent producer that waits for all in-sync replicas.
-// The cluster names further brokers; each one's address is checked once its socket is connected,
-// before a byte is sent (EGRESS-2).
+// The Kafka driver. It opens an idempotent producer that waits for all in-sync replicas. The Kafka
+// cluster advertises further brokers, which could be at forbidden addresses. Each one's address is
+// checked once its socket is connected, before any byte is sent (EGRESS-2).
 
 import { isIP, type Socket } from 'node:net'
 import { codeOf, ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
@@ -16,10 +16,13 @@ import {
 } from './publisher.ts'
 
 const windowMax = 2_000
-/** The library's own retries, after a leader change or disconnect. They never duplicate. */
+/**
+ * The number of the library's own retries after a leader change or a disconnect. The producer is
+ * idempotent, so they never duplicate a message.
+ */
 const retries = 4
 const retryDelayMs = 200
-/** Answers after which the delay doubles: an election takes seconds. */
+/** The error codes after which the retry delay doubles, because a leader election takes seconds. */
 const leaderChanges: readonly string[] = ['NOT_LEADER_OR_FOLLOWER', 'LEADER_NOT_AVAILABLE']
 const requestTimeout = 10_000
 
@@ -34,7 +37,8 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
   const sasl = saslOf(options.credential, options.options['mechanism'])
   const producer = createProducer(library, {
     clientId: 'schedd',
-    // With TLS the library verifies the name it connects to; the guard then checks the address.
+    // With TLS, connect by name, because the library verifies the certificate against the host that
+    // it is given. BrokerGuard then checks the address.
     bootstrapBrokers: [
       { host: options.tls ? endpoint.host : endpoint.address, port: endpoint.port },
     ],
@@ -48,8 +52,8 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
       const isElecting = leaderChanges.includes(answerOf(leavesOf(error).at(-1)))
       return isElecting ? retryDelayMs * 2 ** (attempt - 1) : retryDelayMs
     },
-    // Its second round would hide the errors of the first, after which Kafka may have the message.
-    // The publisher refreshes the metadata between the tries instead.
+    // The library's second round of tries would hide the errors of the first, which may mean that
+    // Kafka has the message. The publisher refreshes the metadata between tries instead.
     repeatOnStaleMetadata: false,
     ...(options.tls ? { tls: tlsOptions(options), tlsServerName: isIP(endpoint.host) === 0 } : {}),
     ...(sasl === undefined ? {} : { sasl }),
@@ -57,7 +61,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
   const guard = new BrokerGuard(producer, options.isRefused)
   const timer = setTimeout(() => void producer.close().catch(ignore), openTimeoutMs)
   try {
-    // -1: a producer id that was never used.
+    // The id -1 asks Kafka for a new producer id.
     await producer.initIdempotentProducer({ producerId: -1n, producerEpoch: -1 })
     return new KafkaPublisher(library, producer, guard, options.onLost)
   } catch (error) {
@@ -66,7 +70,8 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     const place = `${endpoint.host}:${endpoint.port}`
     const root = leavesOf(error).at(0)
     const codes = `${codeOf(error)} ${codeOf(root)} ${answerOf(root)}`
-    // Before Kafka 2.8 a user needs the right to IdempotentWrite on the cluster.
+    // Authorization can fail here too. Before Kafka 2.8, a user needs the IdempotentWrite
+    // permission on the cluster.
     if (!/AUTHENTICATION|AUTHORIZATION/.test(codes)) throw unreachable(root, place)
     throw notAdmitted(place, answerOf(root) || messageOf(root), error)
   } finally {
@@ -90,7 +95,7 @@ class BrokerGuard {
 
   constructor(producer: KafkaProducer, isRefused: (address: string) => boolean) {
     producer.connections.on('connecting', ({ broker, connection }) => {
-      // It has its socket in the next tick, and is not connected before the one after.
+      // The connection's socket exists in the next tick, and cannot be connected yet at that point.
       process.nextTick(() => {
         const socket: Socket | undefined = connection.socket
         socket?.prependOnceListener('connect', () => {

@@ -1,5 +1,6 @@
-// The executor for message brokers: routes each attempt to the publish queue of its connection, and
-// limits the messages per connection. delivery/in-flight.ts has the total and the deadlines.
+// The executor for message brokers. It routes each attempt to the publish queue of its connection,
+// and limits the number of messages per connection. delivery/in-flight.ts enforces the overall
+// limit and the deadlines.
 //   BROKER-7. When a connection or its credential changes, its next message goes through a new
 //       publisher.
 
@@ -10,18 +11,24 @@ import { InFlightAttempts } from '../in-flight.ts'
 import { PendingPublish } from './pending-publish.ts'
 import { PublishQueue, type PublishQueueSettings } from './publish-queue.ts'
 
-/** The connections as they are now. */
+/** Provides the current settings of the broker connections. */
 export interface SettingsSource {
-  /** The same object until the connection changes; a string says why there is none. */
+  /**
+   * Returns the same object until the connection changes. Returns an error message if the
+   * connection cannot be used.
+   */
   settingsOf(namespace: string, connection: string): PublishQueueSettings | string
 }
 
 export const messageLimits = {
-  /** Messages under way over all connections of a node. */
+  /** The maximum number of messages in flight over all connections of a node. */
   concurrency: 4_096,
-  /** Of one connection, waiting ones included: a broker that hangs leaves room for the others. */
+  /**
+   * The maximum for one connection, including waiting messages. It keeps a broker that hangs from
+   * using up the capacity of the others.
+   */
   perConnection: 1_024,
-  /** An attempt beyond that limit is postponed by this much. */
+  /** How long an attempt is postponed when its connection is at that maximum. */
   putOffMs: 1_000,
 } as const
 

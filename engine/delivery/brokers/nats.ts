@@ -1,5 +1,6 @@
-// The NATS JetStream driver: a message is published once its stream has acknowledged it.
-// It never reconnects (BROKER-3).
+// The NATS JetStream driver. A message counts as published once its stream has acknowledged it. The
+// driver never reconnects, because the publish queue replaces a lost publisher with a new one
+// (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
 import { ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
@@ -36,7 +37,8 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       servers: `${host}:${endpoint.port}`,
       name: 'schedd',
       reconnect: false,
-      // The servers that the cluster advertises have not been checked (EGRESS-1).
+      // Ignore the servers that the cluster advertises, because the address guard has not checked
+      // them (EGRESS-1).
       ignoreClusterUpdates: true,
       resolve: false,
       timeout: options.openTimeoutMs,
@@ -108,12 +110,14 @@ class NatsPublisher implements Publisher {
     const { JetStreamApiError } = this.libraries.jetstream
     const { PermissionViolationError } = this.libraries.transport
     const cause = error instanceof Error ? error.cause : undefined
-    // If only the permission to receive replies is missing, the outcome is unknown.
+    // Only a denied publish is a definite refusal. If the permission to receive the reply is
+    // missing, the message may have been stored.
     if (cause instanceof PermissionViolationError && cause.operation === 'publish') {
       const why = `the server does not let us publish to ${subject}`
       return new PublishError('REFUSED', why, { cause: error })
     }
-    // "No responders": nobody listens to the subject, so no stream does.
+    // This is the library's name for "no responders", which means that no stream listens to the
+    // subject.
     if (error instanceof Error && error.name === 'JetStreamNotEnabled') {
       return new PublishError('REFUSED', `no stream takes ${subject}`, { cause: error })
     }

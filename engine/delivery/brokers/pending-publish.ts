@@ -1,6 +1,6 @@
-// One attempt's message, from its wait for the broker to its report: stage, deadline and outcome.
-// It is reported exactly once, at the first of confirmation, failure, deadline and stop
-// (DELIVERY-1), and never published afterwards (DELIVERY-2).
+// Tracks one attempt to publish a message, from its wait for the broker to its report. The attempt
+// is reported exactly once, at the first of confirmation, failure, deadline and shutdown
+// (DELIVERY-1). The message is never published after that (DELIVERY-2).
 
 import { assert, defined } from '#base/assert'
 import type { Clock } from '#base/clock'
@@ -20,15 +20,19 @@ type Done = (report: AttemptReport) => void
 
 /** The queue that holds a message until it is reported. */
 export interface Holder {
-  /** Called once, at the report: the message is no longer to be published or awaited. */
+  /**
+   * Called once, when the attempt is reported. The queue must then stop publishing or awaiting the
+   * message.
+   */
   forget(pending: PendingPublish): void
-  /** Why it is not published yet. */
+  /** Returns why the queue has not published the message yet. */
   whyWaiting(): { readonly error: string; readonly kind: FailureKind }
 }
 
 /**
- * A message waits for its broker at most this long. Together with its timeout it has to stay below
- * the end of its lease (`leaseGraceMs` beyond the timeout), as a webhook's wait does.
+ * The longest time for which a message waits for its broker. This wait plus the attempt's timeout
+ * must end before the lease does, which is `leaseGraceMs` after the timeout. The same holds for a
+ * webhook's wait.
  */
 const brokerWaitMsMax = 5_000
 
@@ -40,7 +44,10 @@ const failures: Record<PublishOutcome, { outcome: AttemptReport['outcome']; pref
 }
 const noBytes = new Uint8Array(0)
 
-/** The broker can have a message only at LEFT: a driver may queue it again. */
+/**
+ * How far a message has come. The broker can have it only at LEFT, because a driver may buffer a
+ * message before sending it.
+ */
 type Stage = 'WAITING' | 'IN_DRIVER' | 'LEFT'
 
 export class PendingPublish implements RunningAttempt {
@@ -48,7 +55,10 @@ export class PendingPublish implements RunningAttempt {
   readonly message: OutgoingMessage
   /** The index in the owner's list of attempts in flight; the owner maintains it. */
   position = -1
-  /** On the monotonic clock: first for the wait for the broker, then for its confirmation. */
+  /**
+   * The current deadline on the monotonic clock. It first limits the wait for the broker, and then
+   * the wait for the confirmation.
+   */
   deadlineMs: number
   private readonly clock: Clock
   private readonly owner: Owner
@@ -64,9 +74,10 @@ export class PendingPublish implements RunningAttempt {
     this.attempt = attempt
     this.message = {
       taskId,
-      // Namespaces may share a stream, and a task id is unique only within its own. In the default
-      // namespace the id stands alone, as in older builds, so that duplicates are dropped whichever
-      // build sent the first. No task id has a slash.
+      // The id includes the namespace, because namespaces may share a stream and a task id is
+      // unique only within one. The default namespace uses the bare id, as older builds did, so
+      // that a duplicate is dropped whichever build sent the original. The two forms cannot
+      // collide, because a task id has no slash.
       deduplicationId: namespace === defaultNamespace ? taskId : joinKey(namespace, taskId),
       token,
       destination,
@@ -101,7 +112,10 @@ export class PendingPublish implements RunningAttempt {
     this.holder = holder
   }
 
-  /** Call right before a driver gets the message. False: it must not, and was reported. */
+  /**
+   * Must be called right before the message is passed to a driver. Returns false if it must not be
+   * sent, in which case the attempt has been reported.
+   */
   begin(): boolean {
     assert(!this.isReported, 'a reported attempt is not published (DELIVERY-2)')
     if (!this.isTrusted()) return false
@@ -113,13 +127,16 @@ export class PendingPublish implements RunningAttempt {
 
   private tryLeave(): boolean {
     assert(this.stage !== 'WAITING', 'only a driver lets a message leave')
-    // The session may have ended while it waited there.
+    // Check again, because the lease may have ended while the message was buffered in the driver.
     if (this.isReported || !this.isTrusted()) return false
     this.stage = 'LEFT'
     return true
   }
 
-  /** Reports the attempt and returns false if its session may have expired. */
+  /**
+   * Reports the attempt and returns false if this node's session with the shard, and with it the
+   * lease, may have expired.
+   */
   private isTrusted(): boolean {
     if (mayBeSent(this.attempt, this.clock.monotonicMs())) return true
     this.finish('NOT_SENT', 'never sent: its session was not renewed in time', 'NONE')
@@ -139,12 +156,13 @@ export class PendingPublish implements RunningAttempt {
     // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
     const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && this.stage !== 'LEFT')
     const failure = failures[isUnsent ? 'UNSENT' : outcome]
-    // BROKER means that the broker answered, which ends an AT_MOST_ONCE task.
+    // An unsent message must not be reported with the kind BROKER. That kind means that the broker
+    // answered, which would end an AT_MOST_ONCE task.
     const reported = isUnsent && kind === 'BROKER' ? 'CONNECT' : kind
     this.finish(failure.outcome, `${failure.prefix}: ${why}`, reported)
   }
 
-  /** The deadline passed. */
+  /** Reports the attempt because its deadline has passed. */
   expire(): void {
     const { timeoutMs } = this.attempt
     if (this.stage === 'LEFT') {
@@ -158,7 +176,10 @@ export class PendingPublish implements RunningAttempt {
     }
   }
 
-  /** Gives the attempt back for a reason of this node's own: it does not count. */
+  /**
+   * Reports that a local cause prevented sending. This does not count as one of the task's
+   * attempts.
+   */
   release(why: string): void {
     this.finish('NOT_SENT', `never sent: ${why}`, 'NONE')
   }
@@ -168,7 +189,7 @@ export class PendingPublish implements RunningAttempt {
     this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs })
   }
 
-  /** The node stops, and waits no longer. */
+  /** Reports the attempt because the node is shutting down and its grace period is over. */
   stop(): void {
     if (this.stage !== 'LEFT') this.release('the node stops')
     else {
@@ -210,8 +231,9 @@ export class PendingPublish implements RunningAttempt {
 }
 
 /**
- * The same headers as a webhook's, so that one receiver serves both. A user's header never replaces
- * one of ours. The content type is left to the drivers: some brokers have a field for it.
+ * Builds the same headers as a webhook has, so that one receiver can handle both. A user's header
+ * never replaces one of ours. The content type is left to the drivers, because some brokers have a
+ * separate field for it.
  */
 function messageHeaders(attempt: MessageAttempt): Record<string, string> {
   const { message, scheduleId } = attempt
@@ -222,7 +244,8 @@ function messageHeaders(attempt: MessageAttempt): Record<string, string> {
     'scheduled-time': new Date(attempt.scheduledMs).toISOString(),
   }
   if (scheduleId !== '') headers['schedule-id'] = scheduleId
-  // Never beside a schedule's id, so SQS has room for it.
+  // A task never has both this header and `schedule-id`, so it fits within SQS's limit on
+  // attributes.
   if (attempt.awaited !== undefined) headers['task-awaited'] = attempt.awaited
   const { traceparent = '', tracestate = '' } = message.trace ?? {}
   if (traceparent !== '') headers['traceparent'] = traceparent

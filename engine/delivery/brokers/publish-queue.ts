@@ -1,5 +1,6 @@
-// The publish queue of one broker connection: its waiting messages and its open publisher, with the
-// window of unconfirmed messages, reconnection with backoff, and closing when idle.
+// The publish queue of one broker connection. It holds the waiting messages and a publisher, which
+// is one open connection to the broker. It limits the number of unconfirmed messages, reconnects
+// with backoff, and closes the publisher when it is idle.
 //   BROKER-4. Messages wait in arrival order; at most `windowMax` are unconfirmed at once.
 //   BROKER-5. A failure to open is "never sent" for all waiting messages. A lost connection is
 //       "outcome unknown" for published messages, and does not affect waiting ones.
@@ -19,16 +20,19 @@ import {
 } from './publisher.ts'
 
 export const publishQueueLimits = {
-  /** For connecting and authenticating, per address. */
+  /** The timeout for connecting to one address and authenticating. */
   openTimeoutMs: 4_000,
-  /** After a failure the next try waits this long, then twice as long, up to the maximum. */
+  /**
+   * The delay before reconnecting after a failure. It doubles with each further failure, up to
+   * `reopenMsMax`.
+   */
   reopenMs: 100,
   reopenMsMax: 3_000,
-  /** A publisher without messages is closed after this. */
+  /** A publisher is closed after this long without messages. */
   idleMs: 60_000,
 } as const
 
-/** Immutable: a changed connection gets new settings. */
+/** The settings of a connection. They are immutable, so a changed connection gets a new object. */
 export interface PublishQueueSettings
   extends Pick<PublisherOptions, 'tls' | 'credential' | 'options'> {
   /** The connection's name in errors. */
@@ -47,7 +51,10 @@ interface Window {
   readonly publisher: Publisher
   readonly size: number
   readonly unconfirmed: Set<PendingPublish>
-  /** Why the broker takes no messages for now. A new publisher gets its own notification. */
+  /**
+   * Why the broker has temporarily stopped accepting messages. It is kept per publisher, because
+   * the broker notifies each connection separately.
+   */
   blocked: string | undefined
 }
 
@@ -55,7 +62,7 @@ export class PublishQueue implements Holder {
   readonly settings: PublishQueueSettings
   private readonly waiting = new Set<PendingPublish>()
   private window: Window | undefined
-  /** Closed when their last message is settled. */
+  /** The retired publishers. Each is closed when its last message is settled. */
   private readonly leaving = new Set<Window>()
   private isOpening = false
   private isClosed = false
@@ -68,7 +75,7 @@ export class PublishQueue implements Holder {
     this.settings = settings
   }
 
-  /** Waiting or unconfirmed. */
+  /** The number of messages that are waiting or unconfirmed. */
   get length(): number {
     let count = this.waiting.size + (this.window?.unconfirmed.size ?? 0)
     for (const { unconfirmed } of this.leaving) count += unconfirmed.size
@@ -84,7 +91,8 @@ export class PublishQueue implements Holder {
   forget(pending: PendingPublish): void {
     if (this.waiting.delete(pending)) return
     const { window } = this
-    // It was given up before the broker answered (BROKER-6).
+    // The attempt ended before the broker answered. The publisher may be stuck, so it gets no
+    // further messages (BROKER-6).
     if (window?.unconfirmed.has(pending) === true) this.leave(window)
     for (const old of this.leaving) if (old.unconfirmed.delete(pending)) this.closeIfDone(old)
   }

@@ -1,9 +1,13 @@
-// The port between a publish queue and the driver for its broker's protocol, and the port's errors.
+// The interface between a publish queue and the driver for a broker's protocol, and its errors. A
+// driver opens publishers, and a publisher is one open connection to a broker.
 //   BROKER-1. `publish` resolves only when the broker has confirmed the message.
-//   BROKER-2. A failure says whether the broker may have the message. In doubt it is UNKNOWN.
-//   BROKER-3. A publisher that is lost never works again: another one is opened.
-//   BROKER-10. A driver calls a message's `tryLeave` in the turn in which its library gets it.
-//   BROKER-11. `open` ends by `openTimeoutMs`, and its publisher works or reports its loss.
+//   BROKER-2. A failure says whether the broker may have the message. If that is uncertain, the
+//       outcome is UNKNOWN.
+//   BROKER-3. A publisher that has lost its connection never reconnects. The queue opens a new one.
+//   BROKER-10. A driver calls a message's `tryLeave` in the same event loop turn in which it passes
+//       the message to its client library.
+//   BROKER-11. `open` settles within `openTimeoutMs`. The publisher that it returns either works or
+//       calls `onLost`.
 
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { FailureKind } from '#machine'
@@ -16,7 +20,7 @@ export type BrokerCredential = Exclude<Material, { readonly type: 'oauth' | 'hea
 
 /** A broker's address, resolved and allowed. */
 export interface Endpoint {
-  /** As the connection names it. */
+  /** The host as it is written in the connection's settings. */
   readonly host: string
   readonly port: number
   /** The IP address to connect to: drivers resolve nothing themselves. */
@@ -29,15 +33,24 @@ export interface PublisherOptions {
   readonly credential: BrokerCredential | undefined
   /** The connection's options, validated for its kind (broker-kinds.ts). */
   readonly options: Readonly<Record<string, string>>
-  /** For connecting and authenticating. */
+  /** The timeout for connecting and authenticating. */
   readonly openTimeoutMs: number
-  /** The egress guard, for brokers that name further servers. */
+  /**
+   * Returns whether an IP address is forbidden. Drivers use it to check further servers that a
+   * broker advertises.
+   */
   readonly isRefused: (address: string) => boolean
   /** Called once when the publisher is lost (BROKER-3); never before `open` or after `close`. */
   readonly onLost: (error: Error) => void
-  /** The server takes no further messages, but still settles those it has. May be repeated. */
+  /**
+   * Called when the server accepts no further messages but will still settle those that it has. It
+   * may be called more than once.
+   */
   readonly onLeaving: () => void
-  /** The broker takes no messages for now, and says why; undefined: it does again. */
+  /**
+   * Called with a reason when the broker temporarily stops accepting messages, and with undefined
+   * when it resumes.
+   */
   readonly onBlocked: (reason: string | undefined) => void
 }
 
@@ -45,18 +58,25 @@ export interface OutgoingMessage {
   /** False once the attempt is reported, which can happen while the message waits in a driver. */
   isWanted(): boolean
   /**
-   * From this call on the broker may have the message; before it, giving up reports "never sent"
-   * (BROKER-10). False: the message must not be sent, now or later.
+   * Marks the message as sent. From this call on the broker may have the message, whereas an
+   * attempt that ends earlier is reported as "never sent" (BROKER-10). Returns false if the message
+   * must not be sent, now or later.
    */
   tryLeave(): boolean
-  /** Unique within the connection's namespace. */
+  /** The task's id, which is unique within the connection's namespace. */
   readonly taskId: string
-  /** The same for all attempts of a task, and unique to it: brokers drop duplicates by it. */
+  /**
+   * The id by which brokers drop duplicates. It is unique to the task and the same for all its
+   * attempts.
+   */
   readonly deduplicationId: string
-  /** Grows with every attempt of the task; tasks that were granted together share one. */
+  /**
+   * The fencing token, which grows with every attempt of the task. Tasks that were leased together
+   * have the same token.
+   */
   readonly token: number
   readonly destination: MessageDestination
-  /** Ours and the user's; names in lower case if they are ours. */
+  /** The headers that schedd adds, whose names are in lower case, and the user's headers. */
   readonly headers: Readonly<Record<string, string>>
   readonly contentType: string
   readonly body: Uint8Array
@@ -68,29 +88,32 @@ export interface OutgoingMessage {
 export type Receipt = Readonly<Record<string, string | number | boolean>>
 
 export interface Publisher {
-  /** '' : the broker does not say. */
+  /** The broker's version, or '' if it does not report one. */
   readonly serverVersion: string
-  /** Rejects with a PublishError; anything else is of unknown outcome (BROKER-2). */
+  /**
+   * Publishes a message. It rejects with a PublishError, and any other error means that the outcome
+   * is unknown (BROKER-2).
+   */
   publish(message: OutgoingMessage): Promise<Receipt>
   /** Closes at once: unconfirmed messages are lost. */
   close(): void
 }
 
 export type PublishOutcome =
-  /** Nothing left this node. */
+  /** The message did not leave this node. */
   | 'UNSENT'
-  /** The broker did not take it, and may take it later. */
+  /** The broker rejected the message, but may accept it later. */
   | 'REFUSED'
-  /** It can never be taken as it is. */
+  /** The broker can never accept the message in this form. */
   | 'IMPOSSIBLE'
-  /** The broker may or may not have it. */
+  /** The broker may or may not have the message. */
   | 'UNKNOWN'
 
 export class PublishError extends Error {
   override readonly name = 'PublishError'
   readonly outcome: PublishOutcome
   readonly kind: FailureKind
-  /** The publisher can send no other message either. */
+  /** True if the publisher cannot send any other message either. */
   readonly isLost: boolean
 
   constructor(
@@ -131,7 +154,7 @@ export class OpenError extends Error {
 }
 
 export interface Driver {
-  /** Unconfirmed messages on one publisher. */
+  /** The maximum number of unconfirmed messages on one publisher. */
   readonly windowMax: number
   /** Rejects when the broker can not be reached or refuses the credential. */
   open(options: PublisherOptions): Promise<Publisher>

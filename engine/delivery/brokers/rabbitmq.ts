@@ -1,6 +1,8 @@
-// The RabbitMQ driver: AMQP 0-9-1 with publisher confirms. It never reconnects (BROKER-3).
-// Each exchange has its own channel, so that a refusal at one does not affect the others.
-// Messages are "mandatory": one that no queue takes is returned before its confirmation.
+// The RabbitMQ driver, which uses AMQP 0-9-1 with publisher confirms. It never reconnects, because
+// the publish queue replaces a lost publisher with a new one (BROKER-3).
+//
+// Each exchange has its own channel, because RabbitMQ refuses a message by closing the channel.
+// Messages are "mandatory", so one that no queue takes is returned before its confirmation.
 
 import type { Connection } from 'rabbitmq-client'
 import { codeOf, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
@@ -19,11 +21,16 @@ import {
 
 type RabbitmqLibrary = Pick<typeof import('rabbitmq-client'), 'Connection'>
 
-/** In seconds. The connection is given up after four half intervals of silence. */
+/**
+ * The heartbeat interval in seconds. The connection is closed after four half intervals of silence.
+ */
 const heartbeat = 10
 const windowMax = 1_000
 const channelsMax = 200
-/** Forbidden topics that are cached; the cache is cleared when it is full. */
+/**
+ * The maximum number of forbidden routing keys that are remembered. The set is cleared when it is
+ * full.
+ */
 const forbiddenMax = 10_000
 /** The library sends headers in one frame of 8,192 bytes; the rest is for other properties. */
 const headersBytesMax = 7_500
@@ -57,7 +64,10 @@ async function open(library: RabbitmqLibrary, options: PublisherOptions): Promis
   }
 }
 
-/** Gives up at the first error: the library would retry for ever. */
+/**
+ * Waits for the connection to open. It gives up at the first error, because the library would retry
+ * forever.
+ */
 function connected(connection: Connection): Promise<void> {
   return new Promise((resolve, reject) => {
     connection.on('error', (error: Error) => {
@@ -69,10 +79,13 @@ function connected(connection: Connection): Promise<void> {
 }
 
 class RabbitmqPublisher implements Publisher {
-  /** The library does not expose it. */
+  /** The library does not expose the server's version. */
   readonly serverVersion = ''
   private readonly connection: Connection
-  /** By exchange; topics that were forbidden once have one each. */
+  /**
+   * The channels by exchange. A routing key that was once forbidden gets its own channel, so that
+   * its next refusal affects no other messages.
+   */
   private readonly channels = new Map<string, ExchangeChannel>()
   private readonly forbidden = new Set<string>()
   private bytesMax = Number.MAX_SAFE_INTEGER
@@ -130,7 +143,10 @@ class RabbitmqPublisher implements Publisher {
     }
   }
 
-  /** The message that opens a channel is its trial (BROKER-8); the others wait for the result. */
+  /**
+   * Returns the channel for a message. The first message on a new channel is sent alone as a trial,
+   * so that a refusal can be attributed to it (BROKER-8). Other messages wait here for the result.
+   */
   private async channelFor(
     exchange: string,
     routingKey: string,
@@ -143,7 +159,8 @@ class RabbitmqPublisher implements Publisher {
       const known = this.channels.get(name)
       if (known === undefined) return this.openChannel(name)
       await known.trial
-      // It would not be sent, and as the next trial it would delay the others again.
+      // Drop a message whose attempt ended while it waited. It would not be sent, and as the next
+      // trial it would delay the others again.
       if (!message.isWanted()) throw unwanted()
       if (known.refusal !== undefined) throw known.refusal
       if (!known.isOver) return known

@@ -34,7 +34,7 @@ export async function openNode(
     autoResendUnfulfilledCommands: false,
     maxRetriesPerRequest: 0,
     ...(options.tls ? { tls: tlsOptions(options) } : {}),
-    // Without a user name it is the password of the user `default`.
+    // Without a user name, Redis checks the password against the user `default`.
     ...(basic?.username ? { username: basic.username } : {}),
     ...(basic && { password: basic.password }),
   })
@@ -43,7 +43,8 @@ export async function openNode(
   redis.on('error', (error: Error) => {
     first ??= error
   })
-  // The library's timeout ends with the TCP handshake, which a hung server's kernel completes.
+  // The library's timeout covers only the TCP handshake, which the kernel completes even if the
+  // server hangs. This one covers the whole opening.
   const silence = Promise.withResolvers<never>()
   const timer = setTimeout(() => {
     const error = new Error(`no answer within ${openTimeoutMs} ms`)
@@ -51,7 +52,7 @@ export async function openNode(
   }, openTimeoutMs)
   try {
     const { isReplica, version } = await Promise.race([greet(redis), silence.promise])
-    // After a refused SELECT the library only emits an error, and goes on in database 0.
+    // If SELECT is refused, the library only emits an error and continues in database 0.
     if (first !== undefined) throw first
     if (isReplica) throw new OpenError('CONNECT', `${place} is a replica, which takes no messages`)
     return { redis, endpoint, version }
@@ -75,19 +76,24 @@ async function greet(redis: Redis): Promise<Role> {
   return await roleOf(redis)
 }
 
-/** An error reply: the server did nothing. */
+/** Returns whether the error is a reply from Redis, which means that the command had no effect. */
 export function isReply(error: unknown): boolean {
   return error instanceof Error && error.name === 'ReplyError'
 }
 
-/** Transient errors: this server or another one will take messages later. */
+/**
+ * Matches the transient errors, after which this server or another one will accept messages later.
+ */
 const isTransient = /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN) /
 
 function unlessForbidden(error: unknown): void {
   if (!messageOf(error).startsWith('NOPERM ')) throw error
 }
 
-/** A server may refuse a question. A broken connection must fail the opening (BROKER-11). */
+/**
+ * Ignores an error reply, because a server may deny an informational command. Other errors mean
+ * that the connection is broken, and must fail the opening (BROKER-11).
+ */
 function unlessRefused(error: unknown): '' {
   if (!isReply(error)) throw error
   return ''
@@ -95,12 +101,13 @@ function unlessRefused(error: unknown): '' {
 
 interface Role {
   readonly isReplica: boolean
-  /** '' if the server does not report it. */
+  /** The server's version, or '' if it does not report one. */
   readonly version: string
 }
 
 async function roleOf(redis: Redis): Promise<Role> {
-  // HELLO is allowed to every user, but there is none before Redis 6.2 without an argument.
+  // Every user may call HELLO, but before Redis 6.2 it cannot be called without an argument. Those
+  // servers are asked with INFO.
   const pairs = await redis.call('HELLO').catch(unlessRefused)
   if (Array.isArray(pairs)) {
     const of = (name: string): string => String(pairs[pairs.indexOf(name) + 1] ?? '')

@@ -1,6 +1,7 @@
-// The Redis Streams driver: XADD, following the redirects of Redis Cluster to checked addresses
-// only (EGRESS-1). It never reconnects (BROKER-3). Redis can not deduplicate, so consumers do, by
-// `idempotency-key`.
+// The Redis Streams driver, which publishes with XADD. It follows the redirects of Redis Cluster,
+// but only to addresses that the address guard allows (EGRESS-1). It never reconnects, because the
+// publish queue replaces a lost publisher with a new one (BROKER-3). Redis cannot deduplicate, so
+// consumers must do that by `idempotency-key`.
 
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -20,9 +21,9 @@ import {
 import { isReply, openNode, type RedisLibrary, type RedisNode } from './redis-node.ts'
 
 const windowMax = 1_000
-/** Servers of a cluster, besides the first. */
+/** The maximum number of a cluster's servers to connect to, besides the first. */
 const nodesMax = 1_000
-/** Streams whose server is cached; the cache is cleared when it is full. */
+/** The maximum number of streams whose server is cached. The cache is cleared when it is full. */
 const homesMax = 10_000
 /** While slots migrate, a message may be redirected more than once. */
 const redirectsMax = 5
@@ -41,7 +42,7 @@ class RedisPublisher implements Publisher {
   private readonly library: RedisLibrary
   private readonly options: PublisherOptions
   private readonly first: RedisNode
-  /** The cluster's other servers, by `host:port` as it names them. */
+  /** The connections to the cluster's other servers, by the `host:port` in their redirects. */
   private readonly nodes = new Map<string, Promise<RedisNode>>()
   /** The server of each stream. */
   private readonly homes = new Map<string, string>()
@@ -58,7 +59,8 @@ class RedisPublisher implements Publisher {
     })
     first.redis.on('end', () => {
       if (this.isClosed) return
-      // The cluster's other servers still settle their messages.
+      // Retire the publisher instead of failing it, because messages to the cluster's other servers
+      // can still be confirmed.
       if (this.nodes.size > 0) {
         options.onLeaving()
         return
@@ -90,7 +92,7 @@ class RedisPublisher implements Publisher {
     let isAsking = false
     for (let redirects = 0; ; redirects += 1) {
       if (this.isClosed || node.redis.status !== 'ready') throw disconnected()
-      // Connecting to another server may have taken longer than the attempt had.
+      // The attempt may have timed out while the connection to another server was being opened.
       if (!message.tryLeave()) throw unwanted()
       try {
         // ASKING applies to the next command only, so the two are sent together.
@@ -109,7 +111,8 @@ class RedisPublisher implements Publisher {
   }
 
   private refusal(why: string, cause: unknown): PublishError {
-    // The server became a replica: another one must take further messages.
+    // The server has become a replica. Retire this publisher, so that further messages go to
+    // another server.
     if (why.startsWith('READONLY ')) this.options.onLeaving()
     return new PublishError('REFUSED', `Redis refused it: ${why}`, { cause })
   }
@@ -142,7 +145,8 @@ class RedisPublisher implements Publisher {
       if (this.nodes.size >= nodesMax) throw new Error(`it names more than ${nodesMax} servers`)
       // A redirect without a host means the same host.
       const address = name === '' || name === '?' ? endpoint.address : await this.addressOf(name)
-      // Clusters redirect to IP addresses, but their certificates have the connection's name.
+      // A cluster redirects to IP addresses, but its certificates are issued for the host name in
+      // the connection's settings.
       const host = isIP(name) === 0 && name.length > 1 ? name : endpoint.host
       const found: Endpoint = { host, address, port: Number(server.slice(colon + 1)) }
       return await openNode(this.library, { ...this.options, endpoint: found })

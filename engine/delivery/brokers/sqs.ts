@@ -1,6 +1,7 @@
-// The driver for Amazon SQS and compatible services: batching, message limits and error mapping.
-// It never uses the node's own AWS credentials: a tenant must not act as the machine.
-// Requests go to the connection's checked address, wherever a queue's URL points (EGRESS-1).
+// The driver for Amazon SQS and compatible services. It batches messages, checks their limits and
+// maps errors. It never uses the node's own AWS credentials, because a tenant must not get the
+// machine's permissions. Requests always go to the connection's checked address, wherever a queue's
+// URL points (EGRESS-1).
 
 import { createHash } from 'node:crypto'
 import { Agent as PlainAgent } from 'node:http'
@@ -34,7 +35,10 @@ import {
 
 type Library = typeof import('@aws-sdk/client-sqs')
 
-/** Per request. SQS accepts four times the bytes today, but compatible services may not. */
+/**
+ * The limits of one request. SQS itself accepts four times as many bytes, but compatible services
+ * may not.
+ */
 const batchEntriesMax = 10
 const batchBytesMax = 262_144
 const attributesMax = 10
@@ -62,8 +66,9 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     region: region === '' ? 'us-east-1' : region,
     credentials: { accessKeyId, secretAccessKey },
     maxAttempts: 1,
-    // Unset, these come from the machine's environment or ~/.aws. The first two forbid an endpoint
-    // of our own, and the mode `auto` asks the instance's metadata service for its region.
+    // If these are not set, they come from the machine's environment or ~/.aws. The first two would
+    // forbid a custom endpoint, and the defaults mode `auto` would query the instance's metadata
+    // service for its region.
     useFipsEndpoint: false,
     useDualstackEndpoint: false,
     defaultsMode: 'standard',
@@ -78,7 +83,8 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     const abortSignal = AbortSignal.timeout(openTimeoutMs)
     await client.send(new library.ListQueuesCommand({ MaxResults: 1 }), { abortSignal })
   } catch (error) {
-    // A user who may only send has still been authenticated.
+    // AccessDenied still proves that the credential is valid. The user may have permission only to
+    // send.
     if (!/AccessDenied/.test(nameOf(error))) {
       client.destroy()
       if (statusOf(error) === 0) throw unreachable(error, place)
@@ -97,7 +103,10 @@ function fixedLookup({ address }: Endpoint): LookupFunction {
   }
 }
 
-/** How a server without fair queues refuses the group of a message. */
+/**
+ * Matches the error with which a server that lacks SQS's fair queues refuses a message group on a
+ * standard queue.
+ */
 const isNoFairQueue = /MessageGroupId.*queue type/
 
 interface Entry extends Held {
@@ -110,9 +119,12 @@ class SqsPublisher implements Publisher {
   private readonly client: SQSClient
   private readonly queues = new Map<string, Entry[]>()
   private isFlushing = false
-  /** Requests that are not answered yet. */
+  /** The number of requests that have not been answered yet. */
   private underWay = 0
-  /** Assumed until the server refuses a message group on a standard queue. */
+  /**
+   * Whether the server accepts message groups on standard queues. This is assumed until it refuses
+   * one.
+   */
   private hasFairQueues = true
 
   constructor(library: Library, client: SQSClient) {
@@ -137,7 +149,10 @@ class SqsPublisher implements Publisher {
     })
   }
 
-  /** Messages wait here for a free socket: inside the library they could not be withdrawn. */
+  /**
+   * Sends batches while a socket is free. The remaining messages wait here, because they could not
+   * be withdrawn from the library's own queue.
+   */
   private flush(): void {
     this.isFlushing = false
     for (const [queueUrl, waiting] of this.queues) {
@@ -221,7 +236,8 @@ function requestOf(
     const why = `SQS takes ${attributesMax} attributes, the message has ${count}; leave headers out`
     throw new PublishError('IMPOSSIBLE', why)
   }
-  // In a standard queue a group is a tenant with a fair share. Other tasks are not grouped.
+  // A FIFO queue requires a message group. In a standard queue a group is a tenant that gets a fair
+  // share, so a message has one only if its task names it.
   const raftGroup = messageGroupId || (isFifo(queueUrl) ? taskId : '')
   return {
     bytes,
