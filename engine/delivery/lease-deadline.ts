@@ -1,10 +1,17 @@
-// The send deadline of a session's leases, in memory that all threads share. Nothing is sent under
-// a lease that the shard may have reassigned (LEADER-3): once the deadline has passed, a renewal
-// covers only the attempts started after it.
+// The deadline for sending attempts, kept in memory that all threads share. A node keeps its leases
+// on a shard alive by renewing one session. If the session is not renewed in time, the shard may
+// reassign the leases, so nothing may be sent under them (LEADER-3). A renewal that comes after the
+// deadline covers only the attempts that start after it.
 
-/** Written by the session's own thread; times are by its monotonic clock. */
+/**
+ * The deadline of one session. Only the thread that owns the session writes it, and times are on
+ * that thread's monotonic clock.
+ */
 export class SessionDeadline {
-  /** The deadline in microseconds, and the number of renewals that came after an expiry. */
+  /**
+   * Holds two 64-bit integers: the deadline in microseconds, and the "run", which counts the
+   * renewals that came after an expiry.
+   */
   readonly shared: SharedArrayBuffer
   readonly #cells: BigInt64Array
 
@@ -18,15 +25,16 @@ export class SessionDeadline {
     return nowMs * 1_000 < Number(Atomics.load(this.#cells, 0))
   }
 
-  /** Never to an earlier time. */
+  /** Extends the deadline. It never moves to an earlier time. */
   extend(nowMs: number, untilMs: number): void {
-    // Readers load in the opposite order, so none applies the new deadline to expired leases.
+    // Increment the run before storing the deadline. Readers load the two in the opposite order, so
+    // no reader applies the new deadline to leases that have expired.
     if (!this.isHeld(nowMs)) Atomics.add(this.#cells, 1, 1n)
     const until = BigInt(Math.floor(untilMs * 1_000))
     if (until > Atomics.load(this.#cells, 0)) Atomics.store(this.#cells, 0, until)
   }
 
-  /** The deadline for an attempt that starts now. */
+  /** Returns the deadline for an attempt that starts now. */
   lease(): LeaseDeadline {
     return { session: this, run: this.#run() }
   }
@@ -45,7 +53,10 @@ export interface LeaseDeadline {
   readonly run: number
 }
 
-/** Check just before the first byte is sent: connecting or a stall may have taken long. */
+/**
+ * Returns whether the attempt's lease is certain to be valid still. Call it just before the first
+ * byte is sent, because connecting or a stall of the process may have taken a long time.
+ */
 export function mayBeSent(
   { trust }: { readonly trust?: LeaseDeadline | undefined },
   monotonicMs: number,

@@ -49,7 +49,8 @@ export function createResolver(options: {
   return (hostname, resolved) => {
     const known = answers.get(hostname)
     if (known !== undefined && clock.monotonicMs() - known.atMs < answerAgeMsMax) {
-      // Always asynchronous: the caller may not be ready for the result yet.
+      // Call back asynchronously even for a cached result, because the caller may not be ready for
+      // it yet.
       process.nextTick(resolved, null, known.addresses)
       return
     }

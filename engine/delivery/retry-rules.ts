@@ -1,6 +1,6 @@
-// Retry rules: classifies an attempt's result by the task's own rules, then by the defaults.
-//   DELIVERY-7. A rule may end a task whose attempt has an unknown outcome, but a retry leaves the
-//       outcome unknown, so that an AT_MOST_ONCE task is not repeated.
+// Classifies an attempt's result, first by the task's own retry rules and then by the defaults.
+//   DELIVERY-7. A rule may end a task whose attempt has an unknown outcome. A rule that asks for a
+//       retry leaves the outcome unknown, so that an AT_MOST_ONCE task is not repeated.
 
 import type { FailureKind } from '#machine'
 import type { AttemptReport } from './attempt.ts'
@@ -8,7 +8,7 @@ import type { AttemptReport } from './attempt.ts'
 export type RetryAction = 'RETRY' | 'FAIL' | 'THROTTLE' | 'DISABLE_TARGET' | 'SUCCEED'
 
 export interface RetryRule {
-  /** Both ends included. */
+  /** Ranges of HTTP statuses. Both ends of a range are included. */
   readonly statuses: readonly { readonly first: number; readonly last: number }[]
   readonly kinds: readonly FailureKind[]
   readonly errorTypes: readonly string[]
@@ -30,11 +30,11 @@ export interface AttemptRules {
 const throttling: readonly number[] = [429, 502, 503, 504]
 const gone = 410
 
-/** The report as it is recorded. */
+/** Applies the retry rules to a report, and returns the report that is to be stored. */
 export function judge(policy: AttemptRules, report: AttemptReport): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
-  // The target has not failed, so no rule applies.
+  // A shutdown interrupted the attempt. The target has not failed, so no rule applies.
   if (report.isInterrupted === true) return { ...report, backoffMs: report.retryAfterMs }
   const rule = policy.rules.find((each) => matches(each, report))
   const requested = requestedMs(report, policy)
@@ -48,7 +48,10 @@ export function judge(policy: AttemptRules, report: AttemptReport): AttemptRepor
   return rule.backoffMs === undefined ? judged : { ...judged, backoffMs: rule.backoffMs }
 }
 
-/** A worker belongs to the task's owner, so the cap on receivers' delays does not apply. */
+/**
+ * Returns the retry delay that the response asked for, within the policy's cap. The cap does not
+ * apply to a worker, because it belongs to the task's owner.
+ */
 function requestedMs(
   { retryAfterMs, details }: AttemptReport,
   { honoursRetryAfter, retryAfterMaxMs }: AttemptRules,
@@ -101,7 +104,10 @@ function withAction(report: AttemptReport, action: RetryAction): AttemptReport {
   }
 }
 
-/** A successful status that a rule turns into a failure has no error message yet. */
+/**
+ * Returns the report's error message, or makes one for a successful status that a rule has turned
+ * into a failure.
+ */
 function errorOf({ error, status }: AttemptReport): string {
   return error === ''
     ? `the receiver answered ${status}, which a retry rule takes for a failure`

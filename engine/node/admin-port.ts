@@ -1,5 +1,6 @@
-// The admin port, which opens before the node: a start can wait for peers or disk space for any
-// time, and a supervisor must not take that for a dead process. admin-server.ts has the routes.
+// The admin HTTP port. It opens before the node starts, because a start can wait indefinitely for
+// peers or disk space, and a supervisor must not mistake that for a dead process. admin-server.ts
+// has the routes.
 
 import type { RequestListener } from 'node:http'
 import { defined } from '#base/assert'
@@ -23,12 +24,15 @@ export class AdminPort {
     this.options = { address, security, answer: (...exchange) => this.answer(...exchange) }
   }
 
-  /** A failure is left to `serve`: a second process is better told that the data is in use. */
+  /**
+   * Opens the port, and leaves it to `serve` to report a failure. If the node is started twice,
+   * "the data directory is in use" is a more helpful error than "the port is taken".
+   */
   async openEarly(): Promise<void> {
     this.port = await openHttpPort(this.options).catch(() => undefined)
   }
 
-  /** Rejects when the port is taken. */
+  /** Starts serving the real routes. Rejects if the port is taken. */
   async serve(answer: RequestListener): Promise<void> {
     this.answer = answer
     this.port ??= await openHttpPort(this.options)
@@ -46,7 +50,7 @@ const answerWhileStarting: RequestListener = ({ url = '/' }, response) => {
     response.writeHead(code, { 'content-type': type, 'cache-control': 'no-store' }).end(`${body}\n`)
   }
   if (url.startsWith('/v1/')) {
-    // Its code tells clients to try again, and at another node.
+    // The code NO_LEADER makes clients retry at another node.
     const error = errorAnswer(richStatusOf(new SchedulerError('NO_LEADER', starting)))
     send(error.status, error.body, 'application/json')
   } else if (url.split('?', 1)[0] === '/livez') send(200, 'ok')

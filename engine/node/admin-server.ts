@@ -28,7 +28,10 @@ export interface AdminOptions {
   readonly health: HealthMonitor
   readonly api: RestGateway
   readonly signIn: SignInRoutes
-  /** Undefined: authentication is off, so only this node's own pages may call (ACCESS-6). */
+  /**
+   * The counter of refused calls. It is undefined if authentication is off. Browsers must then use
+   * one of this node's own host names, to prevent DNS rebinding (ACCESS-6).
+   */
   readonly refusals: Refusals | undefined
   readonly security: PortSecurity | undefined
 }
@@ -43,12 +46,13 @@ export function adminRoutes(
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
     const isApi = url.startsWith('/v1/')
-    // Empty for an invalid path, such as `//`.
+    // The path is empty if the URL is invalid, such as `//`.
     const path = URL.parse(url, 'http://admin')?.pathname ?? ''
-    // The page itself holds no data. Over TLS the browser has checked the host name.
+    // Check the host name only for the API and the metrics, because the dashboard's files contain
+    // no data. Over TLS the browser has already checked it.
     if (pages !== undefined && (isApi || path === '/metrics') && !(socket instanceof TLSSocket)) {
       const message = await pages.refusalOf({ headers, localAddress: socket.localAddress ?? '' })
-      // In the API's error format, so that the dashboard shows the reason.
+      // Respond in the API's error format, so that the dashboard shows the reason.
       const code = status.PERMISSION_DENIED
       if (message !== undefined) return json(errorAnswer({ code, message, details: [] }))
     }

@@ -1,4 +1,4 @@
-// What the CLI needs to work on backups without a running cluster.
+// Re-exports the functions that the CLI needs to work on backups without a running cluster.
 
 export { readIdentities } from '#engine/cluster/backup/age-stream'
 export { listBackups, noteVerified, readManifest } from '#engine/cluster/backup/backup-folder'

@@ -1,11 +1,13 @@
-// What is wrong with the section `backup`, though a node starts with it.
+// Finds mistakes in the `backup` section of the configuration that do not prevent a node from
+// starting.
 
 import { accessSync, constants, statSync } from 'node:fs'
 import { type BackupConfig, bucketOf } from '#engine/kernel/backup-config'
 
 export function recipientWarnings({ encryptTo }: BackupConfig): string[] {
   const warnings: string[] = []
-  // The key's type ends at the last 1, which the encoding of the rest lacks.
+  // An age key is Bech32. Its type is the prefix before the last "1", a character that the rest of
+  // the key never contains.
   const types = encryptTo.map((key) => key.slice(0, key.lastIndexOf('1')).toLowerCase())
   if (types.length > 0 && types.every((type) => type.startsWith('age1tag'))) {
     warnings.push(
@@ -21,7 +23,10 @@ export function recipientWarnings({ encryptTo }: BackupConfig): string[] {
   return warnings
 }
 
-/** Not for a start, which a hung mount must not hold up. */
+/**
+ * Checks that the backup directory and the S3 files are accessible. It is not called at startup,
+ * because a hung mount would block the start.
+ */
 export function backupFileWarnings({ location, s3 }: BackupConfig): string[] {
   const warnings: string[] = []
   const check = (setting: string, path: string | undefined, isFolder: boolean): void => {

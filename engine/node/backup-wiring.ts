@@ -1,4 +1,5 @@
-// Connects a node to its backup location and to the archive.
+// Connects a node to its backup location, and creates the archiver that copies its Raft logs there
+// between backups.
 
 import { backupScheduleOf } from '#engine/catalog/backup-schedule'
 import { Archiver } from '#engine/cluster/backup/archiver'

@@ -1,64 +1,90 @@
-// Keeps a burst of due tasks from delaying clients: while they call, a node grants one batch at a
-// time. A batch is committed by the same event loops and disks as a client's write, so a late batch
-// means late calls: the node rests before the next one. Batches keep their size, because an entry
-// has a fixed cost on every replica, and smaller ones would make a busy node busier.
-// Reasons: docs/internals/decisions/0055-one-batch-at-a-time.md.
-//   NODE-7. While clients call, a scheduler step grants at most one batch, and steps half as many
-//       schedules. After a full batch of either the next step waits until it is applied, and never
-//       for more than `batchWaitMsMax`.
+// Keeps a burst of due tasks from delaying clients. While clients are calling, a node grants one
+// batch of leases at a time. A batch is committed by the same event loops and disks as a client's
+// write, so a slow batch means slow calls, and the node then pauses before the next one.
+//
+// Batches are not made smaller, because a log entry has a fixed cost on every replica, and smaller
+// entries would make a busy node busier. docs/internals/decisions/0055-one-batch-at-a-time.md has
+// the reasons.
+//   NODE-7. While clients are calling, one step of the scheduler loop grants at most one batch of
+//       leases, and advances half as many schedules. After a full batch of either kind, the next
+//       step waits until the batch is applied, but never longer than `batchWaitMsMax`.
 
 import type { Clock } from '#base/clock'
 import type { Slots } from '#engine/scheduler/leader-options'
 
-/** A call within this time counts as a waiting client. */
+/** Clients count as active for this long after the last call. */
 export const callersMs = 1_000
-/** Neither clients nor a shard that has lost its quorum can stop due tasks for longer. */
+/**
+ * The longest wait between two steps. Neither clients nor a shard that has lost its majority can
+ * hold up due tasks for longer.
+ */
 export const batchWaitMsMax = 250
 /** A batch is late when it takes this much longer than the fastest one. */
 export const lateAfterMs = 5
-/** The rest after a late batch, for each millisecond that it was late. */
+/** The length of the pause after a late batch, for each millisecond that it was late. */
 export const restPerLateMs = 4
-/** The fastest batch is forgotten after this time: it may have been refused, not committed. */
+/**
+ * The fastest batch is forgotten after this time, because it may have been fast only by being
+ * refused rather than committed.
+ */
 export const fastestForMs = 10_000
 /** A full executor or host is refilled when this share of the attempts has ended. */
 const refillShare = 1 / 8
-/** Free slots wait for others at most this long. */
+/**
+ * The longest time for which free slots stay unused in order to be refilled together with others.
+ */
 export const refillWaitMsMax = 20
 
 interface BurstPaceOptions {
   readonly clock: Clock
   readonly slots: Slots
-  /** Attempts that the executor holds. */
+  /** Returns the number of attempts in the executor. */
   readonly inFlight: () => number
-  /** Many tasks are late, and some wait for their hosts. */
+  /**
+   * Returns whether many tasks are late and some are waiting for capacity at their target hosts.
+   */
   readonly areHostsFull: () => boolean
-  /** Grants in one step, at most. */
+  /** Returns the maximum number of leases that one step grants. */
   readonly batchSize: () => number
-  /** Calls of clients since the start. */
+  /** Returns the number of client calls since the node started. */
   readonly callCount: () => number
-  /** The batch has been applied: the next step may follow at this monotonic time. */
+  /**
+   * Called when the batch has been applied, with the monotonic time at which the next step may run.
+   */
   readonly resumeAt: (atMs: number) => void
 }
 
-/** The executor's slots, as the node's leader schedulers get them. */
+/**
+ * Wraps the executor's slots, and limits how many of them the schedulers of the shards led by this
+ * node can reserve in one step.
+ */
 export class BurstPace implements Slots {
   private readonly options: BurstPaceOptions
-  /** Slots of grants that are not applied yet, and those among them that earlier steps took. */
+  /**
+   * The number of slots reserved for grants that are not applied yet. `reservedBefore` is its value
+   * at the start of this step.
+   */
   private reserved = 0
   private reservedBefore = 0
-  /** The same for steps of schedules. */
+  /**
+   * The number of schedule advances that are not applied yet. `stepsBefore` is its value at the
+   * start of this step.
+   */
   private steps = 0
   private stepsBefore = 0
-  /** This step wanted more slots than the executor had. */
+  /** True if this step wanted more slots than the executor had free. */
   private isExecutorFull = false
   private grantedMs = Number.NEGATIVE_INFINITY
   private callCount = 0
   private calledMs = Number.NEGATIVE_INFINITY
-  /** Grants that this step may make. */
+  /** The maximum number of leases that this step may grant. */
   private grantsMax = Number.POSITIVE_INFINITY
   private isWaiting = false
   private steppedMs = 0
-  /** What the network and the disks need, when nothing else keeps them busy. */
+  /**
+   * The fastest recent batch. It shows how long the network and the disks take when nothing else
+   * keeps them busy.
+   */
   private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
 
   constructor(options: BurstPaceOptions) {
@@ -79,14 +105,17 @@ export class BurstPace implements Slots {
     this.isWaiting = false
   }
 
-  /** The longest wait for the next step; 0: it need not wait. */
+  /** Returns the longest time that the next step should wait, or 0 if it can run at once. */
   endStep(): number {
     this.isWaiting = this.room <= 0 || this.roomForSteps <= 0
     const refillMs = this.refillWaitMs()
     return this.isWaiting ? batchWaitMsMax : refillMs
   }
 
-  /** Slots come free at the rate at which this step found them. */
+  /**
+   * Estimates how long a full executor or host needs to free enough slots for a worthwhile batch.
+   * It assumes that slots keep coming free at the rate seen since the previous grant.
+   */
   private refillWaitMs(): number {
     const granted = this.reserved - this.reservedBefore
     if (granted <= 0) return 0
@@ -97,7 +126,10 @@ export class BurstPace implements Slots {
     return Math.min((sinceMs * wanted) / granted, refillWaitMsMax)
   }
 
-  /** Creating a run takes no slot of the executor, but as much of the event loops as a grant. */
+  /**
+   * The budget for advancing schedules. Creating a run takes no executor slot, but costs the event
+   * loops as much as a grant.
+   */
   readonly scheduleSteps: Slots = {
     reserve: (wanted) => {
       const taken = Math.min(wanted, this.roomForSteps)

@@ -1,12 +1,16 @@
-// Detects clock skew against a majority of nodes. Skew fires nothing early (clock-quorum.ts), but a
-// leader with a slow clock delays all its shards, so leaderships.ts moves them away and warns. Only
-// a minority can be judged wrong: among scattered clocks, the median is accepted.
+// Detects whether this node's clock is skewed against a majority of nodes. Skew never makes a task
+// fire early (clock-quorum.ts), but a leader with a slow clock delays all its shards.
+// leaderships.ts therefore moves the leaderships away and logs a warning. A clock is wrong only if
+// a majority differs from it in the same direction, so the median clock is always accepted.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 
-/** A clock further than this from a majority of clocks is wrong; synchronised ones are nearer. */
+/**
+ * A clock that is further than this from a majority of clocks counts as wrong. Synchronised clocks
+ * are closer together.
+ */
 export const clockOffsetMsMax = 200
 /** A wrong clock is trusted again after being right for this long. */
 export const clockRestMs = 5_000
@@ -16,10 +20,13 @@ export class ClockHealth {
   private readonly quorum: Pick<ClockQuorum, 'peers'>
   private readonly nodes: () => readonly NodeId[]
   private lastWrongMs = Number.NEGATIVE_INFINITY
-  /** How far it was ahead of the majority when it was last found wrong. */
+  /**
+   * How far this node's clock was ahead of the majority when it was last found to be wrong. It is
+   * negative if the clock was behind.
+   */
   aheadMs = 0
 
-  /** `nodes`: all of the cluster, with this one. */
+  /** `nodes` returns all nodes of the cluster, including this one. */
   constructor(clock: Clock, quorum: Pick<ClockQuorum, 'peers'>, nodes: () => readonly NodeId[]) {
     this.clock = clock
     this.quorum = quorum

@@ -1,6 +1,6 @@
-// `schedd --check-config`: reads the configuration and the files that it names as a start would,
-// and says what is in force. It opens no port and writes nothing, so it can run
-// beside the node.
+// Implements `schedd --check-config`. It reads the configuration and the files that it names, as a
+// starting node would, and reports the effective settings. It opens no port and writes nothing, so
+// it can run while the node is running.
 
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -28,10 +28,13 @@ type Environment = Readonly<Record<string, string | undefined>>
 type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 
 export interface ConfigReport {
-  /** YAML. A value that is not from the file has a comment that says where it is from. */
+  /**
+   * The effective settings as YAML. A value that does not come from the file has a comment that
+   * names its source.
+   */
   readonly inForce: string
   readonly warnings: readonly string[]
-  /** Each of these would stop the node. */
+  /** The errors that would prevent the node from starting. */
   readonly problems: readonly string[]
 }
 
@@ -68,7 +71,7 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
   return { inForce, warnings, problems }
 }
 
-/** One for each section, so that a single run reports them all. */
+/** Returns a separate check for each section's files, so that a single run reports all errors. */
 function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   const { access, secrets } = config
   const clock = systemClock
@@ -83,7 +86,10 @@ function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   ]
 }
 
-/** A warning only: the disk may not be mounted yet, or the node may run as another user. */
+/**
+ * Warns if the data directory cannot be written. This is not an error, because the disk may not be
+ * mounted yet, or the node may run as another user.
+ */
 function checkDataDirectory(path: string, warn: Warn): void {
   let nearest = resolve(path)
   while (!existsSync(nearest)) nearest = dirname(nearest)

@@ -1,6 +1,6 @@
-// The files that a browser loads, made from web/. The build writes them to dist/web/; a node
-// that runs from the sources makes them when they are first asked for.
-// Owns: the bundler's options.  Does not: serve (dashboard.ts).
+// Bundles the dashboard's sources in web/ into the files that a browser loads. The build writes
+// them to dist/web/, and a node that runs from the sources bundles them at the first request.
+// dashboard.ts serves them.
 
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
@@ -12,7 +12,7 @@ const copied = ['index.html', 'icon.svg']
 const bundled = ['main.js', 'style.css', 'resource-file.js']
 const isBuilt = existsSync(join(folder, 'main.js'))
 
-/** By file name. */
+/** The contents of the dashboard's files, by file name. */
 export type Bundle = ReadonlyMap<string, Buffer>
 
 export async function loadBundle(): Promise<Bundle> {
@@ -21,7 +21,10 @@ export async function loadBundle(): Promise<Bundle> {
   return new Map([...(await Promise.all(copied.map(read))), ...(await compile())])
 }
 
-/** Changes when a source file does, so that a developer only has to reload the page. */
+/**
+ * Returns a value that changes whenever a source file does, so that a developer only has to reload
+ * the page.
+ */
 export async function sourceStamp(): Promise<number> {
   if (isBuilt) return 0
   const names = await readdir(folder, { recursive: true })
@@ -30,7 +33,7 @@ export async function sourceStamp(): Promise<number> {
 }
 
 async function compile(): Promise<(readonly [string, Buffer])[]> {
-  // Only a checkout has the bundler.
+  // esbuild is imported lazily, because it is installed only in a source checkout.
   const esbuild = await import('esbuild')
   try {
     const { outputFiles } = await esbuild.build({
@@ -49,7 +52,7 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
     })
     return outputFiles.map(({ path, contents }) => [basename(path), Buffer.from(contents)])
   } finally {
-    // Its helper process would stay for the life of the node.
+    // Otherwise esbuild's helper process would keep running for as long as the node does.
     await esbuild.stop()
   }
 }

@@ -48,10 +48,13 @@ interface Loaded {
 
 export class Dashboard {
   private loaded: Loaded | undefined
-  /** Requests that come together share one load. */
+  /** The load in progress, which concurrent requests share. */
   private loading: Promise<Loaded> | undefined
 
-  /** Undefined: there is no such file. `accepted` is the request's Accept-Encoding. */
+  /**
+   * Returns the file for a URL path, or undefined if there is none. `accepted` is the request's
+   * Accept-Encoding header.
+   */
   async read(path: string, accepted = ''): Promise<DashboardFile | undefined> {
     const name = names.get(path)
     if (name === undefined) return undefined

@@ -1,26 +1,31 @@
-// Detects a slow disk. Its leader still sends heartbeats on time, so no failover happens and all
-// writes wait for it (PITFALL-26); leaderships.ts acts on the result. A lagging event loop counts
-// too, since such a node should not lead either.
+// Detects a slow disk by timing the writes of the Raft log. A leader with a slow disk still sends
+// heartbeats on time, so no failover happens and all writes wait for it (PITFALL-26).
+// leaderships.ts therefore gives the node's leaderships away. A lagging event loop also makes
+// writes look slow, which is intended, because such a node should not lead either.
 
 import type { Clock } from '#base/clock'
 import type { LogStore } from '#raft/host/ports'
 import { WriteTimes } from './write-times.ts'
 
-/** The sliding window; one long write may fill it. */
+/** The length of the sliding window over which writes are judged. One long write may fill it. */
 export const windowMs = 3_000
 const bucketMs = 250
 const bucketCount = windowMs / bucketMs
-/** Slow writes take this much of the window before a disk counts as slow. */
+/** Slow writes must take at least this much of the window before the disk counts as slow. */
 export const slowMsMin = 1_000
-/** Initial cool-down: a disk counts as slow until it has been fast for this long. */
+/**
+ * The initial cool-down. A slow disk keeps counting as slow until it has been fast for this long.
+ */
 export const restMsMin = 10_000
-/** The cool-down doubles after a quick relapse, up to this. */
+/**
+ * The cool-down doubles if the disk becomes slow again soon after recovering, up to this maximum.
+ */
 export const restMsMax = 320_000
 /** A write pending for this long counts as hanging. */
 export const hangMsMin = 5_000
 
 interface Bucket {
-  /** Which stretch of `bucketMs` it counts. */
+  /** The interval that the bucket covers, as monotonic time divided by `bucketMs`. */
   number: number
   slowMs: number
   allMs: number
@@ -45,7 +50,7 @@ export class DiskHealth {
     this.buckets = Array.from({ length: bucketCount }, () => ({ number: -1, slowMs: 0, allMs: 0 }))
   }
 
-  /** The log, with each of its writes measured. */
+  /** Wraps a log store so that each of its writes is timed. */
   watch(log: LogStore): LogStore {
     return {
       recovered: () => log.recovered(),
@@ -96,7 +101,10 @@ export class DiskHealth {
     if (tookMs > this.slowWriteMs) bucket.slowMs += tookMs
   }
 
-  /** Time spent in writes during the window, including the pending one. */
+  /**
+   * Returns the time spent in slow writes and in all writes during the window, including the
+   * pending write.
+   */
   private sums(nowMs: number): { readonly slowMs: number; readonly allMs: number } {
     const first = Math.floor(nowMs / bucketMs) - bucketCount + 1
     const recent = this.buckets.filter(({ number }) => number >= first)

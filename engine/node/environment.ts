@@ -41,26 +41,43 @@ export interface NodeSecrets extends SecretSource {
 
 export interface NodeEnvironment {
   readonly clock: Clock
-  /** Cryptographically strong: unguessable ids are made from it. */
+  /**
+   * The source of random numbers. It must be cryptographically strong, because unguessable ids are
+   * made from it.
+   */
   readonly random: RandomInt
-  /** The jitter of a retry, in [0, 65536). Absent: it is drawn from `random`. */
+  /**
+   * A fixed jitter for retries, in [0, 65536). If it is absent, the jitter is drawn from `random`.
+   */
   readonly jitter?: number
-  /** For notifications and calendar files. Absent: they connect directly. */
+  /**
+   * Redirects the connections for notifications and calendar downloads. If it is absent, they
+   * connect directly.
+   */
   readonly route?: Route
-  /** Absent: no spans are recorded. */
+  /** Records tracing spans. If it is absent, tracing is off. */
   readonly tracer?: TaskTracer | undefined
-  /** A backup location of the simulation's own, with a bound that its small load reaches. */
+  /**
+   * Lets a simulation supply its own backup store, and a limit on unarchived log bytes that is low
+   * enough for its small load to reach.
+   */
   readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
-  /** Absent: the history is kept in memory only. */
+  /**
+   * Returns the file in which the activity history is saved. If it is absent, the history is kept
+   * only in memory.
+   */
   historyFile?(directory: DataDirectory): RecordFile
   measure(directory: DataDirectory): Promise<DiskReport>
   connectPeers(options: PeerTransportOptions): PeerNetwork
-  /** The text of a file of secrets.keyFile or secrets.oldKeyFiles. */
+  /** Reads a key or certificate file that the configuration names, such as secrets.keyFile. */
   readKeyFile(path: string): string
-  /** Called before the metadata group starts: use `secrets` only once attempts run. */
+  /**
+   * Creates the executor. It is called before the metadata group starts, so `secrets` must not be
+   * used until attempts run.
+   */
   createExecutor(
     config: NodeConfig,
     clock: Clock,

@@ -1,5 +1,6 @@
-// Watches a running node for its operator: logs outages and addresses that differ, and answers the
-// health checks. The node itself does not depend on it.
+// Monitors a running node for its operator. It logs outages, warns if the configured addresses
+// differ from those that the cluster has stored, and answers the health checks. The node itself
+// does not depend on it.
 
 import type { Logger } from 'pino'
 import { type RaftGroupId, nodeOf } from '#base/brand'
@@ -47,7 +48,7 @@ export class HealthMonitor {
     })
   }
 
-  /** `onChange` is told when the node begins or ceases to serve. */
+  /** Starts monitoring. `onChange` is called whenever the node starts or stops serving. */
   start(onChange: (isServing: boolean) => void): void {
     this.node.background.add({
       name: 'store changed addresses',
@@ -81,7 +82,10 @@ export class HealthMonitor {
     return this.node.isReady ? undefined : 'not ready'
   }
 
-  /** Undefined if every replica placed here votes and has all that is committed now. */
+  /**
+   * Returns why the node has not caught up. Returns undefined if every replica placed on it is a
+   * voter and has all entries that are committed now.
+   */
   async whyNotCaughtUp(): Promise<string | undefined> {
     const { self, topology, clock } = this.node
     const why = this.whyNotServing()
@@ -99,7 +103,8 @@ export class HealthMonitor {
   private hasCaughtUp(raftGroup: RaftGroupId, deadlineMs: number): Promise<boolean> {
     const replica = this.replicaOf(raftGroup)
     const { self, topology } = this.node
-    // Nodes beyond the voters of the metadata group stay learners.
+    // Require a vote only if the replica is meant to have one. In a large cluster, some nodes
+    // remain learners of the metadata group.
     const wanted = wantedIn(topology, raftGroup).voters.find((member) => nodeOf(member) === self)
     if (replica === undefined || (wanted !== undefined && !replica.voters.includes(wanted))) {
       return Promise.resolve(false)
@@ -124,7 +129,7 @@ export class HealthMonitor {
 
   private lookAtAddresses(): void {
     const { node, logger } = this
-    // Until then the topology may be one that the log has since changed.
+    // Wait until the metadata replica has caught up. Before that, its topology may be out of date.
     if (!node.metadata.isCurrent) return
     const { nodes, addressesFrom } = node.config.cluster
     if (addressesFrom === 'file') return

@@ -1,24 +1,27 @@
 // An HTTP server with optional TLS (cluster/tls/secure-port.ts), and its connection limits.
-//   PORT-1. A connection is closed if its request stalls or the port closes: an open page never
-//       delays a node's shutdown.
+//   PORT-1. A connection is closed if its request stalls or the port closes, so an open browser tab
+//       never delays a node's shutdown.
 
 import { createServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import { createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
 
-/** Connections at a time. */
+/** The maximum number of concurrent connections. */
 const connectionsMax = 1_000
-/** Time to send the headers, from the connection or from the first byte of a later request. */
+/**
+ * The time that a client has to send the headers. It counts from connecting, or from the first byte
+ * of a later request.
+ */
 const headersMsMax = 10_000
-/** The same to the end of the body. */
+/** The time that a client has to send the whole request, including the body. */
 const requestMsMax = 60_000
-/** Answers that are being written when the port is closed have this long. */
+/** How long responses in progress get to finish when the port is closed. */
 const closeGraceMs = 500
 /** Timeouts are checked this often. */
 const checkEveryMs = 1_000
 
 export interface HttpPort {
-  /** Closes all connections; those with an unfinished response after a grace period. */
+  /** Closes all connections. Those with an unfinished response are closed after a grace period. */
   close(): Promise<void>
 }
 
@@ -42,7 +45,8 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   const sockets = new Set<Socket>()
   const listener = createPort(options.security, (socket) => void server.emit('connection', socket))
   listener.maxConnections = connectionsMax
-  // Includes silent connections and pending handshakes, which the HTTP server does not know.
+  // Track the sockets here, because the HTTP server does not know about connections that have sent
+  // nothing or are still in the TLS handshake.
   listener.on('connection', (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))

@@ -1,5 +1,6 @@
-// A node's structured log: JSON lines on stdout, bounded and never blocking the node (PITFALL-27).
-// Node events carry an `event` name; tests and tools match that, not the text.
+// A node's structured log, written as JSON lines to stdout. Its buffer is bounded, and writing
+// never blocks the node (PITFALL-27). Node events have an `event` field, which tests and tools
+// match instead of the text.
 
 import { fstatSync } from 'node:fs'
 import type { Writable } from 'node:stream'
@@ -7,12 +8,12 @@ import { type Logger, pino } from 'pino'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEvent, OutageEvent } from './node-events.ts'
 
-/** Bytes of log that may wait for a reader that does not read; beyond it lines are dropped. */
+/** The maximum number of bytes that are buffered for a slow reader. Further lines are dropped. */
 export const logBufferBytesMax: number = 4 << 20
 
 export interface NodeLog {
   readonly logger: Logger
-  /** Since the start. */
+  /** The number of lines dropped since the process started. */
   readonly droppedLines: number
 }
 
@@ -62,8 +63,8 @@ class LogSink {
 }
 
 /**
- * A pipe or socket is written from the event loop: a pool thread blocked on the reader would keep
- * the process from exiting, even after a disk failure.
+ * Creates the sink for a pipe or socket, which is written from the event loop. A thread-pool write
+ * that blocks on the reader would keep the process from exiting, even after a disk failure.
  */
 export function streamSink(stream: Writable): LogSink {
   const sink = new LogSink((line) => {
@@ -71,14 +72,17 @@ export function streamSink(stream: Writable): LogSink {
     stream.write(line)
     return true
   })
-  // A reader that went away must not end the node: only these lines are lost.
+  // A reader that has gone away must not crash the node. Only the log lines are lost.
   stream.on('error', () => {
     sink.droppedLines += 1
   })
   return sink
 }
 
-/** A file or terminal is written by a pool thread, with the same bound. */
+/**
+ * Creates the sink for a file or terminal, which is written by the thread pool and has the same
+ * buffer limit.
+ */
 function fileSink(): LogSink {
   const file = pino.destination({ dest: 1, sync: false, maxLength: logBufferBytesMax })
   let isTaken = true
@@ -93,7 +97,10 @@ function fileSink(): LogSink {
   })
 }
 
-/** Shared across restarts within the process; each new sink would add stream listeners. */
+/**
+ * The sink is shared when a node restarts within the process, because each new sink would add
+ * listeners to the stream.
+ */
 let stdoutOfProcess: LogSink | undefined
 
 function stdoutSink(): LogSink {
@@ -137,7 +144,8 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
     case 'peerBack':
     case 'leadersLost':
     case 'leadersBack':
-      // The end too is a warning, so that a log at that level does not show an endless outage.
+      // The end of an outage is also logged as a warning. Otherwise a log at that level would show
+      // outages that never end.
       logger.warn({ event: type, ...fields }, outageText(event))
       return
     case 'backupCompleted':

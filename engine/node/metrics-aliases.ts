@@ -1,5 +1,5 @@
-// Names of version 0.1.0 that break Prometheus' conventions. They keep their type and value, so
-// that queries written for them go on working.
+// Keeps exporting the metric names of version 0.1.0 that break Prometheus' naming conventions. They
+// have their old type and value, so that existing queries keep working.
 
 import type { MetricsPage, Samples } from './metrics-page.ts'
 import type { NodeParts } from './shard-set.ts'

@@ -11,7 +11,10 @@ import { Histogram } from './metrics-histogram.ts'
 /** The counters of a deleted queue stay this long, so that their last values are scraped. */
 export const deletedQueueKeptMs = 600_000
 
-/** Stands for the queues beyond the bound. No namespace or queue can have this name. */
+/**
+ * The name under which all queues beyond the limit are counted. No real namespace or queue can have
+ * this name.
+ */
 export const otherQueues = '(other)/(other)'
 
 const boundsMs = [5, 10, 25, 50, 100, 250, 500, 1e3, 2_500, 5e3, 1e4, 3e4, 6e4, 3e5, 18e5]
@@ -50,7 +53,7 @@ const untouched = new QueueCounters()
 export class TaskCounters {
   electionsWon = 0
   readonly #queuesMax: number
-  /** By `namespace/queue`: those for which something was counted. */
+  /** The counters of the queues that have had activity, by `namespace/queue`. */
   readonly #active = new Map<string, QueueCounters>()
   readonly #others = new QueueCounters()
 
@@ -59,8 +62,9 @@ export class TaskCounters {
   }
 
   /**
-   * Returns the function to call with each term that the replica leads (METRICS-1). A leader that
-   * stepped down still counts those of its entries that commit later.
+   * Starts counting a replica's entries. The returned function must be called with each term that
+   * the replica leads, and only entries of those terms are counted (METRICS-1). A leader that has
+   * stepped down still counts its own entries that commit later.
    */
   watch(replica: Pick<ShardReplica, 'listen'>): (term: number) => void {
     const ledTerms: number[] = []
@@ -78,8 +82,9 @@ export class TaskCounters {
   }
 
   /**
-   * The series of a scrape, by `namespace/queue` (METRICS-2). Idle queues are listed at 0 while
-   * there is room, and give way to active ones. `existing`: all queues of the cluster.
+   * Returns the series for a scrape, by `namespace/queue`. Idle queues are listed with zeros as
+   * long as the limit leaves room after the active ones (METRICS-2). `existing` names all queues of
+   * the cluster.
    */
   series(existing: readonly string[], nowMs: number): Map<string, QueueCounters> {
     this.#forgetDeleted(new Set(existing), nowMs)

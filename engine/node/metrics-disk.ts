@@ -1,5 +1,6 @@
-// Disk space for scrapes. Measuring reads every file's size, so it is done seldom, and a scrape
-// does not wait for a disk that hangs: that is when the other metrics are needed most.
+// The metrics of disk space. Measuring reads the size of every file, so the result is cached. A
+// scrape does not wait for a disk that hangs, because that is when the other metrics are needed
+// most.
 
 import type { DiskReport } from '#engine/cluster/metadata/node-status'
 import type { MetricsPage } from './metrics-page.ts'
@@ -52,7 +53,7 @@ export class DiskMetrics {
   async #measure(): Promise<void> {
     const { clock, environment, files } = this.#node
     this.#nextAtMs = Number.POSITIVE_INFINITY
-    // A folder may vanish during the measurement; the previous one then stays.
+    // A directory may be deleted during the measurement. The previous result is kept in that case.
     this.#last = await environment.measure(files).catch(() => this.#last)
     this.#nextAtMs = clock.monotonicMs() + measureEveryMs
   }

@@ -1,4 +1,5 @@
-// The forecast's metric. Only the metadata leader has samples.
+// The metric of forecast dispatch delays. Only the metadata group's leader computes the forecast,
+// so other nodes report no samples.
 
 import { splitKey } from '#machine'
 import type { MetricsPage, Sample } from './metrics-page.ts'

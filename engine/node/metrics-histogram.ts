@@ -6,7 +6,10 @@ export class Histogram {
   readonly #boundsMs: readonly number[]
   readonly #counts: Float64Array
 
-  /** Ascending and inclusive upper bounds. A last bucket without a bound is added. */
+  /**
+   * `boundsMs` are the buckets' inclusive upper bounds, in ascending order. A last bucket without a
+   * bound is added.
+   */
   constructor(boundsMs: readonly number[]) {
     this.#boundsMs = [...boundsMs, Infinity]
     this.#counts = new Float64Array(this.#boundsMs.length)
@@ -20,7 +23,7 @@ export class Histogram {
     this.sumMs += ms * count
   }
 
-  /** Cumulative: each count includes those of the buckets before it. */
+  /** Returns the cumulative counts, in which each bucket includes the buckets before it. */
   buckets(): { readonly maxMs: number; readonly count: number }[] {
     let count = 0
     return this.#boundsMs.map((maxMs, at) => {

@@ -7,18 +7,24 @@ import type { Histogram } from './metrics-histogram.ts'
 
 export type Labels = Readonly<Record<string, string | number>>
 export type Sample<Value = number> = readonly [labels: Labels, value: Value]
-/** A number stands for one sample without labels. With no samples only the help is listed. */
+/**
+ * The samples of one metric. A plain number is one sample without labels. With an empty list, the
+ * metric appears with its help text but no value.
+ */
 export type Samples = number | readonly Sample[]
 
 interface Line {
   readonly metricName?: string
   readonly labels: Labels
-  /** Formatted once for all lines that have the same object. */
+  /** Labels that prom-client formats only once for all lines that share the same object. */
   readonly sharedLabels?: Labels
   readonly value: number
 }
 
-/** After writing a longer metric, a scrape lets Raft and dispatch run. */
+/**
+ * After formatting a metric longer than this, a scrape yields to the event loop so that Raft and
+ * dispatch can run.
+ */
 const turnCharsMax = 50_000
 
 export class MetricsPage {
@@ -28,7 +34,10 @@ export class MetricsPage {
     this.#add({ name, help, type: 'gauge', values: linesOf(samples) })
   }
 
-  /** Give a sample for every label value, also at 0: `increase()` needs one before the first. */
+  /**
+   * Adds a counter. Pass a sample for every label value even while it is 0, because `increase()`
+   * misses the first increment of a series that did not exist before.
+   */
   counter(name: `${string}_total`, help: string, samples: Samples): void {
     this.#add({ name, help, type: 'counter', values: linesOf(samples) })
   }
@@ -49,7 +58,7 @@ export class MetricsPage {
     this.#add({ name, help, type: 'histogram', values })
   }
 
-  /** Prometheus' text format, version 0.0.4. */
+  /** Formats the page in Prometheus' text format, version 0.0.4. */
   async text(): Promise<string> {
     let text = ''
     for (const { name } of this.#registry.getMetricsAsArray()) {
@@ -61,7 +70,7 @@ export class MetricsPage {
   }
 
   #add(family: { name: string; help: string; type: string; values: readonly Line[] }): void {
-    // A registry asks a metric for nothing but its name and `get`.
+    // The cast is safe, because a registry uses only a metric's name and its `get` method.
     this.#registry.registerMetric({ name: family.name, get: () => family } as unknown as Metric)
   }
 }

@@ -1,5 +1,5 @@
-// Metrics by namespace and queue: the counters of metrics-counters.ts, and what the shards that
-// this node leads hold at the time of the scrape.
+// The metrics by namespace and queue. They consist of the counters from metrics-counters.ts, and
+// gauges of the tasks in the shards that this node leads.
 
 import { Holds } from '#engine/catalog/holds'
 import { ResourceView } from '#engine/catalog/resource-view'
@@ -17,11 +17,17 @@ import { otherQueues, type QueueCounters } from './metrics-counters.ts'
 import type { Labels, MetricsPage, Sample } from './metrics-page.ts'
 import type { NodeParts } from './shard-set.ts'
 
-/** Queues with due tasks per scrape: those with the most. */
+/**
+ * The maximum number of queues whose due tasks a scrape reports. The queues with the most due tasks
+ * are chosen.
+ */
 const dueQueuesMax = 500
 
 const outcomes = namesByCode(attemptOutcomes, 'record')
-/** Skipped occurrences never were tasks that could run; they have a counter of their own. */
+/**
+ * SKIPPED is left out, because a skipped occurrence was never a task that could run. It has a
+ * counter of its own.
+ */
 const finalStates = terminalStates.filter((state) => state !== 'SKIPPED')
 
 export async function addQueueMetrics(page: MetricsPage, node: NodeParts): Promise<void> {
@@ -118,7 +124,10 @@ function addStored(page: MetricsPage, node: NodeParts, names: readonly string[])
   )
 }
 
-/** Due tasks in the shards led here: their number, age and wait reasons. Returns their queues. */
+/**
+ * Adds the number, age and wait reasons of the due tasks in the shards that this node leads.
+ * Returns the names of the reported queues.
+ */
 async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
   const held = new Map<string, number>()
   const byQueue = new Map<string, { count: number; sinceMs: number }>()

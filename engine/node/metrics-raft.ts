@@ -11,7 +11,7 @@ import type { MetricsPage, Sample } from './metrics-page.ts'
 import { hasLeader } from './outage-watch.ts'
 import type { NodeParts } from './shard-set.ts'
 
-/** A replica that is further behind its leader counts as missing. */
+/** A replica that is more than this many entries behind its leader counts as missing. */
 const lagEntriesMax = 10_000
 
 export function addRaftMetrics(page: MetricsPage, node: NodeParts): void {

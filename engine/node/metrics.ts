@@ -1,5 +1,6 @@
-// A node's Prometheus metrics: those of the process here, the others in the files beside this one.
-// docs/operate/monitoring.md lists them; test-cluster/monitoring keeps that list complete.
+// Collects a node's Prometheus metrics. This file adds those about the process, dispatch and
+// health, and the metrics-*.ts files add the rest. docs/operate/monitoring.md lists them all, and
+// the tests in test-cluster/monitoring keep that list complete.
 
 import { X509Certificate } from 'node:crypto'
 import type { Refusals } from '#engine/api/access/refusals'
@@ -21,9 +22,9 @@ import type { SchedNode } from './node.ts'
 export interface MetricsSources {
   readonly log: NodeLog
   readonly health: HealthMonitor
-  /** Undefined: access control is off. */
+  /** The counts of refused calls, or undefined if access control is off. */
   readonly refusals: Pick<Refusals, 'counts'> | undefined
-  /** Undefined: TLS is off. */
+  /** The TLS configuration, or undefined if TLS is off. */
   readonly security: PortSecurity | undefined
 }
 
@@ -37,7 +38,8 @@ export function metricsCollector(
     const page = new MetricsPage()
     await disk.refresh()
     await addQueueMetrics(page, node)
-    // No await from here on, so that an alias and its successor show the same moment.
+    // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
+    // have the same value.
     addDispatch(page, node)
     addRaftMetrics(page, node)
     disk.addTo(page)
@@ -134,7 +136,8 @@ function addHealth(page: MetricsPage, node: SchedNode, health: HealthMonitor): v
 function addProcess(page: MetricsPage, node: SchedNode): void {
   const { rss, heapUsed } = process.memoryUsage()
   const { user, system } = process.cpuUsage()
-  // Not `cluster` and `node`: many Prometheus setups attach target labels of these names.
+  // The labels are not named `cluster` and `node`, because many Prometheus setups attach target
+  // labels with those names.
   const identity = { cluster_name: node.config.cluster.name, node_id: node.self, version }
   page.gauge('schedd_node_info', 'Always 1; the labels identify the node', [[identity, 1]])
   page.gauge(
@@ -152,7 +155,10 @@ function addProcess(page: MetricsPage, node: SchedNode): void {
   page.gauge('schedd_memory_heap_bytes', 'JavaScript heap in use', heapUsed)
 }
 
-/** During a rotation the file holds several authorities: the node depends on its own issuer. */
+/**
+ * Returns the expiry times of the node's certificate and of its CA. During a rotation the file
+ * holds several CAs, and the one that issued the node's certificate is reported.
+ */
 function expiries({ certificate, authority, endsMs }: Material): Sample[] {
   const own = new X509Certificate(certificate)
   const blocks = String(authority).match(
@@ -160,14 +166,18 @@ function expiries({ certificate, authority, endsMs }: Material): Sample[] {
   )
   const all = (blocks ?? []).flatMap(tryCertificate)
   const issuers = all.filter(({ publicKey }) => own.verify(publicKey))
-  // With an intermediate certificate in between, none of them is the issuer.
+  // If an intermediate certificate issued the node's, no CA in the file is the direct issuer, so
+  // all are considered.
   const ends = (issuers.length > 0 ? issuers : all).map(({ validTo }) => Date.parse(validTo))
   const samples: Sample[] = [[{ certificate: 'node' }, endsMs / 1_000]]
   if (ends.length > 0) samples.push([{ certificate: 'authority' }, Math.max(...ends) / 1_000])
   return samples
 }
 
-/** The node starts with a file of which only the first certificate is sound. */
+/**
+ * Parses a certificate, and skips it if it is invalid. A node can start with a CA file in which
+ * only the first certificate is valid.
+ */
 function tryCertificate(pem: string): X509Certificate[] {
   try {
     return [new X509Certificate(pem)]

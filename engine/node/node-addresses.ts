@@ -1,6 +1,7 @@
-// The addresses of nodes are in the topology and in the configuration. The topology counts, but
-// changing it takes a majority, which nodes at new addresses cannot form. `cluster.addressesFrom:
-// file` breaks that circle: they meet at the file's addresses, and then each stores its own.
+// Reconciles the node addresses in the configuration file with those in the replicated topology.
+// The topology normally wins, but changing it takes a majority, which nodes that have moved to new
+// addresses cannot form. With `cluster.addressesFrom: file` the nodes connect at the file's
+// addresses instead, and each then stores its own addresses in the topology.
 
 import type { NodeId } from '#base/brand'
 import { type ClusterNode, drainOf, type Topology } from '#engine/cluster/metadata/topology'
@@ -17,13 +18,13 @@ export function peersOf(nodes: readonly Pick<ClusterNode, 'id' | 'peer'>[]): Pee
   return nodes.map(({ id, peer }) => ({ node: id as NodeId, address: peer }))
 }
 
-/** Where this node calls the nodes of the cluster. */
+/** Returns the addresses at which this node contacts its peers. */
 export function addressesInUse(cluster: Cluster, stored: readonly PeerAddress[]): PeerAddress[] {
   const preferred = cluster.addressesFrom === 'file' ? peersOf(cluster.nodes) : []
   return stored.map((peer) => preferred.find(({ node }) => node === peer.node) ?? peer)
 }
 
-/** One phrase for each address of the file that the cluster has stored otherwise. */
+/** Describes each address in the file that differs from the one in the topology. */
 export function addressDifferences(
   listed: Cluster['nodes'],
   { nodes }: Pick<Topology, 'nodes'>,
@@ -36,9 +37,12 @@ export function addressDifferences(
   })
 }
 
-/** Stores the addresses at which this node listens. False: there was nothing to change. */
+/**
+ * Stores the addresses at which this node listens. Returns false if there was nothing to change.
+ */
 export async function storeOwnAddresses(node: NodeContext): Promise<boolean> {
-  // The command replaces the node's whole entry, or adds one, so it must start from the newest.
+  // Refresh first. PutNode replaces the node's whole entry or adds one, so it must be based on the
+  // latest topology.
   await node.resources.refresh(storeTimeoutMs)
   const own = node.ownAddress()
   const stored = node.topology.nodes.find(({ id }) => id === node.self)

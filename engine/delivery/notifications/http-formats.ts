@@ -1,4 +1,5 @@
-// The request bodies of the channels that use HTTP.
+// Builds the request bodies for the notification channels that use HTTP: webhooks, Slack and
+// PagerDuty.
 
 import { bodyOf, type Notification, oneLine, titleOf } from './notification.ts'
 
@@ -11,8 +12,9 @@ export function webhookBody(notification: Notification): object {
 }
 
 /**
- * Slack reads `<!channel>` and `<url|label>` even without its markup, unless the three control
- * characters are entities. `mrkdwn: false` turns off the rest: emphasis, quotes and code.
+ * Builds a plain-text Slack message. Slack interprets `<!channel>` and `<url|label>` even with
+ * markup turned off, so `&`, `<` and `>` are escaped. `mrkdwn: false` turns off the rest: emphasis,
+ * quotes and code.
  */
 export function slackBody(notification: Notification): object {
   const text = `${titleOf(notification)}\n${bodyOf(notification)}`
@@ -22,7 +24,10 @@ export function slackBody(notification: Notification): object {
   return { text, mrkdwn: false, unfurl_links: false, unfurl_media: false }
 }
 
-/** A trigger with the key of an open alert is added to that alert, so a repeat pages nobody. */
+/**
+ * Builds a PagerDuty event. PagerDuty merges a trigger into an open alert with the same key, so a
+ * repeated message does not page anyone again.
+ */
 export function pagerDutyBody(notification: Notification, routingKey: string): object {
   const event = { routing_key: routingKey, dedup_key: notification.alertKey }
   if (notification.status === 'resolved') return { ...event, event_action: 'resolve' }

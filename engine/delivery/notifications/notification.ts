@@ -1,21 +1,25 @@
-// A notification, and its wording for people. The object is also the body of a webhook channel.
+// Defines a notification about an alert, and formats it as a title and a text. The object itself is
+// also the JSON body that a webhook channel receives.
 
 import type { Condition, Severity, Subject } from '#engine/catalog/notification-records'
 
 export interface Notification {
-  /** The same for every try of one message. */
+  /** The id of the message. It stays the same when sending is retried. */
   readonly id: string
-  /** The same for all messages about one condition of one rule. */
+  /** The id of the alert. All messages about one condition of one rule share it. */
   readonly alertKey: string
   readonly status: 'firing' | 'resolved'
-  /** Of a resolved alert. `closed`: nobody knows whether the condition still holds. */
+  /**
+   * How a resolved alert ended. `closed` means that its rule was changed, disabled or deleted, so
+   * the condition may still hold.
+   */
   readonly resolution?: 'cleared' | 'closed'
   readonly condition: Lowercase<Condition> | 'test'
   readonly severity: Severity
   readonly cluster: string
   readonly namespace: string
   readonly rule: string
-  /** '': the whole namespace. */
+  /** The queue that the rule watches, or '' for the whole namespace. */
   readonly queue: string
   readonly description: string
   readonly startTime: string
@@ -24,14 +28,19 @@ export interface Notification {
   readonly subjects: readonly Subject[]
 }
 
-/** `error` never contains a secret. A mail may be delivered although some recipient is refused. */
+/**
+ * The result of sending a notification. `error` never contains a secret. A mail can count as
+ * delivered and still have an error, if some of its recipients were refused.
+ */
 export interface SendResult {
   readonly isDelivered: boolean
   readonly error: string
   readonly retryAfterMs?: number
-  /** The refusal will recur until somebody changes something. */
+  /**
+   * True if the failure is permanent, so that retrying will not help until someone fixes the cause.
+   */
   readonly isLasting?: boolean
-  /** Of a mail that only some recipients put off: those who have it by now. */
+  /** The recipients that already have a mail, if the relay deferred only some of the others. */
   readonly reached?: readonly string[]
 }
 
@@ -50,7 +59,10 @@ const wording = {
   missed_runs: { noun: 'schedule', title: 'missed runs', command: 'problems' },
 } as const
 
-/** One line of names that the API has validated, and therefore fit for a mail header. */
+/**
+ * Formats the title. It is one line and contains only names that the API has validated, so it is
+ * safe in a mail header.
+ */
 export function titleOf(notification: Notification): string {
   const { condition, cluster, namespace, subjectCount, subjects } = notification
   const place = `(namespace ${namespace}, cluster ${cluster})`
@@ -63,7 +75,7 @@ export function titleOf(notification: Notification): string {
   return `[${status.toUpperCase()}] ${title}: ${which} ${place}`
 }
 
-/** Plain text, to follow the title. */
+/** Formats the plain text that follows the title. */
 export function bodyOf(notification: Notification): string {
   const { condition, namespace, rule, severity, subjects, subjectCount, resolution } = notification
   if (condition === 'test') return notification.description
@@ -83,13 +95,16 @@ export function bodyOf(notification: Notification): string {
   return lines.filter(Boolean).join('\n')
 }
 
-/** Text from users or remote servers as one line of bounded length. */
+/** Turns text from users or remote servers into one line of bounded length. */
 export function oneLine(text: string, charsMax: number): string {
   const line = text.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim()
   return (line.length <= charsMax ? line : `${line.slice(0, charsMax - 1)}…`).toWellFormed()
 }
 
-/** A server's refusal may quote what it was sent. */
+/**
+ * Replaces each secret in the text with asterisks. A server's error message may quote what it was
+ * sent.
+ */
 export function redacted(text: string, secrets: readonly string[]): string {
   return secrets.reduce((rest, secret) => (secret ? rest.replaceAll(secret, '***') : rest), text)
 }

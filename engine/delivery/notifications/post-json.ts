@@ -1,4 +1,5 @@
-// One POST of a notification. Redirects are not followed: the URL or the body holds a secret.
+// Sends a notification as one HTTP POST. Redirects are not followed, because the URL or the body
+// contains a secret.
 
 import { Client, ProxyAgent } from 'undici'
 import { version } from '#engine/kernel/version'
@@ -6,22 +7,28 @@ import { unreachable } from '../failures.ts'
 import type { Connector } from '../webhook/connector.ts'
 import { delivered, failed, type SendResult } from './notification.ts'
 
-/** Bytes of a refusal that are read. */
+/** The maximum number of bytes that are read of an error response. */
 const refusalBytesMax = 2_048
-/** The wait after a 429 that names none. PagerDuty asks for minutes. */
+/** The retry delay after a 429 without Retry-After. PagerDuty asks clients to wait for minutes. */
 const throttledMs = 120_000
-/** The statuses from 400 to 499 that say "later" rather than "no". */
+/** The 4xx statuses that indicate a temporary failure. */
 const passingStatuses: readonly number[] = [408, 409, 423, 425, 429]
 
 export interface JsonPost {
   readonly url: URL
   readonly body: Uint8Array
   readonly headers?: Readonly<Record<string, string>>
-  /** Picks what is safe to show from the body of a refusal. Absent: nothing is. */
+  /**
+   * Extracts the part of an error response's body that is safe to show. If it is absent, none of
+   * the body is shown.
+   */
   readonly explain?: (body: string) => string
 }
 
-/** Never rejects. `way` is a connector, or the URL of a proxy. */
+/**
+ * Sends the request and never rejects. `way` is either a connector for a direct connection or the
+ * URL of a proxy.
+ */
 export async function postJson(
   way: Connector | string,
   post: JsonPost,
@@ -33,7 +40,8 @@ export async function postJson(
     ? new ProxyAgent({ uri: way, proxyTunnel: true, allowH2: false })
     : new Client(url.origin, { connect: way.connect, allowH2: false })
   const place = isProxied ? `${url.host} through notifications.proxy` : url.host
-  // The request's own signal takes effect only once there is a connection.
+  // Destroy the client on abort, because the request's own signal takes effect only once there is a
+  // connection.
   const destroy = (): void => http.destroy(null, () => {})
   signal.addEventListener('abort', destroy)
   try {
@@ -68,7 +76,10 @@ export async function postJson(
   }
 }
 
-/** Empty if it is too long: a cut could leave half a secret, which no redaction would find. */
+/**
+ * Reads the body, or returns '' if it is too long. Truncating it could leave half a secret, which
+ * redaction would not recognise.
+ */
 async function textOf(body: AsyncIterable<Buffer>): Promise<string> {
   let bytes = Buffer.alloc(0)
   for await (const chunk of body) {

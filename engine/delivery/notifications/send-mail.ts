@@ -1,5 +1,6 @@
-// One mail through an SMTP relay. The mail library gets a socket that the address guard has
-// checked, never a name to resolve again (EGRESS-1).
+// Sends one mail through an SMTP relay. The mail library is given a socket that the address guard
+// has checked. It never gets a name, because a second DNS lookup could return a forbidden address
+// (EGRESS-1).
 
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -18,9 +19,11 @@ import {
   titleOf,
 } from './notification.ts'
 
-/** Bytes that a relay may send for one mail, its TLS handshake included. */
+/** The maximum number of bytes that a relay may send for one mail, including its TLS handshake. */
 const relayBytesMax = 64 << 10
-/** For the library's own timeouts, which must not come before the caller's signal. */
+/**
+ * The value for the library's own timeouts, which must not fire before the caller's signal does.
+ */
 const neverMs = 2 ** 31 - 1
 
 type EmailChannel = NonNullable<ChannelMessage['email']>
@@ -28,7 +31,7 @@ type EmailChannel = NonNullable<ChannelMessage['email']>
 export interface Mail {
   readonly channel: EmailChannel
   readonly notification: Notification
-  /** Recipients who have it from an earlier try. */
+  /** The recipients that already received the mail in an earlier try. */
   readonly reached: readonly string[]
 }
 
@@ -40,10 +43,10 @@ interface Refusal {
   readonly rejectedErrors?: readonly Refusal[] | undefined
 }
 
-/** A reply of 4xx means "try again later", one of 5xx "no" (RFC 5321, section 4.2.1). */
+/** A 4xx reply is a temporary failure, and a 5xx reply is permanent (RFC 5321, section 4.2.1). */
 const isFinal = ({ responseCode = 0 }: Refusal): boolean => responseCode >= 500
 
-/** Never rejects. */
+/** Sends the mail. It never rejects, and reports errors in the result. */
 export async function sendMail(
   connector: Connector,
   mail: Mail,
@@ -68,14 +71,15 @@ export async function sendMail(
 }
 
 /**
- * The mail library queues any number of lines, and works them off even after the connection has
- * ended. With TLS it would read past a listener on the socket, so it gets a stream in between.
+ * Wraps the socket in a stream that limits how much the relay can send. The mail library queues any
+ * number of lines, and processes them even after the connection has ended. A listener on the socket
+ * would not be enough, because TLS reads bypass it.
  */
 function bounded(socket: Socket, onExcess: (error: Error) => void): Socket {
   const stream = new Duplex({
     read: () => {},
     write: (chunk: Buffer, _, done) => socket.write(chunk, done),
-    // As late as a socket closes, so that a failed handshake is reported first.
+    // Close asynchronously, as a real socket does, so that a failed handshake is reported first.
     destroy: (error, done) => setImmediate(done, error),
   })
   socket.on('data', (chunk) => {
@@ -92,7 +96,7 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
   const { channel, notification, reached } = mail
   const to = channel.to.filter((address) => !reached.includes(address))
   if (to.length === 0) return delivered
-  // Loaded on first use: most nodes never send a mail.
+  // The library is loaded on first use, because most nodes never send a mail.
   const { createTransport } = await import('nodemailer')
   const { relay, security, username: user, password: pass, caPem, from } = channel
   const isPlain = security === 'SMTP_SECURITY_NONE'
@@ -104,7 +108,8 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
     secure,
     ignoreTLS: isPlain,
     requireTLS: !isPlain && !secure,
-    // On a host without a domain the library greets as [127.0.0.1], and some relays hang up.
+    // Greet with the sender's domain. On a host without a domain the library would greet as
+    // [127.0.0.1], and some relays then disconnect.
     name: domain.slice(1),
     connectionTimeout: neverMs,
     greetingTimeout: neverMs,
@@ -120,7 +125,7 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
     text: `${bodyOf(notification)}\n`,
     messageId: `<${notification.id}${domain}>`,
     references: thread,
-    // Keeps out-of-office replies away (RFC 3834).
+    // This header suppresses out-of-office replies (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },
   })
   const { rejectedErrors: refusals = [] }: Refusal = await sending.catch((error: Refusal) => {
@@ -130,7 +135,7 @@ async function submit(connection: Socket, mail: Mail): Promise<SendResult> {
   return resultOf(refusals, channel)
 }
 
-/** Some recipient has the mail. */
+/** Builds the result for a mail that reached at least one recipient. */
 function resultOf(refusals: readonly Refusal[], { relay, to }: EmailChannel): SendResult {
   if (refusals.length === 0) return delivered
   const left = refusals.map(({ recipient = '' }) => recipient)

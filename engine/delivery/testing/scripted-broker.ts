@@ -1,5 +1,6 @@
-// A broker for tests that does what it is told: it lets in, confirms, refuses and breaks off.
-// Owns: what was opened and what was published.  Does not: know any protocol.
+// A fake broker driver for tests. It records the publishers that were opened and the messages that
+// were published. The test decides whether it accepts connections, and confirms or fails each
+// message.
 
 import type { FailureKind } from '#machine'
 import type { PublishQueueSettings } from '../brokers/publish-queue.ts'
@@ -49,11 +50,11 @@ export class ScriptedBroker implements Driver {
   readonly windowMax: number
   readonly opened: ScriptedPublisher[] = []
   readonly published: Published[] = []
-  /** Each message at once. */
+  /** If true, every message is confirmed immediately. */
   confirms = false
-  /** Messages wait in the driver: whoever tests it lets them leave. */
+  /** If true, messages stay buffered in the driver until the test calls their `tryLeave`. */
   holds = false
-  /** Why nobody is let in; '' : all are. */
+  /** The error with which connections are refused, or '' to accept them. */
   refuses = ''
   refusesAs: FailureKind = 'CONNECT'
 

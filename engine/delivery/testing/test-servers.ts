@@ -1,5 +1,5 @@
-// Real servers and attempts for the tests of the executor.
-// Owns: what a test has to close again.  Does not: know what is tested.
+// Loopback servers, executors and sample attempts for tests of webhook delivery. Everything is
+// closed automatically when the test ends.
 
 import { createServer, type RequestListener } from 'node:http'
 import {
@@ -27,7 +27,7 @@ import {
 export interface TestServer {
   readonly url: string
   readonly port: number
-  /** Connections accepted so far. */
+  /** Returns the number of connections accepted so far. */
   readonly accepted: () => number
   /** Resolves when no connection is open. */
   readonly quiet: () => Promise<void>
@@ -37,7 +37,9 @@ export function httpServer(t: TestContext, listener: RequestListener): Promise<T
   return listen(t, createServer(listener))
 }
 
-/** Calls back with each connection and what came on it first. */
+/**
+ * Starts a TCP server that calls `answer` with the socket and each chunk of data that it receives.
+ */
 export function rawServer(
   t: TestContext,
   answer: (socket: Socket, text: string) => void,
@@ -84,7 +86,7 @@ export async function listen(
   }
 }
 
-/** A port on which nothing listens. */
+/** Returns a port on which nothing listens. */
 export async function closedPort(): Promise<number> {
   const server = createSocketServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -122,7 +124,7 @@ export function attemptOn(
     token: 7,
     scheduledMs: 1_790_000_000_123,
     scheduleId: '',
-    // Long: a test that needs it short says so.
+    // The default is long. A test that needs a timeout passes a short one.
     timeoutMs: 60_000,
     ...more,
     webhook: {
@@ -144,7 +146,10 @@ export function report<Sent extends WebhookAttempt>(
   return new Promise((resolve) => executor.start(attempt, resolve))
 }
 
-/** Looks again after each turn of the event loop; the test's time limit is its end. */
+/**
+ * Polls the condition after each turn of the event loop. It relies on the test's timeout to give
+ * up.
+ */
 export async function until(isSo: () => boolean): Promise<void> {
   while (!isSo()) await new Promise((resolve) => setImmediate(resolve))
 }
@@ -154,7 +159,10 @@ export interface TestProxy extends TestServer {
   readonly asked: readonly string[]
 }
 
-/** An HTTP proxy whose tunnels all lead to one port on loopback. Without a port it refuses them. */
+/**
+ * Starts an HTTP proxy whose tunnels all lead to `toPort` on loopback. Without a port it refuses
+ * every tunnel.
+ */
 export async function proxyServer(t: TestContext, toPort?: number): Promise<TestProxy> {
   const asked: string[] = []
   const server = createServer().on('connect', ({ url, headers }, client) => {

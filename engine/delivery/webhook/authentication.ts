@@ -1,5 +1,5 @@
 // Webhook authentication: selects a request's signing keys and credential.
-//   EGRESS-5. A credential is sent to hosts that it allows, and to no other.
+//   EGRESS-5. A credential with a list of allowed hosts is sent only to those hosts.
 
 import type {
   CredentialMaterial,
@@ -22,7 +22,10 @@ export interface Proof {
 const noKeys: readonly SigningKey[] = []
 const noProof: Proof = { keys: noKeys, credential: undefined }
 
-/** A string is the reason for a refusal. An operator can fix the cause, so it is retryable. */
+/**
+ * Returns the signing keys and credential for a request, or the reason why it cannot be sent. An
+ * operator can fix such a cause, so the failure is retryable.
+ */
 export function proofOf(
   secrets: SecretSource | undefined,
   attempt: WebhookAttempt,
@@ -70,13 +73,19 @@ function refusalOf(
   return ''
 }
 
-/** `host` in lower case. `*.example.com` stands for every name below example.com. */
+/**
+ * Returns whether a host matches an allowed name. `host` must be in lower case. `*.example.com`
+ * matches every name under example.com.
+ */
 export function isWithin(host: string, allowed: string): boolean {
   const name = allowed.toLowerCase()
   return name.startsWith('*.') ? host.endsWith(name.slice(1)) : host === name
 }
 
-/** The credential as a header; undefined for OAuth and for kinds that are not headers. */
+/**
+ * Returns the header that carries the credential. Returns undefined for OAuth, and for kinds that
+ * are not sent as a header.
+ */
 export function credentialHeader(
   material: CredentialMaterial,
 ): readonly [name: string, value: string] | undefined {
@@ -87,7 +96,7 @@ export function credentialHeader(
   return ['authorization', `Basic ${pair.toString('base64')}`]
 }
 
-/** Replaces any headers of that name that the user gave. */
+/** Sets a header, replacing any headers of that name that the user gave. */
 export function setHeader(headers: string[], [name, value]: readonly [string, string]): void {
   const wanted = name.toLowerCase()
   for (let i = headers.length - 2; i >= 0; i -= 2) {

@@ -1,10 +1,13 @@
-// The HTTP connection pool: one attempt at a time per connection, and a wait queue per origin.
-//   DELIVERY-3. An origin at its limit of connections, opening and aborted ones included, gets no
-//       further one. The limit is that of its newest attempt, or else `perOriginMax`.
+// The HTTP connection pool for webhooks. A connection carries one attempt at a time, and each
+// origin has a queue of waiting attempts.
+//
+// undici's Pool costs the same (measured at 17 to 19 µs of CPU per attempt), but it can neither
+// dequeue an attempt at its deadline nor limit the idle connections over all origins.
+//   DELIVERY-3. No connection is opened to an origin that is at its limit. Connections that are
+//       being opened or aborted count too. The limit is the one given with the origin's newest
+//       attempt, or else `perOriginMax`.
 //   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
-// undici's Pool costs the same (measured: 17 to 19 µs of CPU per attempt), but cannot dequeue an
-// attempt at its deadline or bound the idle connections over all origins.
 
 import { Client } from 'undici'
 import { assert } from '#base/assert'
@@ -16,7 +19,10 @@ import type { Destination } from './destination.ts'
 /** Idle timeout of a connection, unless the receiver announces its own. */
 const keepAliveMs = 4_000
 const keepAliveMsMax = 60_000
-/** Generous, because an overflow hides the status and finished work would be repeated. */
+/**
+ * The limit is generous because exceeding it hides the response's status, so that finished work
+ * would be repeated.
+ */
 const responseHeaderBytesMax = 64 * 1_024
 
 interface Options {
@@ -29,7 +35,7 @@ interface Options {
 export class Connections {
   private readonly options: Options
   private readonly origins = new Map<string, Origin>()
-  /** In the order in which they became idle. */
+  /** The idle connections, in the order in which they became idle. */
   private readonly idle = new Set<Connection>()
   private openCount = 0
   perOriginMax: number
@@ -39,7 +45,10 @@ export class Connections {
     this.perOriginMax = options.perOriginMax
   }
 
-  /** Open, being opened, or cut off and not yet closed. */
+  /**
+   * The number of connections that are open, are being opened, or were aborted and are not closed
+   * yet.
+   */
   get count(): number {
     return this.openCount
   }
@@ -71,7 +80,7 @@ export class Connections {
     this.origins.get(poolOf(delivery))?.remove(delivery)
   }
 
-  /** No connection that is open now carries a further attempt. Those under way go on. */
+  /** Stops reusing all current connections. Attempts that are in flight continue. */
   retire(): void {
     for (const connection of this.idle) this.close(connection)
     for (const origin of this.origins.values()) {
@@ -91,7 +100,10 @@ export class Connections {
     return origin.ownLimit ?? this.perOriginMax
   }
 
-  /** Busy connections beyond a lowered limit close when their attempts end. */
+  /**
+   * Applies a changed limit to an origin. If it was lowered, idle connections close now and busy
+   * ones when their attempts end.
+   */
   private resize(origin: Origin, ownLimit: number | undefined): void {
     if (ownLimit === origin.ownLimit) return
     origin.ownLimit = ownLimit
@@ -123,12 +135,16 @@ export class Connections {
     return connection
   }
 
-  /** Called by a connection: its attempt is over. */
+  /**
+   * Called by a connection when its attempt is over. `clean` says whether the connection can be
+   * reused.
+   */
   settled(connection: Connection, clean: boolean): void {
     const { origin } = connection
     const isExcess = origin.connectionCount > this.limitOf(origin)
     if (!clean || connection.isClosed || connection.isRetired || isExcess) {
-      // Deferred, to leave the failed client's call and keep repeated failures off the stack.
+      // Defer this, so that the client is not destroyed from inside its own callback and repeated
+      // failures do not recurse.
       queueMicrotask(() => {
         this.close(connection)
         this.refill(origin)
@@ -149,7 +165,7 @@ export class Connections {
     while (origin.connectionCount < this.limitOf(origin)) {
       const next = origin.dequeue()
       if (next === undefined) return
-      // The origin was forgotten if this was its last connection.
+      // Register the origin again, in case it was removed when its last connection closed.
       this.origins.set(origin.name, origin)
       this.connect(origin).send(next, this.options.clock.monotonicMs())
     }
@@ -158,7 +174,7 @@ export class Connections {
   private closeOldest(): void {
     const oldest = this.idle.values().next().value
     if (oldest === undefined) return
-    // Not within the call of a client, which may be this one.
+    // Defer this, because the caller may be a callback of the very client that is being closed.
     queueMicrotask(() => {
       if (this.idle.delete(oldest)) this.close(oldest)
     })
@@ -178,7 +194,10 @@ export class Connections {
   }
 }
 
-/** Each client certificate has a separate pool, and so has a namespace with a limit of its own. */
+/**
+ * Returns the name of the pool for an attempt. Each client certificate has a separate pool, and so
+ * does each namespace that has its own limit for the host.
+ */
 function poolOf({ destination: { origin, certificate }, attempt }: Delivery): string {
   const name = certificate === undefined ? origin : `${origin} ${certificate.id}`
   return attempt.connectionsMax === undefined ? name : `${name} of ${attempt.namespace}`
@@ -218,7 +237,10 @@ class Origin {
   readonly name: string
   readonly destination: Destination
   readonly connections = new Set<Connection>()
-  /** A stack, so that connections not needed in a quiet period time out. */
+  /**
+   * The idle connections. They are reused last in, first out, so that surplus ones time out in a
+   * quiet period.
+   */
   readonly idle: Connection[] = []
   ownLimit: number | undefined
   private first: Delivery | undefined

@@ -15,13 +15,13 @@ export const connectTimeoutMs = 10_000
 
 export interface Connector {
   readonly connect: buildConnector.connector
-  /** A connector for mutual TLS. */
+  /** Returns a connector that presents a client certificate (mutual TLS). */
   connectAs(certificate: ClientCertificate): buildConnector.connector
-  /** Gives up every connection that is being opened. */
+  /** Aborts every connection that is being opened. */
   stop(): void
 }
 
-/** Decorates a connector, to take its connections elsewhere. Only a test cluster has one. */
+/** Wraps a connector to redirect its connections. Only test clusters use this. */
 export type Route = (direct: Connector) => Connector
 
 export class ConnectTimedOut extends Error {
@@ -41,7 +41,8 @@ export function createConnector(options: {
     const ca = certificate?.ca || options.certificateAuthority
     return buildConnector({
       timeout: connectTimeoutMs,
-      // One attempt at a time on a connection: a reset then concerns one attempt and no other.
+      // Without HTTP/2 a connection carries one attempt at a time, so a reset affects only that
+      // attempt.
       allowH2: false,
       ...(ca === undefined ? {} : { ca }),
       ...(certificate === undefined ? {} : { cert: certificate.cert, key: certificate.key }),
@@ -56,7 +57,7 @@ export function createConnector(options: {
       const host = target.hostname
       const isSecure = target.protocol === 'https:'
       const port = Number(target.port) || (isSecure ? 443 : 80)
-      // No lookup is made for an address in the URL.
+      // An IP address in the URL bypasses the guarded lookup, so it is checked here.
       if (isIP(host) !== 0 && guard.refuses(host, port)) {
         callback(new AddressRefused(host, [host], port), null)
         return
@@ -108,7 +109,8 @@ function open(
     if (!isOpened) socket.destroy(new ConnectTimedOut(`no connection after ${connectTimeoutMs} ms`))
   })
   socket.once('connect', () => once(undefined))
-  // Stays, so that an error after the connection was handed over is never without a listener.
+  // This listener is never removed, so that an error after the handover to the HTTP client is not
+  // unhandled.
   socket.on('error', once)
   return socket
 }
@@ -119,12 +121,15 @@ function remoteRefusal(
   guard: AddressGuard,
 ): Error | undefined {
   const far = socket.remoteAddress
-  // Already closed: it cannot be checked, so it is not used (EGRESS-2).
+  // The socket has already closed. Its address cannot be checked, so it must not be used
+  // (EGRESS-2).
   if (far === undefined) return new Error('the connection was closed as soon as it was there')
   return guard.refuses(far, port) ? new AddressRefused(host, [far], port) : undefined
 }
 
-/** Resolves, and answers with the allowed addresses only (EGRESS-1). */
+/**
+ * Returns a DNS lookup function that yields only the addresses that the guard allows (EGRESS-1).
+ */
 function guardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
   return (hostname, options, callback) => {
     resolve(hostname, (error, addresses) => {

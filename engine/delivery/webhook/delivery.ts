@@ -1,7 +1,8 @@
-// One webhook attempt, from waiting for a connection to its single report (DELIVERY-1).
+// Runs one webhook attempt, from waiting for a connection to reporting the result. Each attempt is
+// reported exactly once (DELIVERY-1).
 //   DELIVERY-2. Nothing is sent after the report.
-//   DELIVERY-8. A received status decides the outcome even if the body fails, so that finished work
-//       is not repeated for the sake of a response body.
+//   DELIVERY-8. Once a status is received, it decides the outcome even if reading the body fails.
+//       Finished work is not repeated just because its response body was lost.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'
@@ -24,7 +25,10 @@ import {
   snoozeMs,
 } from './response-rules.ts'
 
-/** Bytes read of a response body; the connection is closed if there are more. */
+/**
+ * The maximum number of bytes that are read of a response body. The connection is closed if there
+ * are more.
+ */
 export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
@@ -33,9 +37,12 @@ export interface DeliveryOwner {
   reported(delivery: Delivery): void
 }
 
-/** The connection that a delivery got. */
+/** The connection that carries a delivery's request. */
 export interface Carrier {
-  /** Called once, maybe long after the report. `clean`: the connection can be reused. */
+  /**
+   * Called once when the request has ended, which may be long after the report. `clean` says
+   * whether the connection can be reused.
+   */
   settled(clean: boolean): void
 }
 
@@ -48,9 +55,9 @@ const noHeaders: AnswerHeaders = {}
 const cutOff = new Error('cut off')
 
 /**
- * An attempt waits for a free connection at most this long. Together with its timeout it has to
- * stay below the end of its lease (`leaseGraceMs` beyond the timeout): a lease that ends while the
- * request is under way would have it repeated.
+ * The longest time for which an attempt waits for a free connection. This wait plus the attempt's
+ * timeout must end before the lease does, which is `leaseGraceMs` after the timeout. If the lease
+ * ended during the request, the request would be repeated.
  */
 export const connectionWaitMsMax = 5_000
 
@@ -58,12 +65,15 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly attempt: WebhookAttempt
   readonly destination: Destination
   readonly request: Dispatcher.DispatchOptions
-  /** Maintained by in-flight.ts. */
+  /** The index in the list of attempts in flight, which in-flight.ts maintains. */
   position = -1
   /** Links of the origin's wait queue, maintained by connections.ts. */
   previous: Delivery | undefined
   next: Delivery | undefined
-  /** Monotonic deadline: first for getting a connection, then for the request. */
+  /**
+   * The current deadline on the monotonic clock. It first limits the wait for a connection, and
+   * then the request.
+   */
   deadlineMs: number
   private readonly done: (report: AttemptReport) => void
   private report: AttemptReport | undefined
@@ -86,7 +96,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   constructor(options: {
     readonly attempt: WebhookAttempt
     readonly destination: Destination
-    /** Name, value, name, value … */
+    /** The headers as alternating names and values. */
     readonly headers: string[]
     readonly done: (report: AttemptReport) => void
     readonly owner: DeliveryOwner
@@ -112,7 +122,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.done(defined(this.report, 'the report exists before it is passed on'))
   }
 
-  /** A connection is assigned or being opened. The attempt's timeout starts now. */
+  /**
+   * Called when a connection has been assigned, even if it is still being opened. The attempt's
+   * timeout starts now.
+   */
   connecting(carrier: Carrier, monotonicMs: number): void {
     assert(this.stage === 'WAITING', 'a delivery gets one connection')
     this.stage = 'CONNECTING'
@@ -121,7 +134,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.deadlineMs = monotonicMs + this.attempt.timeoutMs
   }
 
-  /** The OAuth token has arrived; next the attempt waits for a connection. */
+  /** Adds the OAuth token once it has arrived. The attempt then waits for a connection. */
   authorize(token: string): void {
     this.token = token
     this.tokenHost = ''
@@ -227,7 +240,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   onResponseError(_controller: Dispatcher.DispatchController | null, error: Error): void {
-    // undici routes exceptions of these callbacks here. Our bug must not pass for the receiver's.
+    // undici passes exceptions from our own callbacks here. Rethrow a failed assertion, so that our
+    // bug is not reported as the receiver's fault.
     if (error instanceof AssertionFailure) queueMicrotask(() => raise(error))
     if (this.stage === 'ANSWERING') this.cutAnswer()
     else if (this.stage !== 'REPORTED') {
@@ -240,7 +254,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
 
   // ------------------------------------------------------------------------------------ the report
 
-  /** The body has not ended, or broke off (DELIVERY-8). */
+  /**
+   * Stops reading a response whose body is unfinished or has failed. Its status still decides the
+   * outcome (DELIVERY-8).
+   */
   private cutAnswer(): void {
     this.isCut = true
     this.finishByStatus()
@@ -269,7 +286,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     else if (outcome === 'SUCCEEDED') {
       this.finish(outcome, { error: '', kind: 'NONE', waitMs: 0 })
     } else {
-      // Read even for a permanent failure, because a retry rule may override that.
+      // Read the requested delays even for a permanent failure, because a retry rule may make it
+      // retryable.
       const nowMs = this.owner.clock.wallMs()
       const waitMs = retryAfterMs(headers, nowMs)
       const putOffMs = snoozeMs(headers, nowMs)
@@ -279,8 +297,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   }
 
   /**
-   * The receiver continues and will report with the request's token. If it got none, the outcome
-   * stays unknown, and a retry would start the same work again.
+   * Handles a response which says that the receiver continues asynchronously and will report later
+   * with the request's report token. If the request had no token, the attempt fails permanently,
+   * because a retry would start the same work again.
    */
   private finishAccepted(withinMs: number): void {
     if (this.headersSent.includes(reportTokenHeader)) {

@@ -1,7 +1,7 @@
 // Parses, validates and caches webhook URLs. connector.ts checks their addresses.
 
 export interface ClientCertificate {
-  /** Unique within the executor. */
+  /** An id that is unique within the executor. */
   readonly id: number
   readonly cert: string
   readonly key: string
@@ -12,7 +12,7 @@ export interface ClientCertificate {
 export interface Destination {
   /** Scheme, host and port. */
   readonly origin: string
-  /** In lower case. */
+  /** The host name in lower case. */
   readonly host: string
   /** `host:port`, for error messages. */
   readonly place: string
@@ -25,7 +25,10 @@ export interface Destination {
 
 const knownMax = 4_096
 
-/** Most webhooks share a few URLs, so caching is cheaper than parsing each time. */
+/**
+ * Returns a URL parser with a cache. Most webhooks share a few URLs, so caching is cheaper than
+ * parsing each time.
+ */
 export function createDestinations(): (url: string) => Destination {
   const known = new Map<string, Destination>()
   return (url) => {

@@ -22,7 +22,7 @@ const fetchMsMax = 10_000
 const unnamedLifeMs = 300_000
 /** A token is renewed this long before it expires, so that it is still valid on arrival. */
 const renewedBeforeMs = 30_000
-/** A failure is cached for this long, however many webhooks wait. */
+/** A failure is cached for this long, so that many webhooks do not each send a token request. */
 const failureMs = 1_000
 const answerBytesMax = 64 << 10
 
@@ -37,7 +37,7 @@ export class OauthTokens {
     this.connect = options.connect
   }
 
-  /** Calls back synchronously if the result is cached. */
+  /** Gets a token for the client. Calls back synchronously if the result is cached. */
   ask(client: OauthClient, callback: Callback): void {
     const cached = this.cached.get(client)
     if (cached !== undefined && this.clock.monotonicMs() < cached.untilMs) {
@@ -100,7 +100,10 @@ export class OauthTokens {
   }
 }
 
-/** User and password are encoded as in a form first (RFC 6749, 2.3.1). */
+/**
+ * Encodes the client's id and secret for Basic authentication. Each is form-encoded first (RFC
+ * 6749, 2.3.1).
+ */
 function pairOf({ clientId, clientSecret }: OauthClient): string {
   const encoded = (text: string): string => new URLSearchParams({ '': text }).toString().slice(1)
   return Buffer.from(`${encoded(clientId)}:${encoded(clientSecret)}`).toString('base64')
@@ -120,7 +123,7 @@ interface ServerAnswer {
   readonly error?: unknown
 }
 
-/** `untilMs` is from now. */
+/** Parses the token response. The returned `untilMs` is still relative to now. */
 function parseResponse(client: OauthClient, status: number, text: string): Cached {
   let answer: ServerAnswer
   try {

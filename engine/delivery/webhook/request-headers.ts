@@ -19,7 +19,7 @@ const ownHeaders: ReadonlySet<string> = new Set(
   'content-type idempotency-key schedule-id scheduled-time trigger-source user-agent'.split(' '),
 )
 
-/** Whether a user's header of this name is left out. `name` in lower case. */
+/** Returns whether a user's header with this name is dropped. `name` must be in lower case. */
 export function isReservedHeader(name: string): boolean {
   return (
     ownHeaders.has(name) ||
@@ -30,7 +30,8 @@ export function isReservedHeader(name: string): boolean {
 }
 
 const validName = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/
-// Visible Latin-1, blanks and tabs: no line ends, no other controls.
+// A value may contain visible Latin-1 characters, spaces and tabs, but no line breaks or other
+// control characters.
 const validValue = /^[\t\x20-\x7e\x80-\xff]*$/
 
 /** Carries the token with which the receiver can report the outcome later. */
@@ -38,7 +39,10 @@ export const reportTokenHeader = 'task-report-token'
 
 const noKeys: readonly SigningKey[] = []
 
-/** Alternating names and values, with one signature per key; or an error message. */
+/**
+ * Returns the headers as alternating names and values, with one signature per key. Returns an error
+ * message if a header is invalid.
+ */
 export function requestHeaders(
   attempt: WebhookAttempt,
   wallMs: number,
@@ -54,7 +58,8 @@ export function requestHeaders(
     id,
     'webhook-timestamp',
     timestamp,
-    // The same for all attempts; an occurrence's task id is the schedule's and its nominal time.
+    // The key is the same for all attempts. For a run of a schedule, the task id consists of the
+    // schedule's id and the nominal time.
     'idempotency-key',
     taskId,
     'task-attempt',
@@ -122,7 +127,7 @@ function secondsText(ms: number): string {
 let lastInstantMs = Number.NaN
 let lastInstantText = ''
 
-/** RFC 3339, to the millisecond. */
+/** Formats a time as RFC 3339, with milliseconds. */
 function instantText(ms: number): string {
   if (ms !== lastInstantMs) {
     lastInstantMs = ms

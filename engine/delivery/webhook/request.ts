@@ -13,9 +13,11 @@ import { reportTokenHeader, requestHeaders } from './request-headers.ts'
 
 export interface PreparedRequest {
   readonly destination: Destination
-  /** Name, value, name, value … */
+  /** The headers as alternating names and values. */
   readonly headers: string[]
-  /** Why it can not be sent, and whether it may be tried again. */
+  /**
+   * Set if the request cannot be sent. It gives the reason, and its outcome says whether to retry.
+   */
   readonly refusal?: { readonly outcome: AttemptReport['outcome']; readonly error: string }
   /** The OAuth client whose token the request needs. */
   readonly oauth?: OauthClient
@@ -25,11 +27,14 @@ export type Prepare = (attempt: WebhookAttempt) => PreparedRequest
 
 export interface PreparerOptions {
   readonly clock: Clock
-  /** Gives `webhook-timestamp`, which receivers compare with their own time. Absent: `clock`. */
+  /**
+   * The clock for `webhook-timestamp`, which receivers compare with their own time. The default is
+   * `clock`.
+   */
   readonly timestampClock?: Pick<Clock, 'wallMs'>
-  /** Absent: requests have no signature and no credential. */
+  /** The source of signing keys and credentials. If it is absent, requests have neither. */
   readonly secrets?: SecretSource
-  /** Absent: no receiver can report later. */
+  /** Issues the tokens with which receivers report a result later. If it is absent, they cannot. */
   readonly reportTokens?: Pick<ReportTokens, 'of'>
 }
 
@@ -37,7 +42,8 @@ export function createPreparer(parts: PreparerOptions): Prepare {
   const destinationOf = createDestinations()
   const { timestampClock = parts.clock } = parts
   let certificateCount = 0
-  // One certificate per version of a credential, because its id selects the connection pool.
+  // Create only one certificate object per version of a credential, because its id selects the
+  // connection pool.
   const certificateOf = memoized((material: Extract<CredentialMaterial, { type: 'tls' }>) => {
     const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
     return { id: ++certificateCount, cert, key, ca }

@@ -1,4 +1,5 @@
-// Interprets a webhook response by its status and headers: outcome, Retry-After, snooze, callback.
+// Interprets the status and headers of a webhook response: the outcome, Retry-After, a request to
+// snooze the task, and a promise to report the result later.
 
 import { apiLimits } from '#proto/limits'
 import type { AttemptReport } from '../attempt.ts'
@@ -10,7 +11,7 @@ export type Outcome = AttemptReport['outcome']
 /** Cap on the delay that a receiver can request. */
 export const retryAfterMsMax = 7 * 24 * 60 * 60 * 1_000
 
-/** Characters retained of a response's content type. */
+/** The maximum stored length of a response's content type. */
 const contentTypeCharsMax = 255
 
 export function outcomeOf(status: number, headers: AnswerHeaders): Outcome {
@@ -19,7 +20,7 @@ export function outcomeOf(status: number, headers: AnswerHeaders): Outcome {
   return isRetryable(status) ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
 }
 
-/** The receiver asks not to be tried again. */
+/** Returns whether the receiver asks not to be retried. */
 function isMarked(headers: AnswerHeaders): boolean {
   return firstOf(headers['webhook-nonretryable'])?.trim().toLowerCase() === 'true'
 }
@@ -47,14 +48,17 @@ export function answerError(status: number, outcome: Outcome, headers: AnswerHea
   return `the receiver answered ${status}${wasAsked ? ' and asked not to be tried again' : ''}`
 }
 
-/** The wait that a retryable answer asks for, in milliseconds; 0 if it does not. */
+/** Returns the delay that the Retry-After header asks for, or 0 if there is none. */
 export function retryAfterMs(headers: AnswerHeaders, nowMs: number): number {
   const after = firstOf(headers['retry-after'])
   const waitMs = after === undefined ? 0 : parseRetryAfter(after.trim(), nowMs)
   return waitMs > 0 ? Math.min(Math.ceil(waitMs), retryAfterMsMax) : 0
 }
 
-/** The snooze that `task-snooze-until` requests; 0 if none, or if marked non-retryable. */
+/**
+ * Returns the snooze that `task-snooze-until` asks for. Returns 0 if there is none, or if the
+ * response is marked as non-retryable.
+ */
 export function snoozeMs(headers: AnswerHeaders, nowMs: number): number {
   const until = firstOf(headers['task-snooze-until'])
   if (until === undefined || isMarked(headers)) return 0
@@ -65,13 +69,14 @@ export function snoozeMs(headers: AnswerHeaders, nowMs: number): number {
 
 function parseRetryAfter(text: string, nowMs: number): number {
   if (/^\d+$/.test(text)) return Number(text) * 1_000
-  // The three forms of an HTTP date; Date.parse alone would take much else for a date.
+  // Check for one of the three forms of an HTTP date first, because Date.parse accepts many other
+  // strings.
   const isDate = /^[A-Z][a-z]{2,8},? .{15,30}$/.test(text)
   const ms = isDate ? Date.parse(text.endsWith(' GMT') ? text : `${text} GMT`) : Number.NaN
   return Number.isNaN(ms) ? 0 : ms - nowMs
 }
 
-/** RFC 3339, as milliseconds since 1970; 0 if it is something else. */
+/** Parses an RFC 3339 time into Unix milliseconds. Returns 0 for any other text. */
 function parseInstant(text: string): number {
   if (!/^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/.test(text)) return 0
   const ms = Date.parse(text.toUpperCase())
@@ -81,10 +86,16 @@ function parseInstant(text: string): number {
 /** The longest that a receiver may take to report. */
 export const reportMsMax = 7 * 24 * 60 * 60 * 1_000
 
-/** Used when the header is malformed, since the receiver has already accepted the work. */
+/**
+ * The time to report if `task-report-within` is malformed. The attempt does not fail then, because
+ * the receiver has already accepted the work.
+ */
 const reportMsDefault = 60 * 60 * 1_000
 
-/** The time that a 202 with `task-report-within: <seconds>` requests to report; otherwise 0. */
+/**
+ * Returns the time within which the receiver promises to report, from a 202 response with
+ * `task-report-within: <seconds>`. Returns 0 for any other response.
+ */
 export function reportWithinMs(status: number, headers: AnswerHeaders): number {
   const within = firstOf(headers['task-report-within'])
   if (status !== 202 || within === undefined) return 0
@@ -93,7 +104,7 @@ export function reportWithinMs(status: number, headers: AnswerHeaders): number {
   return Math.min(Math.max(ms, 1_000), reportMsMax)
 }
 
-/** The media type of an answer, cut to a bound. */
+/** Returns the response's content type, truncated to the stored length. */
 export function contentTypeOf(headers: AnswerHeaders): string {
   return (firstOf(headers['content-type']) ?? '').slice(0, contentTypeCharsMax)
 }

@@ -1,6 +1,10 @@
-// Messages between the main thread and the webhook thread, in msgpack: a structured clone of
-// objects costs several times as much. Both ends are one build, so the layouts are not formats.
-// A batch is one transferred buffer, into which targets and payloads are copied as they are stored.
+// The messages between the main thread and the webhook thread. The main thread sends orders, which
+// start or abort an attempt, and gets reports back. Both identify the attempt by a sequence number
+// called `run`.
+//
+// A batch is packed with msgpack into one transferred buffer, because a structured clone of objects
+// costs several times as much. Targets and payloads are copied in their stored form. Both threads
+// run the same build, so the layouts can change freely.
 
 import { Packr } from 'msgpackr'
 import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
@@ -16,9 +20,15 @@ import type { LeaseDeadline } from '../lease-deadline.ts'
 import { storedRequest } from './stored-request.ts'
 
 export interface ThreadOptions extends WebhookLimits {
-  /** Makes the tokens by which receivers report later; absent: none can. */
+  /**
+   * The key for the tokens with which receivers report a result later. If it is undefined, they
+   * cannot.
+   */
   readonly reportKey: Uint8Array | undefined
-  /** The kernel's monotonic clock, in milliseconds, when the main thread's stood at zero. */
+  /**
+   * The value of the kernel's monotonic clock, in milliseconds, at which the main thread's
+   * monotonic clock was zero.
+   */
   readonly monotonicZeroMs: number
 }
 
@@ -29,9 +39,12 @@ export interface ToThread {
   readonly deadlines: readonly (readonly [number, SharedArrayBuffer])[]
   /** Changed signing keys and credentials. */
   readonly secrets: readonly SecretUpdate[]
-  /** The node's quorum-bounded wall time when the monotonic clock stood at zero. */
+  /**
+   * The offset from the monotonic clock to the node's quorum-bounded wall clock, which stays close
+   * to the time of a majority of nodes.
+   */
   readonly wallZeroMs: number
-  /** New limits, which hold after these orders. */
+  /** New limits, which take effect after these orders. */
   readonly limits?: WebhookLimits
   /** Set once, at shutdown: the grace period for running attempts. */
   readonly stopWithinMs?: number
@@ -40,7 +53,7 @@ export interface ToThread {
 export interface FromThread {
   /** Packed {@link ReportFields}. */
   readonly reports: Uint8Array
-  /** Everything has been reported, and nothing more is sent. */
+  /** True in the last message, after every attempt has been reported. */
   readonly isStopped: boolean
 }
 
@@ -48,7 +61,7 @@ export type SecretUpdate =
   | { readonly type: 'keys'; readonly name: string; readonly lookup: Lookup<readonly string[]> }
   | { readonly type: 'credential'; readonly name: string; readonly lookup: Lookup<OpenCredential> }
 
-/** Undefined: no secret has that name. */
+/** The result of looking up a secret. It is undefined if no secret has that name. */
 export type Lookup<Value> = { readonly value: Value } | { readonly error: string } | undefined
 
 /** Aborts the attempt with this number. */
@@ -56,7 +69,10 @@ export type CutFields = [run: number, why: string]
 
 export type StartFields = [
   run: number,
-  /** Number of the session deadline; 0: none. */
+  /**
+   * The number of the session deadline that limits sending (lease-deadline.ts), or 0 if there is
+   * none.
+   */
   trust: number,
   trustRun: number,
   namespace: string,
@@ -95,7 +111,7 @@ export type ReportFields = [
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true })
 const nothing = new Uint8Array(0)
 
-/** Copies into a buffer of its own, which can be transferred to another thread. */
+/** Packs the items into a buffer of their own, which can be transferred to another thread. */
 export function pack(items: readonly Order[] | readonly ReportFields[]): Uint8Array<ArrayBuffer> {
   return new Uint8Array(packr.pack(items))
 }
@@ -169,7 +185,7 @@ export function reportFieldsOf(run: number, report: AttemptReport): ReportFields
 
 export function reportOfFields(f: ReportFields): AttemptReport {
   const [, outcome, status, startedAtMs, endedAtMs, error, bytes, details, retryAfterMs] = f
-  // Copied, because the response outlives the rest of the message buffer.
+  // Copy the response, so that it does not keep the whole message buffer alive.
   const response = bytes.length === 0 ? nothing : new Uint8Array(bytes)
   const report: Writable<AttemptReport> = {
     outcome,

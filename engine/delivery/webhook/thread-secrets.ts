@@ -21,7 +21,7 @@ export class SecretSender {
     this.source = source
   }
 
-  /** The secrets of this attempt that changed since they were last sent. */
+  /** Returns the attempt's secrets that have changed since they were last sent. */
   of({ namespace, webhook }: WebhookAttempt): SecretUpdate[] {
     const updates: SecretUpdate[] = []
     if (webhook.unsigned !== true) {

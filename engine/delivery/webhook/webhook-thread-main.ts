@@ -1,4 +1,5 @@
-// Entry point of the webhook thread: runs the main thread's orders and posts the reports back.
+// The entry point of the webhook thread. It starts and aborts attempts as the main thread orders,
+// and posts their reports back.
 
 import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -33,12 +34,21 @@ const deadlines = new Map<number, SessionDeadline>()
 const running = new SlotMap<number, RunningAttempt>()
 // Lease deadlines are on the main thread's monotonic clock.
 const clock = clockSince(monotonicZeroMs)
-/** Offset of the node's quorum-bounded clock; updated with every message. */
+/**
+ * The offset from the monotonic clock to the node's quorum-bounded clock, which stays close to the
+ * time of a majority of nodes. Every message updates it.
+ */
 let wallZeroMs = 0
-/** Within this distance the machine's own clock is used, which its other processes also see. */
+/**
+ * While the machine's own clock is this close to the quorum-bounded clock, it is used instead, so
+ * that times agree with other processes on the machine.
+ */
 const nearMs = 100
 
-/** Follows the quorum-bounded clock: receivers refuse signatures from a clock that jumped. */
+/**
+ * Returns the wall time. It follows the quorum-bounded clock if the machine's clock has jumped,
+ * because receivers reject signatures with a wrong timestamp.
+ */
 function wallMs(): number {
   const ownMs = clock.wallMs()
   const boundedMs = clock.monotonicMs() + wallZeroMs
@@ -55,7 +65,10 @@ const executor = createWebhookExecutor({
   }),
 })
 let reports: ReportFields[] = []
-/** Reports wait this long for those of running attempts: each message wakes the main thread. */
+/**
+ * While other attempts are running, reports are batched for this long, because each message wakes
+ * the main thread.
+ */
 const gatherMs = 2
 let gathering: NodeJS.Timeout | undefined
 

@@ -46,11 +46,13 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private readonly running = new SlotMap<number, Done>()
   private lastRun = 0
   private orders: Order[] = []
-  /** The last attempt among the orders. */
+  /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
   private secrets: SecretUpdate[] = []
   private deadlines: [number, SharedArrayBuffer][] = []
-  /** The thread's number for each session deadline; a node has one per shard. */
+  /**
+   * The number by which the thread knows each session deadline. A node has one session per shard.
+   */
   private readonly deadlineNumbers = new Map<SessionDeadline, number>()
   private state: 'RUNS' | 'STOPS' | 'ENDED' = 'RUNS'
   private readonly ended = Promise.withResolvers<void>()
@@ -60,7 +62,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.concurrency = concurrency
     this.clock = clock
     this.updates = new SecretSender(options.secrets)
-    // In this order the thread's clock runs slightly ahead, so deadlines pass early, never late.
+    // Read the kernel's clock before the node's. The thread's clock then runs slightly ahead, so
+    // deadlines pass early and never late.
     const nowMs = kernelMs()
     const workerData: ThreadOptions = {
       concurrency,
@@ -69,7 +72,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
       reportKey: options.reportTokens.currentKey,
       monotonicZeroMs: nowMs - clock.monotonicMs(),
     }
-    // The same file in its source form and in its built one.
+    // Use this module's extension, so that the path works both in the sources (.ts) and in the
+    // build (.js).
     const file = new URL(`./webhook-thread-main${extname(import.meta.url)}`, import.meta.url)
     this.worker = new Worker(file, { workerData, name: 'webhooks' })
     this.worker.on('message', this.receive)
@@ -112,7 +116,10 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.post({ limits: { concurrency, connectionsPerOrigin, allowNetworks } })
   }
 
-  /** 0: there is none. */
+  /**
+   * Returns the number of a session deadline, and queues a new deadline to be sent to the thread.
+   * Returns 0 if there is no deadline.
+   */
   private numberOf(trust: SessionDeadline | undefined): number {
     if (trust === undefined) return 0
     const known = this.deadlineNumbers.get(trust)
@@ -124,7 +131,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 
   private order(order: Order): void {
-    // Attempts started together share a message: one entry grants up to hundreds.
+    // Attempts that start in the same turn share one message. A single log entry can grant hundreds
+    // of leases.
     if (this.orders.push(order) === 1) queueMicrotask(this.flush)
   }
 
@@ -167,7 +175,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   async stop(graceMs: number): Promise<void> {
     if (this.state === 'RUNS') {
       this.state = 'STOPS'
-      // The process lives until everything is reported.
+      // Keep the process alive until every attempt has been reported.
       this.worker.ref()
       this.post({ stopWithinMs: graceMs })
     }
@@ -175,13 +183,18 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 }
 
-/** Such attempts name the same secrets. */
+/**
+ * Returns whether two attempts have the same target and namespace, and therefore use the same
+ * secrets.
+ */
 function isAlike(one: StoredWebhookAttempt, other: StoredWebhookAttempt | undefined): boolean {
   const isSameTarget = one.webhook.encodedTarget === other?.webhook.encodedTarget
   return isSameTarget && one.namespace === other.namespace
 }
 
-/** A crash of the thread stops the node, which must not run on without webhooks. */
+/**
+ * Rethrows a crash of the thread to stop the node, which must not keep running without webhooks.
+ */
 function raise(error: Error): never {
   throw error
 }

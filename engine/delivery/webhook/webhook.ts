@@ -25,7 +25,7 @@ import {
 type Done = (report: AttemptReport) => void
 
 export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
-  /** Idle connections over all origins. */
+  /** The maximum number of idle connections over all origins. */
   readonly idleConnectionsMax?: number
   readonly resolve?: Resolve
   /** CA certificates in PEM that replace the system's. */
@@ -90,7 +90,8 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   }
 
   configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
-    // Addresses are checked when a connection is opened, so the open ones must go.
+    // Addresses are checked only when a connection is opened. If a network is no longer allowed,
+    // the open connections must not be reused.
     const isNarrower = this.allowNetworks.some((network) => !allowNetworks.includes(network))
     this.allowNetworks = allowNetworks
     this.underWay.max = concurrency
@@ -107,14 +108,16 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   }
 
   /**
-   * Retries once with a new token after a 401, since a token can be revoked early. Both requests
-   * share the time of one, because the lease lasts no longer.
+   * Sends a request with an OAuth token. After a 401 it retries once with a new token, because a
+   * token can be revoked before it expires. Both requests share one attempt's time, because the
+   * lease lasts no longer.
    */
   private sendWithToken(attempt: WebhookAttempt, oauth: OauthClient, done: Done): RunningAttempt {
     const endMs = this.clock.monotonicMs() + attempt.timeoutMs + connectionWaitMsMax
     let running = this.send(this.prepare(attempt), attempt, (report) => {
       if (report.status === 401) this.tokens.forget(oauth, running.token)
-      // Half, because it may wait as long for a connection as for the response.
+      // Use half of the remaining time, because the request may wait as long for a connection as
+      // for the response.
       const timeoutMs = Math.floor((endMs - this.clock.monotonicMs()) / 2)
       if (report.status !== 401 || timeoutMs < secondMsMin) done(report)
       else running = this.send(this.prepare(attempt), { ...attempt, timeoutMs }, done)
