@@ -13,7 +13,7 @@ const recordTypes = { full: 1, first: 2, middle: 3, last: 4 } as const
 
 export interface LogFile {
   readonly records: readonly Buffer[]
-  /** The last record was being written when the process or the machine died. */
+  /** True if the last record is incomplete, because a crash interrupted its write. */
   readonly torn: boolean
 }
 
@@ -24,8 +24,8 @@ interface Fragment {
 }
 
 /**
- * Checks the whole file. A record that spans blocks is cut to at least its first `keptBytes`,
- * because copying the whole log takes as long as checking it.
+ * Checks the whole file and returns its records. A record that spans blocks may be truncated after
+ * its first `keptBytes`, because copying the whole log takes as long as checking it.
  */
 export function readLogFile(bytes: Buffer, file: string, keptBytes = Infinity): LogFile {
   const records: Buffer[] = []
@@ -98,7 +98,10 @@ function tryFragment(bytes: Buffer, at: number, file: string): Fragment | LogGap
   }
 }
 
-/** The next fragment after a bad one: by its length if that is plausible, else the next block. */
+/**
+ * Finds the fragment after a bad one. It trusts the bad fragment's length if a valid fragment
+ * follows there, and otherwise skips to the next block.
+ */
 function nextReadable(bytes: Buffer, at: number, file: string): number {
   const blockEnd = at + blockBytes - (at % blockBytes)
   if (at + headBytes > bytes.length) return blockEnd
@@ -108,13 +111,13 @@ function nextReadable(bytes: Buffer, at: number, file: string): number {
   return found === undefined || 'what' in found ? blockEnd : next
 }
 
-/** A record's head never straddles two blocks: the rest of the block stays empty. */
+/** Skips the padding at the end of a block that has no room for another record header. */
 function skipTrailer(at: number): number {
   const left = blockBytes - (at % blockBytes)
   return left < headBytes ? at + left : at
 }
 
-/** Undefined: a torn tail. */
+/** Reads the fragment at `at`. Returns undefined for a torn tail, and throws for damage. */
 function readFragment(bytes: Buffer, at: number, file: string): Fragment | undefined {
   const left = Math.min(bytes.length - at, blockBytes - (at % blockBytes))
   if (bytes.length - at < headBytes) return undefined

@@ -1,7 +1,7 @@
 // Opens the state's LevelDB database: checks its files first, and salvages a damaged state.
-//   STORAGE-26. Whichever file is damaged, the state opens and names the lost groups, as long as
-//       one copy of the node metadata survives. If LevelDB refuses or drops data that passed the
-//       check, all groups are lost, because it may have changed the files.
+//   STORAGE-26. Whichever file is damaged, the state opens and lists the lost Raft groups, as long
+//       as one copy of the node metadata survives. If LevelDB refuses or drops data that passed the
+//       check, all Raft groups count as lost, because LevelDB may have changed the files.
 
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -25,7 +25,7 @@ import { examineState, saveState } from './state-salvage.ts'
 export interface StateStoreOptions {
   /** The backup copy of the node metadata (node-metadata.ts). */
   readonly metadataCopyFile?: string
-  /** Measured with 273-byte records: 140 bytes a row on disk instead of 302. */
+  /** Whether LevelDB compresses (the default). A 273-byte record then takes 140 bytes, not 302. */
   readonly compression?: boolean
   /** The node's id, which staggers the size of the write buffer among replicas. */
   readonly node?: number
@@ -36,8 +36,8 @@ export interface StateStoreOptions {
 }
 
 /**
- * Size of LevelDB's memtable. Each new table is merged with up to 100 MB of others, so few large
- * ones cost less. After a crash this much is replayed from LevelDB's log.
+ * The size of LevelDB's memtable. Each new table is merged with up to 100 MB of others, so a few
+ * large ones cost less than many small ones. After a crash this much is replayed from the log.
  */
 const writeBufferBytes: number = 128 << 20
 /**
@@ -48,7 +48,7 @@ const writeBufferSpread = 0.4
 /** Multiples of the golden ratio spread evenly modulo 1, for any number of nodes. */
 const goldenRatio = 0.618_034
 
-/** Prefix of a recorded suspicion: LevelDB itself opened the files and refused them. */
+/** Starts the note in the `.suspect` file if LevelDB itself opened the files and refused them. */
 const refusal = 'LevelDB refuses it: '
 
 export async function openDatabase(
@@ -82,7 +82,7 @@ async function openChecked(directory: string, options: StateStoreOptions): Promi
   }
 }
 
-/** Checks the files. A damaged state is quarantined and replaced by its intact groups. */
+/** Checks the files. A damaged state is moved aside, and its intact Raft groups are copied back. */
 async function salvageIfDamaged(directory: string, options: StateStoreOptions): Promise<void> {
   const suspicion = await readSuspicion(directory)
   // After a corrupt value was read, every block is checked.
@@ -104,7 +104,7 @@ async function salvageIfDamaged(directory: string, options: StateStoreOptions): 
     await fresh.open()
     await saveState(directory, findings, fresh)
   } finally {
-    // On a full disk this process tries again: its own lock would be in its way.
+    // Always release the lock. After a full disk this process tries again, and would block itself.
     await fresh.close()
   }
   await finishSalvage(directory)
@@ -116,7 +116,7 @@ async function problemOf(check: Promise<unknown>): Promise<StateDamageError | un
     return undefined
   } catch (error) {
     if (error instanceof StateDamageError) return error
-    // A sector that can not be read is damage like one that reads wrong.
+    // An unreadable sector counts as damage, just like a corrupt one.
     if (isLost(error)) return new StateDamageError(String(error), {}, { cause: error })
     throw error
   }

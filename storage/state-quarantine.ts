@@ -46,7 +46,7 @@ export async function beginSalvage(directory: string): Promise<string> {
   return path
 }
 
-/** The fresh state is complete, durable and closed: from here on it is the one that counts. */
+/** Replaces the damaged state by the salvaged one, which must be complete, durable and closed. */
 export async function finishSalvage(directory: string): Promise<void> {
   const path = salvagingOf(directory)
   await nodeFiles.syncDirectory(path)
@@ -57,7 +57,7 @@ export async function finishSalvage(directory: string): Promise<void> {
 }
 
 async function moveToQuarantine(directory: string): Promise<void> {
-  // Only the lock probe of a start after a crash has used this directory.
+  // A directory with only these files was created by the lock check at startup, and has no data.
   const names = await readdir(directory)
   if (names.every((name) => /^(?:LOCK|LOG|LOG\.old)$/.test(name))) {
     await rm(directory, { recursive: true })
@@ -69,7 +69,7 @@ async function moveToQuarantine(directory: string): Promise<void> {
   await nodeFiles.syncDirectory(dirname(directory))
 }
 
-/** Called while the node is about to stop: the next start looks at every file and value. */
+/** Records that damage was seen, so that the next opening checks every file and value. */
 export function noteSuspicion(directory: string, what: string): void {
   writeSynced(suspectOf(directory), what, 0o600)
 }

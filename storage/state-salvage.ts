@@ -1,8 +1,9 @@
-// Salvage: decides which groups of a damaged state are lost, and copies the others to a new state.
-//   STORAGE-23. A group is saved only if none of its rows can lie in the key range of a damaged
+// Salvages a damaged state store: decides which Raft groups are lost, and copies the others to a
+// new store. "Staged" rows belong to a snapshot that has been received but not yet installed.
+//   STORAGE-23. A Raft group is saved only if none of its rows can be in the key range of a damaged
 //       block or in a missing batch (STORAGE-22), and all its values match their checksums. Any
-//       other group loses all rows and is reported as damaged until it is erased.
-// A state that lacks its last batches is older but consistent (STORAGE-1); the Raft log then shows
+//       other loses all rows and is reported as damaged until it is erased.
+// A state that lacks its last batches is older but consistent (STORAGE-1). The Raft log then shows
 // whether it can catch up.
 
 import type { RaftGroupId } from '#base/brand'
@@ -25,12 +26,12 @@ import { StateDamageError } from './state-errors.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 
-/** Name of the metadata entry that marks a group as lost; its value is the reason. */
+/** Returns the name of the metadata entry that marks a Raft group as lost, with the reason. */
 export const damagedEntry = (group: RaftGroupId): string => `damaged/${group}`
 /** Name of the counter that grows with each change of the node metadata. */
 export const generationEntry = 'generation'
 
-/** Rows of one batch of the fresh state. */
+/** The number of rows in each batch that is written to the new store. */
 const rowsPerBatch = 4_000
 /** The first byte of an install marker that says that the live rows are being replaced. */
 const installing = 2
@@ -41,13 +42,14 @@ export interface Findings {
   readonly isIntact: boolean
   readonly damaged: readonly DamagedRaftGroup[]
   readonly metadata: ReadonlyMap<string, Uint8Array>
-  /** Intact groups whose staged snapshot is damaged. */
+  /** The Raft groups whose live rows are intact, but whose staged snapshot is damaged. */
   readonly unstaged: ReadonlySet<RaftGroupId>
 }
 
 /**
- * `backup` is the backup copy of the node metadata, if readable. `totalLoss` is a reason to give up
- * all groups, however intact the files look.
+ * Reads the whole state and determines what is lost. `backup` is the backup copy of the node
+ * metadata, if it is readable. `totalLoss` is a reason to give up all Raft groups, however intact
+ * the files look.
  */
 export async function examineState(
   directory: string,
@@ -75,7 +77,7 @@ class Survey implements SurveyListener {
   private readonly brokenStages = new Map<RaftGroupId, string>()
   private readonly gaps: TableGap[] = []
   private counts: BatchCounts | undefined
-  /** Set while batches may be missing before the next one. */
+  /** The reason why batches may be missing before the next one, if there is any. */
   private missed: string | undefined
   private nodeProblem: string | undefined
   private allProblem: string | undefined
@@ -140,7 +142,8 @@ class Survey implements SurveyListener {
     for (const group of this.staged) {
       const problem = this.nodeProblem ?? this.brokenStages.get(group)
       if (problem === undefined) continue
-      // A lost marker may have recorded that the live rows were being replaced.
+      // The live rows are usable unless an install was replacing them. If the node's own rows are
+      // damaged, the marker of such an install may have been lost.
       const isLive = this.nodeProblem === undefined && this.markers.get(group)?.[0] !== installing
       if (isLive) unstaged.add(group)
       else this.lose(group, problem)
@@ -171,7 +174,7 @@ class Survey implements SurveyListener {
 
   private loseBetween({ from, until, what }: TableGap, known: ReadonlySet<RaftGroupId>): void {
     const [first, last] = [prefixOf(from), prefixOf(until)]
-    // A two-byte boundary is a separator that LevelDB made up; a longer one has a real prefix.
+    // A two-byte boundary is a separator that LevelDB made up. A longer one names a Raft group.
     const borders = [from, until].filter((key) => key.length > 2).map(prefixOf)
     const isLive = (prefix: number): boolean => prefix < nodePrefix && !isStagedPrefix(prefix)
     for (const group of [...known, ...(borders.filter(isLive) as RaftGroupId[])]) {
@@ -237,7 +240,7 @@ class Survey implements SurveyListener {
 
 // ------------------------------------------------------------------------------------- fresh state
 
-/** Copies the rows of all intact groups into an empty database. */
+/** Copies the rows of all intact Raft groups into an empty database. */
 export async function saveState(
   directory: string,
   findings: Findings,
@@ -257,7 +260,7 @@ class Saver implements SurveyListener {
   private readonly findings: Findings
   private readonly fresh: Database
   private readonly lost: ReadonlySet<number>
-  /** The rows of one file, whose size bounds them. */
+  /** The rows that wait to be written. They are flushed after each file, which bounds memory. */
   private rows: TableRow[] = []
 
   constructor(findings: Findings, fresh: Database) {
@@ -291,7 +294,7 @@ class Saver implements SurveyListener {
     }
   }
 
-  /** Writes the node metadata and the list of lost groups. */
+  /** Writes the node metadata and the list of lost Raft groups. */
   async finish(): Promise<void> {
     await this.settle()
     const { metadata, damaged } = this.findings
@@ -315,7 +318,7 @@ class Saver implements SurveyListener {
   }
 }
 
-/** The groups that were lost and have not been erased since. */
+/** Lists the Raft groups that were lost and have not been erased since. */
 export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly DamagedRaftGroup[] {
   const damaged: DamagedRaftGroup[] = []
   for (const [name, value] of metadata) {

@@ -1,4 +1,5 @@
-// The state store: the rows of all groups of a node on LevelDB, with ordered, durable writes.
+// The state store: the rows of all Raft groups of a node in one LevelDB, with ordered, durable
+// writes.
 //   STORAGE-1. A crash at any byte leaves a prefix of the written batches, each whole or absent.
 //   STORAGE-5. Every batch is synced before write() resolves. When LevelDB rotates its log, an
 //       unsynced batch in the old file could be lost while a later one survives.
@@ -58,11 +59,13 @@ export interface Row {
 export interface ScanRange extends KeyRange {
   readonly limitRows?: number
   readonly reverse?: boolean
-  /** The caller reads the whole range: use large pages, as each costs an event-loop turn. */
+  /**
+   * Set this if the whole range will be read. Pages are then larger, which saves event-loop turns.
+   */
   readonly isWhole?: boolean
-  /** A page ends with the row that exceeds this. Absent: `pageBytesMax`. */
+  /** A page ends with the row that exceeds this size. The default is `pageBytesMax`. */
   readonly bytesPerRead?: number
-  /** The caller may stop after this many rows: pages begin at this size, and double. */
+  /** The size of the first page, for callers that may stop early. Each further page doubles it. */
   readonly firstPageRows?: number
 }
 
@@ -75,25 +78,25 @@ export interface ReadView {
 export interface StateStore {
   /** The payload, if present. Throws StateDamageError on a checksum mismatch (STORAGE-7). */
   get(key: Uint8Array): Uint8Array | undefined
-  /** An empty batch. Hand each one to {@link write}: an abandoned one stays in memory. */
+  /** Creates an empty batch. Always pass it to {@link write}: an abandoned batch leaks memory. */
   batch(): StateBatch
-  /** Atomic, and on disk when it resolves (STORAGE-5). The batch is used up. */
+  /** Writes a batch atomically, and resolves when it is on disk (STORAGE-5). Do not reuse it. */
   write(batch: StateBatch): Promise<void>
   /** Pages of the rows in `[from, until)`, in key order, from one consistent snapshot. */
   scan(range: ScanRange, view?: ReadView): AsyncIterable<readonly Row[]>
-  /** The state of this moment, until closed. */
+  /** Opens a view of the current state, which later writes do not change. Close it after use. */
   view(): ReadView
   /** Approximate size on disk, without the writes that are not in tables yet. */
   sizeOf(range: KeyRange): Promise<number>
-  /** Removes a range in synced batches. A crash leaves some of it: call again. */
+  /** Removes a range in several synced batches. After a crash, call it again to remove the rest. */
   clear(range: KeyRange): Promise<void>
-  /** Groups that lost their rows at this or an earlier opening, until {@link eraseRaftGroup}. */
+  /** The Raft groups that lost their rows at any opening, until {@link eraseRaftGroup}. */
   readonly damagedRaftGroups: readonly DamagedRaftGroup[]
-  /** Durably erases a group's rows, staged snapshot and damage record. */
+  /** Durably erases a Raft group's rows, its received snapshot and its damage record. */
   eraseRaftGroup(group: RaftGroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
-  /** Set once (STORAGE-8): the node has to stop. */
+  /** The first failure, after which every call throws and the node has to stop (STORAGE-8). */
   readonly failure: StateFailure | undefined
   close(): Promise<void>
 }
@@ -105,7 +108,7 @@ export interface ScrubOptions {
 
 /**
  * Opens or creates the state. A damaged one is quarantined before LevelDB sees it, and its intact
- * groups are salvaged. Throws STATE_DAMAGED if that is impossible.
+ * Raft groups are salvaged. Throws STATE_DAMAGED if that is impossible.
  */
 export async function openStateStore(
   directory: string,
@@ -150,7 +153,7 @@ class LevelStateStore implements StateStore {
   private metadata = new Map<string, Uint8Array>()
   private counts = new Map<number, number>()
   private readonly scratch = new Scratch()
-  /** Ends when every write called so far has ended (STORAGE-6). */
+  /** Resolves when all writes so far have ended. The next write waits for it (STORAGE-6). */
   private lastWrite: Promise<void> = Promise.resolve()
   private writesQueued = 0
   private writing = false
@@ -188,7 +191,8 @@ class LevelStateStore implements StateStore {
       // The copy is missing or damaged, or a crash came between the two writes.
       await writeMetadataCopy(file, { generation, metadata: this.metadata })
     } else if (backup.generation > generation) {
-      // The state has gone back in time. The Raft log decides the consequence for each group.
+      // The state has lost its latest writes, so restore the metadata from the copy. The Raft log
+      // later shows whether each Raft group can catch up.
       const batch = new LevelBatch(this.db, this.scratch)
       for (const [name, value] of backup.metadata) batch.put(nodeMetadataKey(name), value)
       await this.writeBatch(batch)
@@ -210,7 +214,7 @@ class LevelStateStore implements StateStore {
     assert(this.writesQueued < stateLimits.writesQueuedMax, 'writes stay within writesQueuedMax')
     this.writesQueued += 1
     const result = this.lastWrite.then(() => this.writeNow(batch))
-    // The caller has `result`; the writes behind it are stopped by STORAGE-8.
+    // The caller sees a failure in `result`. Later writes then fail on `this.failure` (STORAGE-8).
     this.lastWrite = result.catch(() => {})
     return result
   }
@@ -244,7 +248,7 @@ class LevelStateStore implements StateStore {
 
   async clear(range: KeyRange): Promise<void> {
     this.throwIfFailed()
-    // Not LevelDB's own clear: its deletions are unsynced (STORAGE-5).
+    // LevelDB's own `clear` cannot be used, because it does not sync its deletions (STORAGE-5).
     const keys = this.db.keys({ gte: range.from, lt: range.until, highWaterMarkBytes: 1 << 20 })
     try {
       for (;;) {
@@ -262,7 +266,8 @@ class LevelStateStore implements StateStore {
   }
 
   async eraseRaftGroup(group: RaftGroupId): Promise<void> {
-    // The marker goes first: without it, staged rows are mere leftovers (STORAGE-15).
+    // Delete the snapshot's install marker first, so that a start after a crash discards the
+    // snapshot's remaining rows instead of installing them (STORAGE-15).
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
@@ -333,7 +338,10 @@ class LevelStateStore implements StateStore {
     await writeMetadataCopy(this.metadataCopyFile, { generation: generationOf(metadata), metadata })
   }
 
-  /** The node metadata after `batch`, if it changes any; also adds the next generation to it. */
+  /**
+   * Returns the node metadata after `batch`, or undefined if the batch does not change it. A batch
+   * that does also gets the next generation number.
+   */
   private metadataAfter(batch: LevelBatch): Map<string, Uint8Array> | undefined {
     if (batch.metadata.size === 0) return undefined
     if (!batch.metadata.has(generationEntry)) {

@@ -21,11 +21,11 @@ import { salvageTable, type TableGap, type TableRow } from './state-table-file.t
 
 export interface SurveyListener {
   row(row: TableRow): void
-  /** Rows of these keys may be lost. */
+  /** Reports a range of keys whose rows may be lost. */
   gap(gap: TableGap): void
-  /** All rows of one batch of the write log, after every row of the tables. */
+  /** Receives one batch of the write log. Batches come after all rows of the tables. */
   batch(rows: readonly TableRow[]): void
-  /** Batches may be missing between the one before and the next one. */
+  /** Reports that batches may be missing between the previous batch and the next. */
   missing(what: string): void
   /** Called after each file, so that the listener can flush its rows. */
   settle?(): Promise<void>

@@ -72,7 +72,7 @@ function assertTiled(blocks: readonly Block[], until: number, file: string): voi
   if (at !== until) throw new StateDamageError(`a gap at byte ${at}`, { file })
 }
 
-/** The handles in an index block; it was checked before. Their keys are passed over. */
+/** Reads the block positions that an index block lists. The block must have been checked. */
 function blockHandles(table: TableFile, block: Block): Block[] {
   const reader = rowsOf(table, block)
   const handles: Block[] = []
@@ -116,18 +116,18 @@ function* blockRows(
 /** The newest version of a row in one table. */
 export interface TableRow {
   readonly key: Buffer
-  /** Undefined: the row was deleted. */
+  /** The value, or undefined if the row was deleted. */
   readonly value: Buffer | undefined
 }
 
-/** Every key in [from, until] may have had a row here. */
+/** An unreadable part of a table. Rows with any key in [from, until] may have been lost. */
 export interface TableGap {
   readonly from: Buffer
   readonly until: Buffer
   readonly what: string
 }
 
-/** Sequence number and type, after each key of a table. */
+/** LevelDB appends this many bytes, a sequence number and a type, to each key in a table. */
 const keyTrailerBytes = 8
 
 export function userKey(internal: Buffer): Buffer {

@@ -40,7 +40,7 @@ export class WalFieldWriter {
     const at = this.reserve(4)
     this.#view.setUint32(at, value)
   }
-  /** A safe integer in eight bytes. */
+  /** Writes a safe integer as eight bytes. */
   u64(value: number): void {
     const at = this.reserve(8)
     this.putU64(at, value)
@@ -96,7 +96,7 @@ export class WalFieldReader {
     if (!Number.isSafeInteger(value)) throw new DecodeError(`number above 2^53 at byte ${at}`)
     return value
   }
-  /** A view into the input, not a copy. */
+  /** Reads `count` bytes. The result is a view into the input, not a copy. */
   raw(count: number): Uint8Array {
     const at = this.#take(count)
     return this.bytes.subarray(at, at + count)

@@ -1,5 +1,6 @@
-// Writes the durable-end marker in the background: soon after the log goes idle, and periodically
-// while it is busy. It trails the rounds and never delays one.
+// Writes the durable-end marker, the file that records how far the write-ahead log is known to
+// reach. It is written in the background, soon after the log goes idle and periodically while it is
+// busy. It lags behind the log's own writes (frames) and never delays one.
 
 import { assert } from '#base/assert'
 import type { Clock, Timer } from '#base/clock'
@@ -9,7 +10,7 @@ export interface EndMarkerWriterOptions {
   readonly file: EndMarkerFile
   readonly clock: Clock
   readonly delayMs: number
-  /** The log's durable end; undefined while a frame is being written. */
+  /** Returns the log's durable end, or undefined while a frame is being written. */
   readonly now: () => EndMarker | undefined
 }
 
@@ -26,12 +27,14 @@ export class EndMarkerWriter {
     this.#options = options
   }
 
-  /** A failed background write, which must stop the log (PITFALL-20). */
+  /**
+   * The error of a background write. It stops the log: a failed fsync is not retried (PITFALL-20).
+   */
   get failure(): { readonly cause: unknown } | undefined {
     return this.#failure
   }
 
-  /** The log has advanced beyond the marker. */
+  /** Schedules an update, because the log has advanced beyond the marker. */
   frameIsDurable(): void {
     if (this.#isDue) this.#start()
     else this.#timer ??= this.#options.clock.after(this.#options.delayMs, this.#due)

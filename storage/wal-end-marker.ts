@@ -1,4 +1,5 @@
-// The durable-end marker: a two-slot file with the WAL's last durable frame, and each group's.
+// The durable-end marker: a file that records the last durable frame (write) of the write-ahead
+// log, and the last frame of each Raft group. Updates alternate between its two slots.
 //
 // The end of a log looks the same whether a crash tore an unacknowledged round or the disk lost
 // acknowledged ones. The marker tells them apart: it is written after the rounds, so it names only
@@ -21,20 +22,20 @@ const headBytes = 28
 const rowBytes = 12
 /** Where the second slot begins. */
 export const endMarkerSlotBytes = 8 * 1024
-/** With more groups the marker records only the end of the log. */
+/** With more Raft groups than this, the marker records only the end of the log. */
 export const endMarkerRaftGroupsMax: number = Math.floor(
   (endMarkerSlotBytes - headBytes - 4) / rowBytes,
 )
 
 export interface EndMarker {
-  /** The last durable frame. */
+  /** The number of the last durable frame. */
   readonly number: number
   readonly crc: number
-  /** Frame by group; undefined with too many groups. */
+  /** The last frame of each Raft group, or undefined if there are too many of them. */
   readonly frames: Trail | undefined
 }
 
-/** The newer valid slot; undefined if the file is missing or unreadable. */
+/** Reads the newer valid slot. Returns undefined if the file is missing or unreadable. */
 export async function readEndMarker(
   files: FilePort,
   directory: string,
@@ -82,7 +83,9 @@ export class EndMarkerFile {
     return fresh
   }
 
-  /** Durable when it resolves. The slot with the previous marker is untouched. */
+  /**
+   * Writes the marker durably. The slot with the previous marker is untouched, in case of a crash.
+   */
   async write(endMarker: EndMarker): Promise<void> {
     const slot = this.#nextSlot
     this.#nextSlot = slot === 0 ? 1 : 0
@@ -111,7 +114,7 @@ function encode({ number, crc, frames }: EndMarker): Uint8Array {
   return writer.bytes.subarray(0, writer.length)
 }
 
-/** Replaces the count when the groups are omitted. */
+/** This value replaces the count when the rows are omitted. */
 const noRows = 0xffff_ffff
 
 function decode(slot: Uint8Array): EndMarker | undefined {
@@ -144,7 +147,7 @@ async function readWhole(files: FilePort, path: string): Promise<Uint8Array | un
     return bytes.subarray(0, await file.read(bytes, 0))
   } catch (error) {
     if (!isLost(error)) throw error
-    // Missing or unreadable: the log is verified without the marker.
+    // The file is missing or unreadable, so the log is verified without the marker.
     return undefined
   } finally {
     await file?.close()

@@ -14,7 +14,7 @@ export class WalDamageError extends Error {
   readonly code = 'WAL_DAMAGED'
   readonly file: string
   readonly offset: number
-  /** Groups with data in this log, as far as it could be read: one log serves all groups. */
+  /** The Raft groups that have data in this log, as far as it could be read. */
   readonly groups: readonly RaftGroupId[]
 
   constructor(
@@ -32,8 +32,8 @@ export class WalDamageError extends Error {
 }
 
 /**
- * The log has a format version that this release does not read. Format 1 also stands for a state
- * that may lack the task index and the counts, which only 0.1.0 can add.
+ * The log has a format version that this release does not read. Format 1 is refused because the
+ * state beside it may lack the task index and the counts, which only 0.1.0 can add.
  */
 export class WalFormatError extends Error {
   override readonly name = 'WalFormatError'

@@ -1,14 +1,15 @@
 // The format of the write-ahead log. A test compares it with docs/internals/storage-layout-wal.md.
 //
 //   segment  = header, checkpoint frame, frames …, zeros (preallocated)
-//   frame    = one round: head (32 bytes), parts …, trail; valid as a whole or not at all (WAL-2)
-//   part     = one change to one group (wal-parts.ts)
-//   trail    = for each group in the frame, the number of that group's previous frame
+//   frame    = one write: head (32 bytes), parts …, trail; valid as a whole or not at all (WAL-2)
+//   part     = one change to one Raft group (wal-parts.ts)
+//   trail    = for each Raft group in the frame, the number of its previous frame
 //
 // A frame is checked on its own (mark, length, CRC) and in sequence (number, previous CRC). The
-// mark is random per segment: finding the next frame after a bad one is a search for four bytes,
-// and neither a stale disk block nor a payload can pass for a frame. The trail chains each group's
-// frames, so a lost frame damages only the groups that were in it (wal-trust.ts).
+// mark is a random number per segment that begins each frame. Finding the next frame after a bad
+// one is thus a search for four bytes, and neither a stale disk block nor a payload can pass for a
+// frame. The trail chains the frames of each Raft group, so a lost frame damages only the Raft
+// groups that were in it (wal-trust.ts).
 
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
@@ -19,7 +20,7 @@ import { readPart, type WalPart, writePart } from './wal-parts.ts'
 export const formatVersion = 2
 export const segmentHeaderBytes = 64
 export const frameHeadBytes = 32
-/** Largest body of a frame. A round is bounded far below; a larger length in a head is damage. */
+/** The limit on a frame's body. Real frames are far smaller, so a larger length means damage. */
 export const frameBodyBytesMax = 0x2000_0000
 
 const magic = Buffer.from('SCHEDWAL', 'latin1')
@@ -28,21 +29,21 @@ const magic = Buffer.from('SCHEDWAL', 'latin1')
 
 /** The end of a segment, which the next segment's header must repeat. */
 export interface ChainPoint {
-  /** Byte after the last frame. */
+  /** The offset just after the last frame. */
   readonly end: number
   readonly crc: number
-  /** Number the next frame has. */
+  /** The number of the next frame. */
   readonly nextNumber: number
 }
 
 export interface SegmentHeader {
   readonly version: number
-  /** Random per segment, never 0; opens every frame of it. */
+  /** The random number, never 0, with which every frame of this segment begins. */
   readonly mark: number
   readonly sequence: number
   /** The end of segment `sequence - 1`; its end and CRC are 0 for the first segment ever. */
   readonly previous: ChainPoint
-  /** The file grows in steps of this many bytes, written as zeros; 0: with each frame. */
+  /** The file is preallocated with zeros in steps of this size. With 0 it grows with each frame. */
   readonly growthBytes: number
 }
 
@@ -62,7 +63,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
   return writer.bytes
 }
 
-/** Magic, version and checksum keep their place in every version to come. */
+/** Decodes a header. Every future version must keep magic, version and checksum where they are. */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader {
   const reader = new WalFieldReader(bytes)
   if (bytes.length < segmentHeaderBytes) throw new DecodeError('the segment header is cut short')
@@ -95,7 +96,10 @@ export function segmentSequence(name: string): number | undefined {
 
 // ------------------------------------------------------------------------------------------ frames
 
-/** `closed` marks a clean shutdown; it may carry parts like a round. */
+/**
+ * A `checkpoint` begins a segment with the state of all Raft groups. A `round` is an ordinary
+ * write. `closed` marks a clean shutdown, and may carry parts like a round.
+ */
 export type FrameType = 'checkpoint' | 'round' | 'closed'
 
 const frameTypes: readonly FrameType[] = ['checkpoint', 'round', 'closed']
@@ -105,7 +109,7 @@ export interface FrameHead {
   readonly crc: number
   readonly bodyBytes: number
   readonly previousCrc: number
-  /** Counts all frames of the log since its birth, across segments. */
+  /** The frame's position in the whole log, counted across segments. */
   readonly number: number
   readonly type: FrameType
   readonly partCount: number
@@ -132,7 +136,7 @@ export function frameCrc(frame: Uint8Array): number {
   return crc32(frame.subarray(8))
 }
 
-/** For each group, the number of its previous frame, or 0. */
+/** For each Raft group, the number of its previous frame, or 0. */
 export type Trail = ReadonlyMap<RaftGroupId, number>
 
 export interface FrameBody {
@@ -140,7 +144,7 @@ export interface FrameBody {
   readonly trail: Trail
 }
 
-/** `version` is that of the segment. */
+/** Decodes a frame's parts and trail. `version` is the format version of its segment. */
 export function decodeBody(head: FrameHead, frame: Uint8Array, version: number): FrameBody {
   if (version !== formatVersion) throw new DecodeError(`a frame of format version ${version}`)
   const reader = new WalFieldReader(frame.subarray(frameHeadBytes))
@@ -182,7 +186,7 @@ export class FrameEncoder {
     this.#inlineBytesMax = inlineBytesMax
   }
 
-  /** Encodes the body. The head depends on the segment, which the body's size decides. */
+  /** Encodes the body. The head comes later, because the body's size decides its segment. */
   encode(parts: readonly WalPart[], trail: Trail): void {
     this.#writer.reset(scratchKeepBytesMax)
     this.#writer.reserve(frameHeadBytes)

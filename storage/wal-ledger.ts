@@ -1,7 +1,10 @@
-// The WAL's in-memory index: each group's hard state, snapshot, and the segments of its entries.
-// It also enforces the log's rules: commit never passes the last entry (RAFT-3), no committed entry
-// is truncated (PITFALL-18), and there is no gap (PITFALL-19). A breach is a bug before a write but
-// damage in recovery, so the checks return a problem instead of asserting.
+// The ledger is the in-memory index of the write-ahead log. For each Raft group it has the hard
+// state, the snapshot, and the segment files that hold its entries. The log consists of frames, a
+// frame of parts, and a part is one change to one Raft group (wal-format.ts).
+//
+// The ledger also enforces the log's rules: commit never passes the last entry (RAFT-3), no
+// committed entry is truncated (PITFALL-18), and there is no gap (PITFALL-19). A violation is a bug
+// before a write but damage during recovery, so the checks return a problem instead of asserting.
 
 import { assert, unreachable } from '#base/assert'
 import { type RaftGroupId, logIndex, type LogIndex, term } from '#base/brand'
@@ -11,17 +14,19 @@ import { entryRowBytes } from './values.ts'
 import type { Trail } from './wal-format.ts'
 import type { WalPart } from './wal-parts.ts'
 
-/** The segment of entries that a checkpoint lists but that recovery has not found yet. */
+/** The placeholder segment of entries that a checkpoint lists but recovery has not found yet. */
 export const missingSegment = 0
 
-/** Live entries [from, until) of one group, all in one segment and of one term. */
+/** The live entries [from, until) of one Raft group, all in one segment and of one term. */
 export interface Run {
   readonly segment: number
   readonly from: number
   readonly until: number
-  /** 0 while the run is missing. */
+  /** The term of the entries, or 0 while the run is in `missingSegment`. */
   readonly term: number
-  /** Size with table rows; an estimate once the run was cut. Used only to decide on copying. */
+  /**
+   * The size on disk, estimated once the run was cut. It only decides when garbage is collected.
+   */
   readonly bytes: number
 }
 
@@ -29,11 +34,11 @@ export interface RaftGroupLedger {
   readonly group: RaftGroupId
   hardState: HardState
   snapshot: SnapshotMeta
-  /** Ascending and without gaps. */
+  /** The live entries, in ascending order and without gaps. */
   runs: readonly Run[]
-  /** Number of the last round that included the group, or 0. */
+  /** The number of the last frame that changed this Raft group, or 0. */
   lastFrame: number
-  /** Why the group's data was lost; set until the group is erased. */
+  /** Why the Raft group's data was lost. It stays set until the Raft group is erased. */
   damage: string | undefined
 }
 
@@ -70,7 +75,7 @@ export function runAt(ledger: RaftGroupLedger, index: number): Run | undefined {
 export class WalLedger {
   readonly #groups = new Map<RaftGroupId, RaftGroupLedger>()
 
-  /** In ascending order of id. */
+  /** Returns the ledgers of all Raft groups, in ascending order of id. */
   groups(): readonly RaftGroupLedger[] {
     return sortedNumberKeys(this.#groups).map((id) => this.of(id as RaftGroupId))
   }
@@ -91,17 +96,19 @@ export class WalLedger {
     this.#groups.delete(group)
   }
 
-  /** The trail for a new frame with these groups. */
+  /**
+   * Builds the trail of a new frame: the number of the previous frame of each of its Raft groups.
+   */
   trailOf(groups: readonly RaftGroupId[]): Trail {
     return new Map(groups.map((group) => [group, this.find(group)?.lastFrame ?? 0]))
   }
 
-  /** The trail of a checkpoint: all groups. */
+  /** Builds the trail of a checkpoint, which covers all Raft groups. */
   fullTrail(): Trail {
     return this.trailOf(this.groups().map(({ group }) => group))
   }
 
-  /** Records that frame `number` includes these groups. */
+  /** Records that frame `number` includes these Raft groups. */
   noteFrame(groups: readonly RaftGroupId[], number: number): void {
     for (const group of groups) {
       const ledger = this.#groups.get(group)
@@ -111,7 +118,7 @@ export class WalLedger {
 
   /** The rule that `part` would break at this point of the log, if any. */
   problemOf(part: WalPart): string | undefined {
-    // Not `of()`: a check must not create the group.
+    // A check must not add the Raft group to the ledger as a side effect.
     const problem = problemOfPart(this.find(part.group) ?? freshLedger(part.group), part)
     return problem === undefined ? undefined : `group ${part.group}: ${problem}`
   }
@@ -173,7 +180,7 @@ export class WalLedger {
     return bytes
   }
 
-  /** The state of all groups, as the first frame of a new segment holds it. */
+  /** Returns the state of all Raft groups, for the checkpoint frame that begins a new segment. */
   checkpoint(): readonly WalPart[] {
     return this.groups().map(checkpointOf)
   }
@@ -190,7 +197,7 @@ function freshLedger(group: RaftGroupId): RaftGroupLedger {
   }
 }
 
-/** A group in a checkpoint. */
+/** Builds the part that describes one Raft group in a checkpoint. */
 export function checkpointOf(ledger: RaftGroupLedger): WalPart {
   const { group, hardState, snapshot, damage } = ledger
   if (damage !== undefined) return { type: 'damaged', group, reason: damage }

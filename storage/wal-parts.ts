@@ -1,4 +1,4 @@
-// The parts of a WAL frame, each one change to one group: their kinds and their encoding.
+// Encodes the parts of a frame in the write-ahead log. A part is one change to one Raft group.
 //   part = kind u8, 3 zero bytes, group u32, then the fields of the kind
 
 import { assert, unreachable } from '#base/assert'
@@ -14,20 +14,20 @@ import {
 } from './values.ts'
 import { type WalFieldReader, type WalFieldWriter, DecodeError } from './wal-bytes.ts'
 
-/** Longer reasons of damage are cut when they are written. */
+/** The `reason` of a `damaged` part is truncated to this length. */
 export const reasonBytesMax = 1000
 
 export type WalPart =
-  /** Replace everything from the first index on. */
+  /** New entries, which replace everything from their first index on. */
   | { readonly type: 'entries'; readonly group: RaftGroupId; readonly entries: readonly Entry[] }
-  /** The same entries again, moved here so that an old segment can go; changes nothing. */
+  /** Existing entries, copied here so that an old segment can be deleted. */
   | { readonly type: 'copied'; readonly group: RaftGroupId; readonly entries: readonly Entry[] }
   | { readonly type: 'hardState'; readonly group: RaftGroupId; readonly hardState: HardState }
   /** Every entry is dropped; the log starts after this snapshot. */
   | { readonly type: 'snapshot'; readonly group: RaftGroupId; readonly snapshot: SnapshotMeta }
   /** Entries up to and including this snapshot are dropped. */
   | { readonly type: 'release'; readonly group: RaftGroupId; readonly snapshot: SnapshotMeta }
-  /** The group's state at the start of a segment, without the entries themselves. */
+  /** The Raft group's state at the start of a segment, without the entries themselves. */
   | {
       readonly type: 'checkpoint'
       readonly group: RaftGroupId
@@ -35,9 +35,9 @@ export type WalPart =
       readonly snapshot: SnapshotMeta
       readonly lastIndex: LogIndex
     }
-  /** The group is forgotten, as if it had never been here. */
+  /** The Raft group is deleted, as if it had never been here. */
   | { readonly type: 'erased'; readonly group: RaftGroupId }
-  /** The group's data was damaged and quarantined; the group waits to be erased. */
+  /** The Raft group's data was damaged. It cannot be used until it is erased. */
   | { readonly type: 'damaged'; readonly group: RaftGroupId; readonly reason: string }
 
 const partKinds = [
@@ -51,7 +51,7 @@ const partKinds = [
   'damaged',
 ] as const
 
-/** Entry payloads are passed to `payload`, which appends them to the frame. */
+/** Encodes a part. Entry payloads are passed to `payload`, which appends them to the frame. */
 export function writePart(
   writer: WalFieldWriter,
   part: WalPart,
@@ -113,7 +113,7 @@ export function readPart(reader: WalFieldReader): WalPart {
   }
 }
 
-/** The distinct groups of the parts, in order of first appearance. */
+/** Returns the distinct Raft groups of the parts, in order of first appearance. */
 export function raftGroupsOf(parts: readonly WalPart[]): readonly RaftGroupId[] {
   return [...new Set(parts.map((part) => part.group))]
 }

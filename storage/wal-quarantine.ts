@@ -1,8 +1,9 @@
-// Quarantine of a damaged WAL: copies the intact groups into a segment that restarts the log, and
-// renames the old segments, which are retained for inspection and never read again.
+// Quarantines a damaged write-ahead log. It copies the intact Raft groups into a new segment, from
+// which the log restarts, and renames the old segments. Those are kept for inspection and never
+// read again.
 //   STORAGE-20. A crash at any step leaves either the unchanged damaged log, or the new segment
-//       beside the old files. Naming the new segment is the commit point. The next opening
-//       continues from there and finds the same groups.
+//       beside the old files. Giving the new segment its final name is the commit point. The next
+//       opening continues from there and finds the same Raft groups.
 
 import { join } from 'node:path'
 import type { Entry } from '#raft/core'
@@ -15,7 +16,7 @@ import { SegmentWriter } from './wal-segment.ts'
 /** Suffix of a quarantined segment. */
 export const damagedSuffix = '.damaged'
 
-/** Payload bytes per frame when intact groups are copied. */
+/** The payload bytes per frame when intact Raft groups are copied. */
 const copyBytesPerFrame = 1024 * 1024
 
 export interface QuarantineOptions {
@@ -45,7 +46,9 @@ export async function restartLog(place: QuarantineOptions, recovery: Recovery): 
   await moveToQuarantine(files, directory, old)
 }
 
-/** Repeated after a crash. */
+/**
+ * Renames segments so that recovery ignores them. After a crash, the next opening does the rest.
+ */
 export async function moveToQuarantine(
   files: FilePort,
   directory: string,

@@ -1,4 +1,5 @@
-// Reads and validates the frames of one WAL segment through a sliding window.
+// Reads and validates the frames of one segment of the write-ahead log through a sliding window.
+// Every frame begins with the segment's mark, a random four-byte number.
 
 import { isLost, type OpenFile } from './files.ts'
 import { DecodeError } from './wal-bytes.ts'
@@ -73,7 +74,7 @@ export interface Frame {
   readonly offset: number
   readonly end: number
   readonly head: FrameHead
-  /** Head and body; a view that keeps its whole window in memory. */
+  /** The frame's head and body. This view keeps its whole window in memory. */
   readonly bytes: Uint8Array
 }
 
@@ -107,7 +108,7 @@ export class SegmentReader {
     return new SegmentReader(new FileWindow(file, await file.size(), options), mark)
   }
 
-  /** The frame at `offset`, if it is valid by itself. */
+  /** Returns the frame at `offset`, or why none is valid there. Its sequence is not checked. */
   async frameAt(offset: number): Promise<Frame | Stop> {
     const headBytes = await this.#window.view(offset, offset + frameHeadBytes)
     if (headBytes.length < frameHeadBytes) return { offset, reason: 'the file ends' }

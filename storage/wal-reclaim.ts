@@ -1,10 +1,11 @@
 // WAL garbage collection: deletes sealed segments, and copies live entries out of the oldest.
 //
-// Segments go oldest first, when no group has a live entry in them. One group that is never
-// released would hold all of them, so once there are more than `sealedSegmentsMax` and at least
-// half of the log is garbage, the live entries of the oldest are appended again, a little with
-// every round. The log is thus never larger than the larger of `sealedSegmentsMax` segments and
-// twice what is live, plus two segments; and no more is copied than is given back.
+// Segments are deleted oldest first, when no Raft group has a live entry in them. One Raft group
+// that never releases its entries would keep all of them. So once there are more than
+// `sealedSegmentsMax` and at least half of the log is garbage, the live entries of the oldest are
+// appended again, a few with every write (round). The log thus never exceeds the larger of
+// `sealedSegmentsMax` segments and twice the live data, plus two segments. No more bytes are copied
+// than are freed.
 
 import { join } from 'node:path'
 import type { Entry } from '#raft/core'
@@ -37,7 +38,7 @@ interface ReclaimOptions {
 export class WalReclaimer {
   readonly #options: ReclaimOptions
   readonly #ledger: WalLedger
-  /** Ascending, without gaps; the segment being written is not among them. */
+  /** The full segments in ascending order, without gaps. The active one is not among them. */
   readonly #sealed: RecoveredSegment[]
   #cursor: Cursor | undefined
   /** Copying is reconsidered only after a segment was sealed or copied, not every round. */
@@ -61,7 +62,7 @@ export class WalReclaimer {
     this.#mayCopy = true
   }
 
-  /** Live entries of the oldest segment that the next frame should carry. Usually none. */
+  /** Returns the live entries of the oldest segment that the next frame should carry, if any. */
   async copies(): Promise<readonly WalPart[]> {
     if (this.#cursor === undefined) {
       if (!this.#mayCopy) return []
@@ -87,7 +88,7 @@ export class WalReclaimer {
     await this.#closeCursor()
   }
 
-  /** One at a time, each made durable: a crash between two must not leave a gap in the numbers. */
+  /** Deletes one segment durably. Deletions run in order, so that a crash cannot leave a gap. */
   async #remove(sequence: number): Promise<void> {
     if (this.#failure !== undefined) return
     try {
@@ -158,7 +159,7 @@ export class WalReclaimer {
     const { group } = part
     const ledger = this.#ledger.find(group)
     if (ledger === undefined) return []
-    // Index and term name an entry (RAFT-6): an older version of the same index has another term.
+    // Compare the term too, since an overwritten entry at this index has another term (RAFT-6).
     const live = part.entries.filter(({ index, term }) => {
       const run = runAt(ledger, index)
       return run !== undefined && run.segment === segment && run.term === term

@@ -1,8 +1,9 @@
-// WAL recovery: reads the whole log back, and finds the intact groups, the damaged ones and the
-// end.
+// Recovers the write-ahead log: reads all of it, and finds its end and which Raft groups are intact
+// or damaged.
 //
-// One case is ambiguous: damage to the rounds after the durable-end marker, with no valid frame
-// following, looks like a torn tail. So at startup the node also checks the state's applied index.
+// The durable-end marker is a file that records, with a delay, how far the log reaches. Damage to
+// later writes, with no valid write following, looks like a write that a crash tore. So at startup
+// the node also compares the log with the state's applied index.
 
 import type { FilePort } from './files.ts'
 import { type EndMarker, readEndMarker } from './wal-end-marker.ts'

@@ -1,12 +1,15 @@
-// WAL replay: rebuilds each group's entries during recovery, from parts that the ledger has
-// checked.
+// Rebuilds each Raft group's entries while the write-ahead log is recovered. Its input is the log's
+// records (parts), which wal-ledger.ts has already validated.
 
 import { assert, unreachable } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import type { Entry } from '#raft/core'
 import type { WalPart } from './wal-parts.ts'
 
-/** `entries[i]` has index `start + i`; undefined where a checkpoint promised one not seen yet. */
+/**
+ * `entries[i]` has index `start + i`. It is undefined if a checkpoint lists the entry, but the
+ * replay has not yet reached its copy.
+ */
 interface RaftGroupEntries {
   start: number
   entries: (Entry | undefined)[]

@@ -1,4 +1,6 @@
-// Scans the WAL's segments in order, and tells a torn tail from lost frames. Read-only.
+// Scans the segments of the write-ahead log in order, and distinguishes a torn tail from lost
+// frames. A frame is one write. Frames form a chain, since each has the number after its
+// predecessor's and repeats its CRC. The scan changes nothing.
 //
 // A crash can only tear what was not yet fsynced, and that is at most one frame: the last of the
 // last segment, because rounds are written one at a time (HOST-2), each as one frame, and a new
@@ -44,7 +46,7 @@ export interface FoundFrame {
   readonly version: number
 }
 
-/** Called in log order. */
+/** Receives the findings of a scan, in log order. */
 export interface ScanListener {
   frame(found: FoundFrame): void
   lost(loss: Loss): void
@@ -62,7 +64,7 @@ export interface RecoveredSegment {
 export interface RecoveredTail {
   readonly header: SegmentHeader
   readonly point: ChainPoint
-  /** The last frame. It may be in the page cache only: the writer puts it to disk again. */
+  /** The last frame. It may be only in the page cache, so the writer writes it again. */
   readonly lastFrame: { readonly offset: number; readonly bytes: Uint8Array }
   readonly size: number
   /** Bytes from `point.end` up to here are the rest of a torn frame and become zeros. */
@@ -70,12 +72,12 @@ export interface RecoveredTail {
 }
 
 export interface ScanResult {
-  /** Ascending; without those that could not be read. */
+  /** The readable segments, in ascending order. */
   readonly segments: readonly RecoveredSegment[]
   readonly tail: RecoveredTail | undefined
-  /** The frame that would come next, as far as the files tell. */
+  /** The number of the next frame, according to the files. */
   readonly nextNumber: number
-  /** Segments from before the last restart of the log. */
+  /** The segments from before the log was last rewritten because of damage. */
   readonly abandoned: readonly number[]
 }
 
@@ -86,7 +88,7 @@ interface Segment {
   readonly header: SegmentHeader | undefined
   readonly reader: SegmentReader | undefined
   readonly problem: string
-  /** The last page of it that can not be read. */
+  /** The segment's last unreadable page. The offset is -1 if there is none. */
   readonly unreadable: { offset: number; what: string }
 }
 
@@ -94,7 +96,7 @@ type IntactSegment = Segment & { readonly header: SegmentHeader; readonly reader
 
 /** The point at which the expected frame was not found. */
 interface Bad extends Defect {
-  /** A crash cannot explain it. */
+  /** True if a crash cannot explain the defect. */
   readonly isForeign?: boolean
 }
 
@@ -226,7 +228,7 @@ class Scan {
     return !this.#segments.some((segment) => segment.sequence === sequence - 1)
   }
 
-  /** Reads on until frame `until` comes next, or nothing more is found. Returns the last frame. */
+  /** Reads frames until number `until` is next or there are no more. Returns the last one read. */
   async #readFrames(segment: IntactSegment, until: number | undefined): Promise<Frame | undefined> {
     let last: Frame | undefined
     let offset = segmentHeaderBytes
@@ -305,9 +307,9 @@ class Scan {
 }
 
 /**
- * The size a segment has, at least, once a frame ending at `end` is durable. Half a step is always
- * free, so that a frame up to that size lies wholly within the size made durable before it: a file
- * that ends within or right after such a frame was cut.
+ * Returns the minimum size of a segment once a frame that ends at `end` is durable. Half a growth
+ * step is always kept free, so a frame up to that size fits into space that was already durable. A
+ * file that ends within or right after such a frame has therefore been truncated.
  */
 export function preallocatedSize(end: number, growthBytes: number): number {
   if (growthBytes === 0) return end

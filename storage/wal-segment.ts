@@ -1,9 +1,9 @@
 // The writer of the WAL's active segment. A segment gets its name only when header, checkpoint and
 // first zeros are durable, so a named segment with a bad header is damage, never a crash.
 //
-// Space is preallocated as zeros, so most rounds change no file size and skip the file system's
-// journal. Measured: 155 µs instead of 200 µs for a round of 5 kB, 175 instead of 260 for one of 20
-// kB. Steps from 64 kB to 4 MB performed alike.
+// Space is preallocated as zeros, so most writes change no file size and skip the file system's
+// journal. A write of 5 kB then took 155 µs instead of 200, and one of 20 kB 175 instead of 260.
+// Steps from 64 kB to 4 MB performed alike.
 
 import { join } from 'node:path'
 import type { FilePort, OpenFile } from './files.ts'
@@ -86,7 +86,7 @@ export class SegmentWriter {
   get point(): ChainPoint {
     return this.#point
   }
-  /** Whether it holds more than its checkpoint. */
+  /** Whether the segment has any frame after its initial checkpoint. */
   get hasRounds(): boolean {
     return this.#point.nextNumber > this.header.previous.nextNumber + 1
   }
@@ -104,7 +104,7 @@ export class SegmentWriter {
     return { sequence, version, mark, end: this.#point.end }
   }
 
-  /** For a segment that is still being made. */
+  /** Appends a frame without syncing. Use it only within `create`, which syncs at the end. */
   appendUnsynced(encoder: FrameEncoder, type: FrameType): Promise<void> {
     const file = this.#file
     return this.#append(encoder, type, (buffers, offset) => file.write(buffers, offset))

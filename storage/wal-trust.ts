@@ -1,9 +1,14 @@
-// WAL verification: decides during recovery which groups are intact and which are damaged.
-//   STORAGE-18. A group is intact only if provably none of its frames is lost: each frame names the
-//       group's previous one, and a checkpoint or the durable-end marker names the last.
+// Decides, while the write-ahead log is recovered, which Raft groups are intact and which are
+// damaged. The log consists of numbered frames. A checkpoint frame begins each segment and lists
+// all Raft groups. The others (rounds) each hold one write. A frame's trail names the previous
+// frame of each Raft group in it, and the durable-end marker is a separate file that names their
+// last frames.
+//   STORAGE-18. A Raft group is intact only if provably none of its frames is lost: each frame
+//       names its previous one, and a checkpoint or the durable-end marker names the last.
 //   STORAGE-19. A checkpoint after a loss is a fresh start, as it is after old segments were
-//       deleted: the group is intact again if all entries that it lists are found after it.
-// A breach of the log's rules in valid frames damages that group; contradictory files damage all.
+//       deleted: the Raft group is intact again if all entries that it lists are found after it.
+// Valid frames that violate the log's rules damage their Raft group. Files that contradict each
+// other damage all Raft groups.
 
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
@@ -19,14 +24,14 @@ import type { Defect, FoundFrame, Loss, ScanListener, ScanResult } from './wal-s
 
 interface Suspicion {
   readonly reason: string
-  /** No later checkpoint can clear it. */
+  /** True if no later checkpoint can clear the suspicion. */
   readonly isFinal: boolean
 }
 
 export interface Verdict {
   readonly groups: readonly RecoveredRaftGroup[]
   readonly damaged: readonly DamagedRaftGroup[]
-  /** Covers intact and damaged groups. */
+  /** The index of the log, with both the intact and the damaged Raft groups. */
   readonly ledger: WalLedger
   /** The first defect, if any. The log cannot continue in files that have one. */
   readonly finding: string | undefined
@@ -38,9 +43,9 @@ export class LogVerifier implements ScanListener {
   readonly #replay = new WalReplay()
   readonly #losses: Loss[] = []
   readonly #suspects = new Map<RaftGroupId, Suspicion>()
-  /** By group, the last frame up to which all of its frames are known. */
+  /** For each Raft group, the frame number up to which all its frames are accounted for. */
   readonly #vouchedUntil = new Map<RaftGroupId, number>()
-  /** The last checkpoint: groups that it does not name did not exist. */
+  /** The frame number of the last checkpoint. Raft groups that it omits did not exist then. */
   #baseline = -1
   #isBegun = false
   #contradiction: string | undefined
@@ -102,7 +107,7 @@ export class LogVerifier implements ScanListener {
     const groups = raftGroupsOf(parts)
     for (const group of groups) {
       const first = parts.find((part) => part.group === group)
-      // Erasing a group makes its earlier losses irrelevant.
+      // Erasing a Raft group makes its earlier losses irrelevant.
       if (first?.type === 'erased') this.#forget(group)
       else this.#compare(group, trail.get(group), `${file}:${frame.offset}`)
       if (!this.#suspects.has(group)) this.#vouchedUntil.set(group, number)
@@ -116,7 +121,7 @@ export class LogVerifier implements ScanListener {
     this.#ledger.noteFrame(groups, number)
   }
 
-  /** Compares a round's trail with the last frame of the group that was read. */
+  /** Suspects the Raft group unless the trail names the last of its frames that was read. */
   #compare(group: RaftGroupId, recorded: number | undefined, where: string): void {
     if (recorded === (this.#ledger.find(group)?.lastFrame ?? 0)) return
     const loss = this.#lossSince(group)
@@ -169,7 +174,7 @@ export class LogVerifier implements ScanListener {
     this.#ledger.of(part.group).lastFrame = trail.get(part.group) ?? 0
   }
 
-  /** A known group that the checkpoint omits. A lost frame may have erased it. */
+  /** Handles a known Raft group that a checkpoint omits. A lost frame may have erased it. */
   #unnamed(group: RaftGroupId, where: string): void {
     if (this.#suspects.get(group)?.isFinal === true) return
     if (this.#suspects.has(group) || this.#lossSince(group) !== undefined) this.#forget(group)
@@ -206,7 +211,10 @@ export class LogVerifier implements ScanListener {
     }
   }
 
-  /** The marker was written after the lost frames, and shows that none included this group. */
+  /**
+   * Returns whether the marker is newer than the lost frames, and shows that none of them included
+   * this Raft group.
+   */
   #isVouched({ group, lastFrame }: RaftGroupLedger, until: number): boolean {
     const { number } = this.#endMarker ?? { number: -1 }
     return until - 1 <= number && this.#marked(group) === lastFrame
@@ -222,7 +230,7 @@ export class LogVerifier implements ScanListener {
     return this.#endMarker?.frames?.get(group)
   }
 
-  /** A group that appears only in the marker was created in a lost frame. */
+  /** Checks a Raft group that appears only in the marker. A lost frame may have created it. */
   #judgeUnseen(group: RaftGroupId): void {
     if (this.#ledger.find(group) !== undefined || this.#suspects.has(group)) return
     const frame = this.#marked(group) as number
@@ -259,7 +267,7 @@ export class LogVerifier implements ScanListener {
     return this.#vouchedUntil.get(group) ?? this.#baseline
   }
 
-  /** The first loss after the last frame that accounted for the group. */
+  /** Returns the first loss after the last frame that accounted for the Raft group. */
   #lossSince(group: RaftGroupId): Loss | undefined {
     const known = this.#until(group)
     return this.#losses.find(({ from, until }) => until > from && from > known)

@@ -1,4 +1,6 @@
-// The write-ahead log (WAL) of a node, shared by all its groups: opening, writing and rotation.
+// The write-ahead log (WAL) of a node, which all its Raft groups share. This file opens it, writes
+// it and rotates its segment files. A round is one call of `write`, with the changes of any number
+// of Raft groups. It is stored as one frame (wal-format.ts).
 //   WAL-1. A crash at any byte leaves every acknowledged round readable, and the round in flight
 //       whole or absent.
 //   WAL-2. One round is one frame and one write, which is durable when it returns.
@@ -34,11 +36,11 @@ export interface WalOptions {
   readonly segmentBytesMax?: number
   /** Preallocation step; 0 turns preallocation off. */
   readonly growthBytes?: number
-  /** Old segments kept before live entries are moved out of the oldest. */
+  /** The number of full segments that are kept before live entries are moved out of the oldest. */
   readonly sealedSegmentsMax?: number
   /** Payloads up to this size are copied into the frame; larger ones are written uncopied. */
   readonly inlineBytesMax?: number
-  /** Delay between a round and the update of the durable-end marker. */
+  /** The delay between a round and the update of the file that records the log's durable end. */
   readonly endMarkerDelayMs?: number
   readonly files?: FilePort
   readonly clock?: Clock
@@ -59,7 +61,7 @@ export const walDefaults = {
 
 type Settings = Required<WalOptions>
 
-/** Quarantines in one opening. Damage that persists beyond them means a dying disk. */
+/** How often one opening may rewrite a damaged log. Damage that persists means a dying disk. */
 const restartsMax = 3
 
 /** Opens the log: quarantines damage, erases a torn round and syncs the recovered data. */
@@ -96,7 +98,7 @@ async function recoverIntact(settings: Settings): Promise<Recovery> {
   }
 }
 
-/** A segment that never got its final name holds nothing that was acknowledged. */
+/** Deletes segments whose creation was interrupted. They hold nothing that was acknowledged. */
 async function removeUnfinished(files: FilePort, directory: string): Promise<void> {
   for (const sequence of await sequencesIn(files, directory, unfinishedSuffix)) {
     await files.remove(join(directory, segmentName(sequence) + unfinishedSuffix))
@@ -256,7 +258,7 @@ class Wal implements LogStore {
   #mustRotate(): boolean {
     const { point, hasRounds } = this.#segment
     const fits = point.end + this.#encoder.bytes <= this.#settings.segmentBytesMax
-    // A round larger than a segment gets one of its own, but never leaves an empty one behind.
+    // A round larger than a segment gets one of its own. Rotating again would leave an empty one.
     return !fits && hasRounds
   }
 
@@ -270,7 +272,7 @@ class Wal implements LogStore {
     return endMarkerOf(this.#segment, this.#ledger)
   }
 
-  /** Releases that the log can carry out now; one beyond the last entry waits for it. */
+  /** Takes the releases that can be written now. One beyond the last entry stays pending. */
   #takeReleases(): readonly WalPart[] {
     const parts: WalPart[] = []
     for (const [group, snapshot] of this.#releases) {

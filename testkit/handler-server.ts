@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import type { WebhookHandler } from './types.ts'
 
 export class HandlerServer {
-  /** By the path at which their URLs begin. */
+  /** The handlers, keyed by the path prefix that they serve. */
   readonly handlers = new Map<string, WebhookHandler>()
   readonly port: Promise<number>
   private readonly origin: string
@@ -51,7 +51,9 @@ export class HandlerServer {
     return new Request(this.origin + url, { method, headers, body, signal })
   }
 
-  /** As a web server answers: 404 without a handler, 500 for one that throws. */
+  /**
+   * Calls the handler with the longest matching path. Answers 404 without one, 500 if it throws.
+   */
   private async respond(request: Request): Promise<Response> {
     const { pathname } = new URL(request.url)
     const paths = [...this.handlers.keys()].filter((path) => isBelow(pathname, path))
@@ -72,7 +74,9 @@ function isBelow(pathname: string, path: string): boolean {
   return pathname === path || pathname.startsWith(path.endsWith('/') ? path : `${path}/`)
 }
 
-/** Not `instanceof`: web frameworks bring Response classes of their own. */
+/**
+ * Checks by shape instead of `instanceof`, because web frameworks have their own Response class.
+ */
 function isResponse(value: unknown): value is Response {
   return typeof value === 'object' && value !== null && 'status' in value && 'arrayBuffer' in value
 }

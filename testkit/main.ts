@@ -66,7 +66,7 @@ function fail(error: unknown): void {
   const text = error instanceof Error ? error.message : String(error)
   const message = text.replace(/^\w+(?=:)/, (option) => flagsByOption[option] ?? option)
   process.stderr.write(`schedd-testing: ${message}\n`)
-  // `parseArgs` throws a TypeError.
+  // Bad option values throw a RangeError, and `parseArgs` throws a TypeError for bad flags.
   process.exitCode = error instanceof RangeError || error instanceof TypeError ? usageExit : 1
 }
 

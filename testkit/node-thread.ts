@@ -1,17 +1,20 @@
-// The test's side of the thread that runs its clusters (node/node-thread-main.ts). All clusters
-// share one thread, which keeps the process alive only while one of them is open.
-// It sets no timer, because the test may have replaced them.
+// Starts the thread that runs the test clusters (node/node-thread-main.ts), and sends it requests.
+// All clusters share one thread, which keeps the process alive only while one of them is open. This
+// file uses no timers, because the test may have installed fake ones.
 
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import type { Addresses, ThreadCall, ThreadMessage, ThreadRequest } from './thread-messages.ts'
 
-/** Calls to the node of one cluster. */
+/** Sends a request to the node of one cluster. */
 export type NodeLink = (request: ThreadRequest) => Promise<Addresses>
 
 let current: NodeThread | undefined
 
-/** The link's first request must be `open`, and its last `close`, unless `open` fails. */
+/**
+ * Creates the link for a new cluster. Its first request must be `open`. Its last must be `close`,
+ * unless `open` fails.
+ */
 export function linkToNode(): NodeLink {
   current ??= new NodeThread()
   return current.link()
@@ -41,7 +44,7 @@ class NodeThread {
       const isOver = request.type === 'open' ? answer.type === 'failed' : request.type === 'close'
       if (isOver) this.count(-1)
       if (answer.type === 'done') return answer.addresses
-      // Made here, so that the error is of the test's own class.
+      // Create the error in this thread, so that `instanceof` works in the test.
       throw answer.isBadInput ? new RangeError(answer.message) : new Error(answer.message)
     }
   }

@@ -16,10 +16,10 @@ export function settingsOf(
 ): Omit<NodeSettings, 'dateOffsetMs'> {
   const { startTime = dateMs, attemptWait = attemptWaitMsDefault, ...others } = options
   const { allowHosts = [], host = '127.0.0.1', port = 0, restPort = 0, ...unknown } = others
-  const [stranger] = Object.keys(unknown)
-  if (stranger !== undefined) {
+  const [unknownName] = Object.keys(unknown)
+  if (unknownName !== undefined) {
     const known = 'startTime, attemptWait, allowHosts, host, port and restPort'
-    throw new RangeError(`${stranger}: there is no such option; there are ${known}`)
+    throw new RangeError(`${unknownName}: there is no such option; there are ${known}`)
   }
   const attemptWaitMs = durationOf(attemptWait, 'attemptWait')
   if (attemptWaitMs > attemptWaitMsMax) throw new RangeError('attemptWait: must be at most 1d')
@@ -43,8 +43,8 @@ export function settingsOf(
 function hostsOf(hosts: readonly string[]): readonly string[] {
   const isHost = (host: string): boolean => isIP(host) !== 0 || /^[\w.-]+$/.test(host)
   if (Array.isArray(hosts) && hosts.every(isHost)) return hosts
-  const mend = 'give a list of host names without scheme or port, such as ["app"]'
-  throw new RangeError(`allowHosts: ${shown(hosts)} is not valid; ${mend}`)
+  const advice = 'give a list of host names without scheme or port, such as ["app"]'
+  throw new RangeError(`allowHosts: ${shown(hosts)} is not valid; ${advice}`)
 }
 
 function portOf(port: number, field: string): number {

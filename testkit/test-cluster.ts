@@ -1,4 +1,4 @@
-// A test cluster as the test holds it: client, clock, handlers and workers.
+// The object that a test gets from `testCluster()`, with its client, clock, handlers and workers.
 
 import { systemClock } from '#base/clock'
 import { shown } from '#proto/read'
@@ -20,7 +20,10 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
   return new OpenCluster(link, await link({ type: 'open', settings, dateMs }), settings.time)
 }
 
-/** Without this the test would only time out. A warning, since such fakes may be set to run. */
+/**
+ * Warns if fake timers would make the client hang, since the test would otherwise time out without
+ * a hint. It is not an error, because fake timers can be set to advance automatically.
+ */
 function warnOfFakeTurns(): void {
   // The fake timers of Jest and Vitest mark their functions with their clock.
   if (!('clock' in setImmediate || 'clock' in Reflect.get(process, 'nextTick'))) return
@@ -32,7 +35,9 @@ function warnOfFakeTurns(): void {
   )
 }
 
-/** A batch is collected in real time, during which the clock waits. */
+/**
+ * Jobs wait only briefly for a batch to fill, because that takes real time and blocks the clock.
+ */
 const batchWaitMsMax = 100
 
 const logTrouble: ApplicationLog = (level, message) => {
@@ -45,7 +50,7 @@ class OpenCluster implements TestCluster {
   readonly endpoint: string
   readonly url: string
   private readonly link: NodeLink
-  /** By origin. */
+  /** The servers of the webhook handlers, keyed by origin. */
   private readonly servers = new Map<string, HandlerServer>()
   private readonly workers: Pick<Worker, 'stop'>[] = []
   private closing: Promise<void> | undefined
@@ -92,7 +97,7 @@ class OpenCluster implements TestCluster {
     ...[options]: WorkArguments<Jobs>
   ): Promise<void> {
     this.assertOpen()
-    // It keeps this client after the close, so that a late job cannot reach a real cluster.
+    // The application keeps this client after `close`, so a late job cannot reach a real cluster.
     app.use(this.client)
     const settings = [{ batchWaitMax: batchWaitMsMax, log: logTrouble, ...options }]
     this.workers.push(await app.start(...(settings as WorkArguments<Jobs>)))

@@ -1,10 +1,10 @@
-// What a test and the thread that runs its clusters say to each other.
+// The messages between a test and the thread that runs its clusters.
 
 import type { Move } from './time-input.ts'
 
 export interface NodeSettings {
   readonly startMs: number
-  /** One shared cell, in which the node keeps its time for the test to read. */
+  /** A cell of shared memory, in which the node publishes its time for the test to read. */
   readonly time: BigInt64Array
   readonly dateOffsetMs: number
   readonly attemptWaitMs: number

@@ -1,4 +1,5 @@
-// Times and durations as a test gives them. Bad input is a RangeError that names its field.
+// Parses the times and durations that a test passes in. Bad input throws a RangeError that names
+// the field.
 
 import { readDuration, type Reading, readTime, shown } from '#proto/read'
 
@@ -8,23 +9,23 @@ export const timeMsMax: number = Date.UTC(10_000, 0, 1) - 1
 /** A move of the clock. */
 export type Move = { readonly byMs: number } | { readonly toMs: number }
 
-/** `value`: text with a unit, or milliseconds. */
+/** Parses a duration, which is a string with a unit or a number of milliseconds. */
 export function durationOf(value: unknown, field: string): number {
   const ms = typeof value === 'string' ? valueOf(readDuration(value), field) : value
   if (typeof ms === 'number' && ms >= 0 && ms <= timeMsMax) return Math.ceil(ms)
-  const mend = `give milliseconds, 0 or more, or a text such as '30d'`
-  throw new RangeError(`${field}: ${described(value)} is not a duration; ${mend}`)
+  const advice = `give milliseconds, 0 or more, or a text such as '30d'`
+  throw new RangeError(`${field}: ${described(value)} is not a duration; ${advice}`)
 }
 
-/** `value`: RFC 3339, a Date, or milliseconds since 1970. */
+/** Parses a time, which is an RFC 3339 string, a Date, or milliseconds since 1970. */
 export function timeOf(value: unknown, field: string): number {
-  // Not `instanceof`: test frameworks replace the Date class.
+  // Avoid `instanceof`, because test frameworks replace the Date class.
   const isDate = Object.prototype.toString.call(value) === '[object Date]'
   const given = typeof value === 'string' ? valueOf(readTime(value), field) : value
   const ms = isDate ? Number(given) : given
   if (typeof ms === 'number' && ms >= 0 && ms <= timeMsMax) return Math.ceil(ms)
-  const mend = `give a Date, or a text such as '2030-01-31T09:00:00Z'`
-  throw new RangeError(`${field}: ${described(value)} is not a time from 1970 to 9999; ${mend}`)
+  const advice = `give a Date, or a text such as '2030-01-31T09:00:00Z'`
+  throw new RangeError(`${field}: ${described(value)} is not a time from 1970 to 9999; ${advice}`)
 }
 
 /** The time that a move leads to. */
@@ -43,7 +44,7 @@ function valueOf(read: Reading<number>, field: string): number {
   throw new RangeError(`${field}: ${read.wrong}; ${read.mend}`)
 }
 
-/** JSON has no NaN. */
+/** Formats a value for an error message. Numbers bypass JSON, which would print NaN as null. */
 function described(value: unknown): string {
   return typeof value === 'number' ? String(value) : shown(value)
 }

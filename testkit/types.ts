@@ -2,14 +2,14 @@
 
 import type { Application, Job, SchedulerClient, WorkArguments, Worker, WorkerSettings } from '#sdk'
 
-/** A text with a unit, such as `90s`, `1h30m` or `30d`, or milliseconds. */
+/** A string with a unit, such as `90s`, `1h30m` or `30d`, or a number of milliseconds. */
 export type Duration = string | number
 
 /** A Date, RFC 3339 such as `2030-01-31T09:00:00Z`, or milliseconds since 1970. */
 export type Time = Date | string | number
 
 export interface TestClusterOptions {
-  /** What the clock shows at first. Default: `Date.now()`. */
+  /** The clock's initial time. The default is `Date.now()`. */
   readonly startTime?: Time
   /**
    * The real time for which the clock waits for a webhook's answer or a worker's result. After
@@ -28,11 +28,16 @@ export interface TestClusterOptions {
 
 /** The cluster's time. It stands still until it is advanced. */
 export interface TestClock {
-  /** In a handler, the time of its attempt. */
+  /** Returns the cluster's current time. Inside a handler, that is the time of its attempt. */
   now(): Date
-  /** Resolves when all that is due by then has been delivered and its results are recorded. */
+  /**
+   * Moves the clock forward. Resolves when everything that is due by then has been delivered and
+   * its results are recorded.
+   */
   advance(duration: Duration): Promise<void>
-  /** The same, up to a time that is not in the clock's past. */
+  /**
+   * Moves the clock forward to `time`, like `advance`. The time must not be in the clock's past.
+   */
   advanceTo(time: Time): Promise<void>
 }
 
@@ -53,7 +58,10 @@ export interface TestCluster extends AsyncDisposable {
   startWorker<Payloads extends object = Record<string, unknown>>(
     settings: WorkerSettings<Payloads>,
   ): Promise<Worker<Payloads>>
-  /** Connects the application's jobs to this cluster, declares it, and runs it until the close. */
+  /**
+   * Connects an application to this cluster, declares its queues and schedules, and runs its jobs
+   * until the cluster is closed.
+   */
   work<Jobs extends readonly Job[]>(
     app: Application<Jobs>,
     ...options: WorkArguments<Jobs>

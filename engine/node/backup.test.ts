@@ -263,5 +263,5 @@ test('a restoration that did not end leaves nothing that starts (BACKUP-8)', asy
       () => {},
     ),
   )
-  await assert.rejects(opened, /did not come to its end/)
+  await assert.rejects(opened, /did not finish/)
 })

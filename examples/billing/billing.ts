@@ -15,7 +15,7 @@ export interface Shop {
 export interface Subscription {
   readonly customer: string
   readonly cents: number
-  /** Of the month, 1 to 31. */
+  /** The day of the month on which to charge, from 1 to 31. */
   readonly day: number
   readonly timeZone: string
   /** Nothing is charged before this. */
@@ -35,7 +35,7 @@ export function billing(shop: Shop) {
       return { invoice }
     },
     async onFailure({ customer }, failure) {
-      // A month that was skipped, as while an operator had paused the schedule, is no debt.
+      // Do not suspend for a charge that was skipped, for example while the schedule was paused.
       if (failure.state === 'FAILED') await shop.suspend(customer, failure.message)
     },
   })
@@ -46,7 +46,10 @@ export function billing(shop: Shop) {
       shop.mail(customer, `Your trial ends on ${trialEnd.toISOString().slice(0, 10)}.`),
   })
 
-  /** Ids that follow from the customer leave one schedule and one reminder, also after a churn. */
+  /**
+   * Starts a subscription. The ids are derived from the customer, so subscribing again, even after
+   * cancelling, leaves exactly one schedule and one reminder.
+   */
   async function subscribe({ customer, cents, day, timeZone, trialEnd }: Subscription) {
     const monthly = { day, at: '09:00', shortMonths: 'last-day' } as const
     const when = { monthly, timeZone, startTime: trialEnd }
@@ -56,7 +59,7 @@ export function billing(shop: Shop) {
     await remind.enqueue({ customer, trialEnd }, { id, at, ifExists: 'replace' })
   }
 
-  /** Ends the charges, also one that is being retried, and the reminder. Safe to repeat. */
+  /** Cancels the charges, including one that is being retried, and the reminder. Safe to repeat. */
   async function churn(customer: string) {
     await charge.unschedule(`charge-${customer}`, { cancelRuns: true })
     await remind.handle(`trial-${customer}`).cancel()

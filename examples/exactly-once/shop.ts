@@ -10,10 +10,10 @@ export interface Order {
   readonly amount: number
 }
 
-/** Safe to run at every start. */
+/** Creates the tables if they are missing. It is safe to run at every start. */
 export async function createTables(pool: Pool): Promise<void> {
   await pool.query(`
-    -- Two that start together would both make them.
+    -- The lock keeps two processes that start together from both creating the tables.
     select pg_advisory_xact_lock(1);
     create table if not exists orders (id text primary key, account text, amount int);
     create table if not exists accounts (id text primary key, balance int not null default 0);

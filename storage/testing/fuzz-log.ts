@@ -1,8 +1,8 @@
-// `npm run fuzz:log`: damages logs in every way the tests know, over and over.
-//   --cases n     how many (100,000)
-//   --from n      the first case's number (0); a run from elsewhere sees other logs
-//   --workers n   processes (2)
-// Ends with 1 and the number of the case at the first broken promise.
+// `npm run fuzz:log` damages write-ahead logs in many ways, and checks that no loss goes unnoticed.
+//   --cases n     the number of cases (default 100,000)
+//   --from n      the number of the first case (default 0); other numbers give other logs
+//   --workers n   the number of processes (default 2)
+// If a case fails, it prints the case's number and exits with 1.
 
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { systemClock } from '#base/clock'
 import { count, type RotTally, runRotCases, tallyText } from './log-rot-cases.ts'
 import type { RotKind, RotOutcome } from './log-rot.ts'
 
-/** A worker reports after so many cases. */
+/** A child process reports its results after this many cases. */
 const casesPerReport = 500
 
 interface Report {
@@ -30,7 +30,7 @@ const range = { from: Number(values.from), until: Number(values.from) + Number(v
 if (values.share) await work()
 else process.exitCode = (await lead(Number(values.workers))) ? 0 : 1
 
-/** Runs a share of the cases and tells the parent. */
+/** Runs this child process's share of the cases, and reports the results to the parent. */
 async function work(): Promise<void> {
   let cases: (readonly [RotKind, RotOutcome])[] = []
   const tell = (): void => {

@@ -1,6 +1,6 @@
-// Recorded histories of a write-ahead log on a simulated disk, for its tests.
-// Owns: small segments, the model's state after every round, and the step of the disk at which each
-// round was acknowledged.  Does not: check anything.
+// Test helpers that run a random workload against a write-ahead log with small segments on a
+// simulated disk. For each write (round) they record the expected content of the log, and how many
+// disk operations had happened when the write was acknowledged.
 
 import { basename } from 'node:path'
 import { type Clock, nextTurn, systemClock, type Timer } from '#base/clock'
@@ -15,7 +15,10 @@ import { describeRaftGroups, Workload } from './store-workload.ts'
 export const directory = '/log'
 export const growthBytes = 512
 
-/** Time passes only by hand: no end marker is written unless a test asks for it. */
+/**
+ * A clock whose timers fire only on request. The log writes its end marker on a timer, so the test
+ * decides when that happens.
+ */
 export class HandClock implements Clock {
   #waiting: (() => void)[] = []
 
@@ -33,7 +36,7 @@ export class HandClock implements Clock {
     systemClock.soon(act)
   }
 
-  /** All that was waited for is due. */
+  /** Fires all pending timers. */
   pass(): void {
     const due = this.#waiting
     this.#waiting = []
@@ -42,7 +45,7 @@ export class HandClock implements Clock {
 }
 
 export function open(disk: SimulatedDisk, options: Partial<WalOptions> = {}): Promise<LogStore> {
-  // Marks are drawn too, so that every run of a seed writes the same bytes.
+  // The random mark of each segment is seeded too, so that every run writes the same bytes.
   const prng = createPrng(disk.base.size + 1)
   return openWal({
     directory,
@@ -57,7 +60,7 @@ export function open(disk: SimulatedDisk, options: Partial<WalOptions> = {}): Pr
   })
 }
 
-/** What a restart finds; the node goes on and writes, so the log must also be usable. */
+/** Opens and closes the log as a restart would, and returns its content as text. */
 export async function restart(disk: SimulatedDisk): Promise<string> {
   const store = await open(disk)
   const text = describeRaftGroups(store.recovered())
@@ -69,7 +72,7 @@ export interface Run {
   readonly disk: SimulatedDisk
   /** `states[i]`: what the log holds after i rounds. */
   readonly states: readonly string[]
-  /** Steps of the disk when round i was acknowledged. */
+  /** `acknowledgedAt[i]` is the number of disk operations when round i was acknowledged. */
   readonly acknowledgedAt: readonly number[]
 }
 
@@ -80,7 +83,7 @@ export interface RunOptions {
   readonly groupCount?: number
   readonly neverReleased?: readonly number[]
   readonly close?: boolean
-  /** The log rests for a while at the end, so that the end marker knows all of it. */
+  /** If true, the log is left idle at the end, so that the end marker covers all of it. */
   readonly rest?: boolean
   readonly wal?: Partial<WalOptions>
 }
@@ -110,14 +113,14 @@ export async function record(options: RunOptions): Promise<Run> {
   }
   if (options.rest === true) {
     clock.pass()
-    // The write of the end marker takes a few turns.
+    // Writing the end marker takes a few turns of the event loop.
     for (let i = 0; i < 10; i += 1) await nextTurn(clock)
   }
   if (options.close === true) await store.close()
   return { disk, states, acknowledgedAt }
 }
 
-/** Rounds acknowledged before step `steps` was taken. */
+/** Returns how many rounds had been acknowledged after `steps` disk operations. */
 export function acknowledged(run: Run, steps: number): number {
   return run.acknowledgedAt.findLastIndex((at) => at <= steps)
 }

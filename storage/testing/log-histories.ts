@@ -1,6 +1,6 @@
-// Histories of real logs, for the tests of damage: what was acknowledged, what is on the disk at
-// the end, and what was on it at earlier moments.
-// Owns: the shapes.  Does not: damage anything (log-rot.ts).
+// Records write-ahead logs of different shapes for the damage tests in log-rot.ts. A history has
+// the acknowledged content, the final disk image, and some earlier images. The end marker is the
+// file in which the log records, with a delay, how far it is durable.
 
 import type { RaftGroupId } from '#base/brand'
 import { nextTurn } from '#base/clock'
@@ -16,11 +16,11 @@ export interface LogShape extends WorkloadOptions {
   readonly name: string
   readonly rounds: number
   readonly wal: Partial<WalOptions>
-  /** How often the process ends and begins again on the way. */
+  /** The number of times that the log is opened, as by a restarting process. */
   readonly lives: number
-  /** The log came to rest before the disk was looked at; otherwise the last rounds are fresh. */
+  /** Whether the log is left idle at the end. If not, the end marker lacks the last writes. */
   readonly rests: boolean
-  /** At the end the process stops in order. */
+  /** Whether the log is closed cleanly at the end. */
   readonly closes: boolean
 }
 
@@ -110,15 +110,17 @@ export interface LogHistory {
   readonly image: DiskImage
   /** The disk as it was after some of the rounds, oldest first. */
   readonly earlier: readonly DiskImage[]
-  /** By group, what was acknowledged: the last of these is the truth. */
+  /** The acknowledged content of each Raft group after each write. The last is the current one. */
   readonly states: readonly ReadonlyMap<RaftGroupId, string>[]
-  /** The state that the end marker knows: it and later ones may be the end of a log. */
+  /**
+   * The position in `states` that the end marker covers. A loss of later states can go unnoticed.
+   */
   readonly calledAt: number
-  /** How to open a disk that holds it. */
+  /** The options with which to open the log. */
   readonly options: Pick<WalOptions, 'directory'> & Partial<WalOptions>
 }
 
-/** About so many earlier images of a life are kept. */
+/** About this many earlier disk images are kept for each time that the log is opened. */
 const earlierImagesMax = 6
 
 export async function recordHistory(shape: LogShape, seed: number): Promise<LogHistory> {
@@ -164,7 +166,7 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
   return { shape, image: disk.image(), earlier, states, calledAt, options }
 }
 
-/** Lets the end marker be written; that takes a few turns. */
+/** Lets the end marker be written, which takes a few turns of the event loop. */
 async function rest(clock: HandClock): Promise<void> {
   clock.pass()
   for (let i = 0; i < 8; i += 1) await nextTurn(clock)

@@ -1,17 +1,16 @@
-// Cases of damage to logs by number: the number says everything, so a failing one is run again
-// alone.
-// Owns: what a number means.  Does not: judge (log-rot.ts).
+// Runs numbered cases of damage ("rot") to a write-ahead log. The number determines the log and the
+// damage, so a failing case can be repeated alone. log-rot.ts checks the result.
 
 import { createPrng } from '#base/prng'
 import { type LogHistory, logShapes, recordHistory } from './log-histories.ts'
 import { drawRot, judgeRot, type RotKind, rotKinds, type RotOutcome } from './log-rot.ts'
 
-/** So many cases share a history. */
+/** This many consecutive cases damage the same recorded log. */
 const casesPerHistory = 140
 
 export type RotTally = Map<RotKind, Map<RotOutcome, number>>
 
-/** Runs the cases [from, until) and counts how they end. Throws at the first broken promise. */
+/** Runs the cases [from, until) and reports each outcome. Throws at the first case that fails. */
 export async function runRotCases(
   range: { readonly from: number; readonly until: number },
   onCase: (kind: RotKind, outcome: RotOutcome) => void,

@@ -1,11 +1,10 @@
-// What can become of the files of a log on a disk that rots, and the judge of what a restart makes
-// of it.
-// Owns: the kinds of damage, and the promise: a restart gives back exactly what was acknowledged of
-// a group, or names the group as damaged; and it does so again at the next start.
-// Does not: know how damage is found.
+// The ways in which a failing disk can damage ("rot") the files of a write-ahead log, and the check
+// of a restart after that. For each Raft group, a restart must either return exactly what was
+// acknowledged or report it as damaged. A second restart must give the same result.
 //
-// One exception, which nothing on the disk can mend: the rounds after the last end marker, when
-// nothing valid is left behind them. Of a log that came to rest there are none.
+// There is one exception. The end marker file records, with a delay, how far the log is durable. If
+// the writes after it are damaged and nothing valid follows them, the loss cannot be detected. A
+// log that has been idle has no such writes.
 
 import { basename } from 'node:path'
 import { raftGroupId, type RaftGroupId, logIndex, term } from '#base/brand'
@@ -23,7 +22,7 @@ export interface Rot {
   readonly unreadable?: { readonly path: string; readonly from: number; readonly until: number }
 }
 
-/** What rots: the files as they are, and as they were at earlier moments. */
+/** The files to damage, and their earlier versions. */
 export type RotPlace = Pick<LogHistory, 'image' | 'earlier'>
 
 type Kind = (prng: Prng, place: RotPlace, path: string) => Rot
@@ -37,7 +36,7 @@ function changed(image: DiskImage, path: string, bytes: Uint8Array | undefined):
 
 const bytesOf = (image: DiskImage, path: string): Buffer => Buffer.from(image.get(path) ?? [])
 
-/** A block as disks and file systems lose them, or of any size. */
+/** Draws a byte range, which is either aligned like a sector or page, or arbitrary. */
 function drawBlock(prng: Prng, size: number): { from: number; until: number } {
   const unit = prng.pick([1, 64, 512, 4096])
   const from = prng.range(0, Math.ceil(size / unit)) * unit
@@ -91,7 +90,7 @@ export const rotKinds = {
     const more = Buffer.alloc(prng.range(1, 5000), prng.pick([0, 0xff, 0x5a]))
     return changed(image, path, Buffer.concat([bytesOf(image, path), more]))
   },
-  /** Bytes vanish, and what follows moves up; or bytes come in twice. */
+  /** Removes or duplicates some bytes, which shifts all that follow. */
   shift(prng, { image }, path) {
     const bytes = bytesOf(image, path)
     const { from, until } = drawBlock(prng, bytes.length)
@@ -99,7 +98,7 @@ export const rotKinds = {
     const rest = bytes.subarray(isTwice ? from : until)
     return changed(image, path, Buffer.concat([bytes.subarray(0, isTwice ? until : from), rest]))
   },
-  /** A write went to another place than the disk was told. */
+  /** Simulates a write that the disk put in the wrong place. */
   misdirect(prng, history, path) {
     const { image } = history
     const bytes = bytesOf(image, path)
@@ -110,7 +109,7 @@ export const rotKinds = {
     source.copy(bytes, at, from, until)
     return changed(image, path, bytes)
   },
-  /** Whole frames on top of others: as valid as a frame can be, in a place that is not its own. */
+  /** Copies whole frames over others, so that valid frames appear in the wrong place. */
   duplicateFrame(prng, { image }, path) {
     const bytes = bytesOf(image, path)
     const marks = frameOffsets(bytes)
@@ -121,7 +120,7 @@ export const rotKinds = {
     bytes.subarray(from, until).copy(bytes, prng.pick(marks))
     return changed(image, path, bytes)
   },
-  /** A write was acknowledged and never done. */
+  /** Simulates a write that the disk acknowledged but never performed. */
   staleBlock(prng, history, path) {
     const bytes = bytesOf(history.image, path)
     const before = older(prng, history, path)
@@ -134,7 +133,7 @@ export const rotKinds = {
   lostFile: (_prng, { image }, path) => changed(image, path, undefined),
   swapFiles(prng, history) {
     const { image } = history
-    // Of the segments only: with the end marker it would be two faults at once.
+    // Swap only segments. Involving the end marker would be two faults at once.
     const path = prng.pick(segmentsIn(image))
     const other = another(prng, history, path)
     const once = changed(image, path, bytesOf(image, other)).image
@@ -148,17 +147,17 @@ export const rotKinds = {
 
 export type RotKind = keyof typeof rotKinds
 
-/** Where frames begin: at each mark of the segment. */
+/** Finds the frames by searching for the segment's mark, the four bytes that begin each frame. */
 function frameOffsets(bytes: Buffer): readonly number[] {
   const mark = bytes.subarray(12, 16)
   const offsets: number[] = []
-  // A file that rotted away before: an empty mark is everywhere.
+  // Earlier damage may have truncated the header, and an empty mark would match everywhere.
   if (mark.length === 0) return offsets
   for (let at = bytes.indexOf(mark, 64); at >= 0; at = bytes.indexOf(mark, at + 1)) offsets.push(at)
   return offsets
 }
 
-/** Draws where; the end marker rots like any other file. */
+/** Damages a random file, which is a segment or sometimes the end marker. */
 export function drawRot(prng: Prng, history: RotPlace, kind: RotKind): Rot {
   const segments = segmentsIn(history.image)
   const isEndMarker = prng.range(0, 20) === 0
@@ -174,12 +173,12 @@ export type RotOutcome =
   | 'all groups damaged'
   | 'fresh rounds lost'
 
-/** One start. Throws when the promise is broken. */
+/** Opens the damaged log once, and throws if data was lost or changed unnoticed. */
 export async function judgeStart(history: LogHistory, rot: Rot): Promise<RotOutcome> {
   return judgeRaftGroups(history, await reopened(history, diskOf(rot)))
 }
 
-/** The same; then a second start finds the same, and what is there can be used. */
+/** Checks like `judgeStart`. Also checks that a second start agrees, and that writes work. */
 export async function judgeRot(history: LogHistory, rot: Rot): Promise<RotOutcome> {
   const disk = diskOf(rot)
   const first = await reopened(history, disk)
@@ -195,7 +194,7 @@ export async function judgeRot(history: LogHistory, rot: Rot): Promise<RotOutcom
 function diskOf({ image, unreadable }: Rot): SimulatedDisk {
   const disk = new SimulatedDisk(image)
   if (unreadable === undefined) return disk
-  // Until the process ends; what is quarantined is not read again.
+  // The fault ends with the process. That is enough, since a quarantined file is not read again.
   disk.fault = ({ operation, path, range }) =>
     operation === 'read' &&
     path === unreadable.path &&
@@ -211,7 +210,7 @@ interface Found {
   readonly damaged: ReadonlyMap<RaftGroupId, string>
 }
 
-/** Starts, and ends without a word, as a process does that is killed. */
+/** Opens the log and returns its content. It then simulates a kill instead of closing the log. */
 async function reopened({ options }: LogHistory, disk: SimulatedDisk): Promise<Found> {
   const store = await openWal({ ...options, files: disk.files })
   const damaged = store.damagedRaftGroups().map(({ group, reason }) => [group, reason] as const)
@@ -249,7 +248,10 @@ function judgeRaftGroups(history: LogHistory, { groups, damaged }: Found): RotOu
   return groups.size === 0 ? 'all groups damaged' : 'some groups damaged'
 }
 
-/** Sound groups can be written, damaged ones can not until they are erased. */
+/**
+ * Checks that the log is usable: damaged Raft groups can be erased, a new one can be written, and
+ * all of them survive a restart.
+ */
 async function useIt({ options }: LogHistory, disk: SimulatedDisk): Promise<void> {
   const store = await openWal({ ...options, files: disk.files })
   const round: RaftGroupWrite[] = store.damagedRaftGroups().map(({ group }) => {

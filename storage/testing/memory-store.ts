@@ -1,7 +1,6 @@
-// The log in memory: the model that the write-ahead log is compared to, and a store for
-// simulations.
-// Owns: the meaning of LogStore, in the plainest code.  Does not: survive the process.
-// Deliberately shares no code with wal*.ts: a misunderstanding would otherwise agree with itself.
+// A LogStore in memory, written as simply as possible. Tests compare the real write-ahead log with
+// this model, and simulations use it as their log. It deliberately shares no code with wal*.ts, so
+// that the same mistake cannot hide in both.
 
 import { assert } from '#base/assert'
 import { type RaftGroupId, logIndex, term } from '#base/brand'
@@ -63,7 +62,7 @@ export class LogModel {
     }
   }
 
-  /** The same log, to be changed apart; nothing waits to be released. */
+  /** Returns an independent copy of the log, without the pending releases. */
   copy(): LogModel {
     const copy = new LogModel()
     for (const [id, group] of this.#groups) copy.#groups.set(id, { ...group })
@@ -115,7 +114,7 @@ function setHardState(group: ModelRaftGroup, next: HardState): void {
   group.hardState = next
 }
 
-/** A disk that is a variable: `open` again and the log is still there. */
+/** A disk in memory. The log keeps its content from one `open` to the next. */
 export interface MemoryLogDisk {
   open(): Promise<LogStore>
 }

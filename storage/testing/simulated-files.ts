@@ -1,6 +1,6 @@
-// A disk in memory that forgets what was not synced: the FilePort for tests and simulation.
-// Owns: what a running process sees, the journal of what it asked for, and what power loss leaves.
-// Does not: draw anything; policies and faults are given, so that a seed tells the whole story.
+// An in-memory disk for tests and simulations, which loses unsynced data in a crash. It keeps what
+// a running process sees, and a journal of all operations, from which it computes what a power loss
+// leaves. The caller supplies all faults and randomness, so a seed reproduces a run.
 //
 // A write is visible at once and durable after a sync of its file. Until then any part of it may
 // reach the disk. A created, renamed or removed name is durable after a sync of its directory;
@@ -35,24 +35,24 @@ export type DiskStep =
 
 export type NameStep = Extract<DiskStep, { type: 'create' | 'rename' | 'remove' }>
 
-/** What a power loss leaves of the things that were not synced. */
+/** Decides which unsynced changes survive a power loss. */
 export interface CrashPolicy {
-  /** Which of the pending name changes were durable after all, in their order. */
+  /** Returns the pending creations, renames and removals that survive, in order. */
   names(pending: readonly NameStep[]): readonly NameStep[]
-  /** Which ranges [from, until) of a pending write were. */
+  /** Returns the byte ranges [from, until) of a pending write that survive. */
   data(write: DiskWrite): readonly (readonly [number, number])[]
 }
 
 export interface DiskRequest {
   readonly operation: 'open' | 'read' | 'write' | 'sync' | 'rename' | 'remove' | 'syncDirectory'
   readonly path: string
-  /** What is read or written of a file; empty for everything else. */
+  /** The bytes that are read or written. The range is empty for other operations. */
   readonly range: { readonly from: number; readonly until: number }
 }
 
 export interface DiskFault {
   readonly code: 'EIO' | 'ENOSPC' | 'EACCES' | 'EMFILE' | 'ENOMEM'
-  /** Of a failing write, this many bytes got through. */
+  /** The number of bytes that a failing write still writes. */
   readonly writtenBytes?: number
 }
 
@@ -65,7 +65,7 @@ export const keepEverything: CrashPolicy = {
 export const sectorBytes = 512
 const nowhere = { from: 0, until: 0 } as const
 
-/** Each sector of each pending write reached the disk or did not, in no order. */
+/** Returns a policy under which each sector of each pending write survives independently. */
 export function loseSectors(prng: Prng): CrashPolicy {
   return {
     names: (pending) => {
@@ -91,9 +91,9 @@ export class SimulatedDisk {
   #base: DiskImage
   #steps: DiskStep[] = []
   #nextInode = 1
-  /** Handles of an earlier process are dead. */
+  /** Counts the simulated processes. File handles from an earlier process fail. */
   #process = 0
-  /** Asked before each operation; what it returns happens instead. */
+  /** Called before each operation. If it returns a fault, the operation fails with it. */
   fault: ((request: DiskRequest) => DiskFault | undefined) | undefined
   readonly files: FilePort
 
@@ -103,7 +103,7 @@ export class SimulatedDisk {
     this.files = this.#port()
   }
 
-  /** Everything asked for since the last power loss. */
+  /** The journal of all changes since the last power loss. */
   get steps(): readonly DiskStep[] {
     return this.#steps
   }
@@ -111,19 +111,19 @@ export class SimulatedDisk {
     return this.#base
   }
 
-  /** What a process sees now. */
+  /** Returns the files as a running process sees them, including unsynced changes. */
   image(): DiskImage {
     const paths = [...this.#names.keys()].sort(compareText)
     return new Map(paths.map((path) => [path, this.#bytesOf(path).slice()]))
   }
 
-  /** The process ends; the page cache survives. */
+  /** Simulates killing the process. The page cache survives. */
   kill(): void {
     this.#process += 1
     this.fault = undefined
   }
 
-  /** The machine ends; what was not synced is at the mercy of `policy`. */
+  /** Simulates a power loss. `policy` decides which unsynced changes survive. */
   crash(policy: CrashPolicy): void {
     this.kill()
     this.#base = crashImage(this.#base, this.#steps, policy)
@@ -152,7 +152,9 @@ export class SimulatedDisk {
     return inode
   }
 
-  /** Every operation takes a turn of the event loop, can fail, and ends with its process. */
+  /**
+   * Begins an operation. It yields once, and throws if the process was killed or a fault is due.
+   */
   async #enter(process: number, request: DiskRequest): Promise<void> {
     await Promise.resolve()
     if (process !== this.#process) throw diskError('EBADF', request.path)
@@ -247,7 +249,7 @@ export class SimulatedDisk {
   }
 }
 
-/** What the disk holds after a power loss behind `steps`. */
+/** Computes the disk's content if the power is lost after `steps`. */
 export function crashImage(
   base: DiskImage,
   steps: readonly DiskStep[],
@@ -258,7 +260,7 @@ export function crashImage(
   return disk.image(policy)
 }
 
-/** Follows the steps with the eyes of the platter. */
+/** Replays the journal, and tracks which changes are durable and which are still pending. */
 class DurableState {
   readonly #names = new Map<string, number>()
   readonly #contents = new Map<number, Uint8Array>()
@@ -323,7 +325,7 @@ class DurableState {
   }
 }
 
-/** A copy of `bytes` with a write in it; a gap before it reads as zeros. */
+/** Returns a copy of `bytes` with `write` applied. A gap before the write is filled with zeros. */
 function patched(
   bytes: Uint8Array,
   write: { readonly position: number; readonly bytes: Uint8Array },

@@ -1,4 +1,4 @@
-// What the tests of the state store share: directories of their own, rows, and flipped bits.
+// Helpers for the tests of the state store: temporary directories, sample rows and bit flips.
 
 import {
   cpSync,
@@ -17,14 +17,14 @@ import { type KeyRange, taskKey } from '../keys.ts'
 import type { ReadView, Row, StateStore } from '../state-store.ts'
 
 export const group1 = raftGroupId(1)
-/** Every row but the counts that each batch carries. */
+/** The rows of all Raft groups. It omits the node's own rows, which change with every batch. */
 export const everything: KeyRange = { from: Buffer.of(0), until: Buffer.of(0xff, 0xff) }
 
-/** Gone when the test ends. */
+/** Creates a directory that is removed when the test ends. */
 export function temporaryDirectory(t: TestContext): string {
   const parent = mkdtempSync(join(tmpdir(), 'schedd-state-'))
   t.after(() => rmSync(parent, { recursive: true, force: true }))
-  // What is quarantined lies beside the directory, and goes with it.
+  // Use a subdirectory: a damaged state is moved beside it, and must be cleaned up too.
   const path = join(parent, 'data')
   mkdirSync(path)
   return path
@@ -51,7 +51,7 @@ export function* rowsOf(span: { from: number; until: number; bytes?: number }): 
   for (let number = span.from; number < span.until; number += 1) yield row(number, span.bytes)
 }
 
-/** Rows as text, so that a difference reads well. */
+/** Reads the rows as text, so that a failed comparison is readable. */
 export async function readAll(
   store: StateStore | ReadView,
   range: KeyRange = everything,

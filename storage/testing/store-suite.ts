@@ -1,5 +1,5 @@
-// The conformance suite of LogStore: what raft/host may rely on, whatever is behind the port.
-// Owns: the cases.  Does not: know any store; each is handed in (store-suite.test.ts).
+// The conformance suite of LogStore: the behaviour that the Raft host relies on.
+// store-suite.test.ts runs it against each implementation.
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
@@ -10,7 +10,7 @@ import type { RaftGroupWrite, LogStore } from '#raft/host/ports'
 import { LogModel } from './memory-store.ts'
 import { describeRaftGroups, Workload } from './store-workload.ts'
 
-/** A place that keeps a log between `open` and `open`. */
+/** Storage that keeps a log from one `open` to the next. */
 export interface SuiteDisk {
   open(): Promise<LogStore>
   dispose(): Promise<void>
@@ -73,10 +73,10 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
   }
 
   describe(`log store: ${name}`, () => {
-    // A node that cannot start, or starts with a log that nobody wrote.
+    // A new node must start, and must not find a log that nobody wrote.
     it('is empty at first', () => withDisk(async (disk) => assert.equal(await reopened(disk), '')))
 
-    // Acknowledged entries, votes or memberships change or vanish over a restart.
+    // Acknowledged entries, votes and memberships must survive a restart unchanged.
     it('gives back every field of what was written', () =>
       withDisk(async (disk) => {
         const entries: Entry[] = [
@@ -89,7 +89,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.equal(text, describeRaftGroups([{ ...write, snapshot: write.snapshot }]))
       }))
 
-    // Entries of a deposed leader survive beside those that replaced them.
+    // Entries of a deposed leader must not survive beside those that replaced them.
     it('replaces everything from the first given entry on', () =>
       withDisk(async (disk) => {
         const text = await after(disk, [
@@ -105,7 +105,6 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         ])
       }))
 
-    // A follower that installed a snapshot keeps entries from before it.
     it('drops every entry when a snapshot is installed', () =>
       withDisk(async (disk) => {
         const text = await after(disk, [
@@ -116,7 +115,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.equal(text, describeRaftGroups([{ ...kept, entries: [entry(3, 2)] }]))
       }))
 
-    // The log grows for ever, or entries are dropped that the state store does not hold.
+    // Otherwise the log would grow for ever, or drop entries that the state store does not hold.
     it('drops released entries with the next write, and no others', () =>
       withDisk(async (disk) => {
         const store = await disk.open()
@@ -131,7 +130,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.equal(lines.length, 3)
       }))
 
-    // A member that begins afresh finds the term and the entries of the one before it.
+    // A replica that starts afresh must not find the term and the entries of its predecessor.
     it('forgets an erased group, and what follows in the same write is its beginning', () =>
       withDisk(async (disk) => {
         const other = { group: raftGroupId(9), entries: [entry(1, 1)], hardState: hard(2, 1, 0) }
@@ -158,7 +157,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.equal(text, '')
       }))
 
-    // A released index that is not in the log yet makes a hole in it.
+    // Releasing an index that is not in the log yet would leave a gap.
     it('keeps a release beyond the last entry for later', () =>
       withDisk(async (disk) => {
         const store = await disk.open()
@@ -172,7 +171,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.equal(lines.length, 2)
       }))
 
-    // The host restores the wrong replica, or in an order that differs between runs.
+    // The host must restore its replicas in the same order in every run.
     it('returns groups in ascending order, once', () =>
       withDisk(async (disk) => {
         const ids = [40, 3, 0, 11, 100_000]
@@ -187,7 +186,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         await store.close()
       }))
 
-    // Two rounds interleave, and one is acknowledged before its bytes are on disk.
+    // If two writes overlapped, one could be acknowledged before its bytes are on disk.
     it('refuses a second write while one is in flight (HOST-2)', () =>
       withDisk(async (disk) => {
         const store = await disk.open()
@@ -199,7 +198,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         await store.close()
       }))
 
-    // A bug above the log destroys committed entries on disk instead of stopping the process.
+    // A bug in the caller must stop the process before it destroys committed entries on disk.
     it('refuses a gap (PITFALL-19)', () =>
       refuses(
         [[{ group, entries: [entry(1, 1)] }], [{ group, entries: [entry(3, 1)] }]],
@@ -239,7 +238,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         /PITFALL-19/,
       ))
 
-    // Payload sizes around the limits of buffers and of what is copied are mangled.
+    // The sizes are around the buffer sizes, and the limit up to which payloads are copied.
     it('keeps payloads of all sizes', () =>
       withDisk(async (disk) => {
         const sizes = [0, 1, 511, 512, 513, 32_767, 32_768, 32_769, 200_000, 1_500_000]
@@ -260,8 +259,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
         assert.ok(text === wanted)
       }))
 
-    // Some sequence of appends, truncations, snapshots, releases and restarts is remembered
-    // wrongly.
+    // The history is a random sequence of appends, truncations, snapshots, releases and restarts.
     it('agrees with the model after any history', () =>
       withDisk(async (disk) => {
         const prng = createPrng(20_260)

@@ -1,5 +1,5 @@
-// What raft/host asks of a log, drawn from a seed: rounds and releases that obey the rules of Raft.
-// Owns: the generator and the text form in which two logs are compared.  Does not: check anything.
+// Generates a seeded workload for a LogStore that obeys the rules of Raft. It consists of rounds,
+// which write to several Raft groups at once, and releases, which let old entries be deleted.
 
 import { raftGroupId, type RaftGroupId, logIndex, nodeId, term, type Term } from '#base/brand'
 import type { Prng, Ratio } from '#base/prng'
@@ -9,15 +9,15 @@ import type { RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 export interface WorkloadOptions {
   readonly groupCount: number
   readonly payloadBytesMax: number
-  /** Groups that never release: they pin the log. */
+  /** The Raft groups that never release entries, and so keep old segments alive. */
   readonly neverReleased?: readonly number[]
-  /** Whether groups install snapshots, which drop their entries too. */
+  /** Whether Raft groups install snapshots, which drop their entries too. */
   readonly installs?: boolean
-  /** Of `denominator` rounds, how many release something. */
+  /** The chance that a round releases entries. */
   readonly releaseChance?: Ratio
-  /** Of `denominator` groups, how many take part in a round; at least one does. */
+  /** The chance that a Raft group takes part in a round. At least one always does. */
   readonly writeChance?: Ratio
-  /** Whether a group is erased now and then and begins afresh. */
+  /** Whether a Raft group is occasionally erased and begins afresh. */
   readonly erases?: boolean
 }
 
@@ -54,9 +54,7 @@ export class Workload {
     }))
   }
 
-  /**
-   * Remembers this point; the function returned goes back to it, for a round that a crash undid.
-   */
+  /** Returns a function that restores the current state, for use after a crash undid a round. */
   save(): () => void {
     const saved = this.#replicas.map((replica) => ({ ...replica, terms: [...replica.terms] }))
     return () => {
@@ -76,7 +74,7 @@ export class Workload {
     return { releases, round }
   }
 
-  /** The group is gone after this round, or begins in it as another member. */
+  /** Erases the replica. In half of the cases it starts afresh in the same write. */
   #erase(replica: Replica): RaftGroupWrite {
     const { group } = replica
     const hardState = { term: term(0), vote: 0, commit: logIndex(0) } as const
@@ -138,7 +136,7 @@ export class Workload {
     return replica.hardState
   }
 
-  /** New entries; with `replaces`, some uncommitted ones give way to entries of a later term. */
+  /** Generates entries. With `replaces`, they may overwrite uncommitted ones with a later term. */
   #append(replica: Replica, replaces: boolean): Entry[] {
     const { snapshot, hardState } = replica
     const last = snapshot.index + replica.terms.length
@@ -183,7 +181,7 @@ export class Workload {
   }
 }
 
-/** One line per group and entry; equal texts mean equal logs. */
+/** Formats logs with one line per Raft group and per entry. Equal texts mean equal logs. */
 export function describeRaftGroups(groups: readonly RecoveredRaftGroup[]): string {
   return groups
     .map(({ group, hardState, snapshot, entries }) => {

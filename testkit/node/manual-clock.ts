@@ -1,6 +1,5 @@
-// The clock of a test cluster: it shows one time until it is moved.
-// Owns: the time, the timers, and the next time at which the node expects work.
-// Does not: decide when to move (time-driver.ts).
+// The clock of a test cluster, which stands still until time-driver.ts moves it. It keeps the time,
+// the timers, and the next time at which the node expects work.
 //
 // A timer fires when the clock passes it, or when its delay has gone by in real time, whichever
 // comes first. So the node keeps polling, batching and answering while its time stands still.
@@ -8,18 +7,18 @@
 import { assert } from '#base/assert'
 import { type Clock, nextTurn, systemClock, type Timer } from '#base/clock'
 
-/** The node takes a monotonic time of 0 for "long ago". */
+/** Monotonic time starts at one day, because the node treats 0 as "long ago". */
 const monotonicStartMs = 86_400_000
 
 interface PendingTimer extends Timer {
   readonly delayMs: number
-  /** On the monotonic clock. */
+  /** The monotonic time at which the timer is due. */
   readonly atMs: number
   readonly fire: () => void
 }
 
 export class ManualClock implements Clock {
-  /** Also counts the real time between two advances, so that a long poll ends. */
+  /** The clock for API calls. It also counts real time between advances, so that long polls end. */
   readonly forCallers: Clock
   private nowMs: number
   private elapsedMs = monotonicStartMs
@@ -70,7 +69,10 @@ export class ManualClock implements Clock {
     if (wallMs > this.nowMs) this.expected = Math.min(this.expected, Math.ceil(wallMs))
   }
 
-  /** Only the earliest is kept: the node announces the others again whenever it looks for work. */
+  /**
+   * The earliest time at which the node expects work. Later times are not kept, because the node
+   * announces them again whenever it looks for work.
+   */
   get expectedMs(): number {
     return this.expected
   }
@@ -84,7 +86,7 @@ export class ManualClock implements Clock {
     this.elapse(stepMs)
   }
 
-  /** Moves only the monotonic clock, which no record shows. */
+  /** Advances only the monotonic clock, which does not affect any stored timestamp. */
   elapse(ms: number): void {
     this.elapsedMs += ms
     this.fireAll(({ atMs }) => atMs <= this.elapsedMs)
@@ -101,7 +103,7 @@ export class ManualClock implements Clock {
     while (this.turnsPending > 0)
   }
 
-  /** Keeps real time off the callers' clock while `act` runs, so that its times are repeatable. */
+  /** Stops `forCallers` from counting real time while `act` runs, so that runs are repeatable. */
   async withoutRealTime(act: () => Promise<void>): Promise<void> {
     this.idle = { totalMs: this.idleMs(), sinceMs: undefined }
     try {

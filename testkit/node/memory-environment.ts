@@ -1,4 +1,4 @@
-// The environment of a node that has no disk and no peers, and whose randomness repeats.
+// The environment of a test cluster's node: it has no disk and no peers, and seeded randomness.
 
 import type { Clock } from '#base/clock'
 import { createPrng } from '#base/prng'
@@ -8,11 +8,11 @@ import type { LogStore } from '#raft/host/ports'
 import { MemoryStore } from './memory-store.ts'
 
 const seed = 1
-/** The middle of its range: a retry waits as long as its policy says. */
+/** Jitter is fixed at the middle of its range, so a retry waits exactly as its policy says. */
 const jitter = 32_768
 const keyBytes = 32
 
-/** A log that is never read needs to keep nothing. Its count of writes shows progress. */
+/** A log that stores nothing, since the node never restarts. It counts writes to show progress. */
 export class CountingLog implements LogStore {
   writeCount = 0
   onWrite: () => void = () => {}

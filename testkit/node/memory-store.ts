@@ -11,7 +11,7 @@ type KeyRange = Parameters<StateStore['clear']>[0]
 const pageRowsMax = 1_000
 
 class MemoryBatch implements StateBatch {
-  /** Without a value: remove. Copies, because callers reuse their buffers. */
+  /** A change without a value is a deletion. Bytes are copied, because callers reuse buffers. */
   readonly changes: { readonly key: Uint8Array; readonly value?: Uint8Array }[] = []
   bytes = 0
 
@@ -33,7 +33,7 @@ class MemoryBatch implements StateBatch {
 export class MemoryStore implements StateStore {
   readonly damagedRaftGroups = []
   readonly failure = undefined
-  /** Ascending by key. */
+  /** The rows, sorted by key. */
   private rows: Row[] = []
   /** Open views of `rows`. While there are any, a write changes a copy. */
   private readers = new Set<ReadView>()
@@ -119,7 +119,7 @@ function hasAt(rows: readonly Row[], at: number, key: Uint8Array): boolean {
   return row !== undefined && compareBytes(row.key, key) === 0
 }
 
-/** Where the key is, or would be. */
+/** Returns the position at which `key` is, or would be inserted, by binary search. */
 function positionIn(rows: readonly Row[], key: Uint8Array): number {
   let from = 0
   let until = rows.length

@@ -11,7 +11,7 @@ import type { Addresses, NodeSettings, ThreadCall, ThreadMessage } from '../thre
 
 /** The thread stays this long after its last cluster, so that the next test need not load it. */
 const idleMs = 5_000
-/** Another process may take a free port before the node binds it. */
+/** Opening is retried, because another process may take a free port before the node binds it. */
 const openTriesMax = 10
 
 const port = defined(parentPort ?? undefined, 'this file is run as a thread')

@@ -1,5 +1,5 @@
-// What the engine, written for Node 24, misses in Node 20. It is added only to the globals of the
-// nodes' own thread, before the engine is loaded.
+// Polyfills that let the engine, which is written for Node 24, run on Node 20. They are added only
+// to the globals of the test clusters' own thread, before the engine is loaded.
 
 import workerThreads from 'node:worker_threads'
 import zlib from 'node:zlib'

@@ -24,7 +24,7 @@ export interface RestPortOptions {
   readonly advance: (move: Move) => Promise<void>
 }
 
-/** Rejects when the port is taken. */
+/** Starts the HTTP server. Rejects if the port is taken. */
 export function openRestPort(options: RestPortOptions): Promise<HttpPort> {
   const names = new OwnNames({
     names: [options.address.host],
@@ -65,7 +65,7 @@ async function clockAnswer(
     const message = `${path} knows ${verb}, not ${request.method}`
     return { ...refused(status.INVALID_ARGUMENT, message, 405), headers: { allow: verb } }
   }
-  // As in the API, so that a foreign web page cannot move the clock (HTTP-1).
+  // Require JSON, as the API does, so that another site's page cannot move the clock (HTTP-1).
   if (verb === 'POST' && !/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
     const message = 'send the request as JSON, with "content-type: application/json"'
     return refused(status.INVALID_ARGUMENT, message, 415)

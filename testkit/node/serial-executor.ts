@@ -13,7 +13,7 @@ import type {
 export interface SerialExecutorOptions {
   readonly webhooks: Executor<WebhookAttempt>
   readonly clock: Clock
-  /** The real time for which an attempt holds up the next one, and the clock. */
+  /** How long, in real time, the next attempt and the test clock wait for a running attempt. */
   readonly attemptWaitMs: number
   readonly onReport: () => void
 }
@@ -21,7 +21,7 @@ export interface SerialExecutorOptions {
 interface Turn {
   readonly attempt: Attempt
   readonly done: (report: AttemptReport) => void
-  /** Undefined while it waits for its turn. */
+  /** The running attempt, or undefined while it is queued. */
   run?: RunningAttempt
 }
 
@@ -29,7 +29,7 @@ export class SerialExecutor implements Executor {
   reportCount = 0
   private readonly options: SerialExecutorOptions
   private readonly waiting = new Set<Turn>()
-  /** With the time at which each one times out. */
+  /** The running attempts, each with the time at which it times out. */
   private readonly running = new Map<Turn, number>()
   private current: { readonly turn: Turn; readonly timeout: Timer } | undefined
 
@@ -45,7 +45,9 @@ export class SerialExecutor implements Executor {
     return Math.max(0, this.options.webhooks.room - this.waiting.size)
   }
 
-  /** Whether a report is to come at this time: an answer, or a timeout that is being noticed. */
+  /**
+   * Whether the clock must wait for a report, of either a response or a timeout that is now due.
+   */
   get isBusy(): boolean {
     return this.current !== undefined || this.nextTimeoutMs <= this.options.clock.wallMs()
   }
@@ -66,7 +68,7 @@ export class SerialExecutor implements Executor {
     }
   }
 
-  /** The cluster's state is lost anyway, so nothing is waited for. */
+  /** Stops without waiting for running attempts, since the cluster's state is discarded anyway. */
   async stop(): Promise<void> {
     for (const turn of this.waiting) this.reportUnsent(turn, 'NOT_SENT', 'the node stops')
     this.waiting.clear()

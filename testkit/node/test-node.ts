@@ -1,5 +1,5 @@
-// The node behind a test cluster: the real one, with one shard, in memory and on a manual clock.
-// Owns: its wiring, its two ports, and its start and end.
+// Starts and stops the node of a test cluster, with its gRPC and REST ports. It is the real engine
+// with one shard, in memory and on a manual clock.
 
 import { assert, defined } from '#base/assert'
 import { systemClock } from '#base/clock'
@@ -25,16 +25,22 @@ import { WebhookRoutes } from './webhook-routes.ts'
 import { WorkerWatch } from './worker-watch.ts'
 
 const leaseTasks = 'WorkerService/LeaseTasks'
-/** The node founds its cluster in a few of its periodic steps, which come this often. */
+/** The node sets up its cluster in a few periodic steps. This is their interval. */
 const startStepMs = 100
 const startStepsMax = 1_000
-/** No other node could take over, and each expiry of its session would cost the clock a stop. */
+/**
+ * The session that keeps the node's leases alive is very long. No other node could take over, and
+ * the test clock would have to stop at each expiry.
+ */
 const sessionTtlMs = 30 * 86_400_000
 
 export class TestNode {
   readonly addresses: Addresses
   readonly routes: WebhookRoutes
-  /** How far the test's `Date` is ahead of the real one: its receivers check signatures by it. */
+  /**
+   * How far the test's `Date` is ahead of the real one. Webhooks are signed with the test's time,
+   * because its receivers check the signature's timestamp against that.
+   */
   dateOffsetMs: number
   private readonly settings: NodeSettings
   private readonly config: NodeConfig
@@ -43,10 +49,10 @@ export class TestNode {
   private executor: SerialExecutor | undefined
   private driver: TimeDriver | undefined
   private failure: Error | undefined
-  /** Undo the steps of the start, in reverse. */
+  /** The functions that undo the steps of the start. They run in reverse order. */
   private readonly closers: (() => Promise<void>)[] = []
 
-  /** Rejects, with everything closed again, when a port is taken. */
+  /** Starts a node. If that fails, as when a port is taken, it closes everything and rejects. */
   static async open(settings: NodeSettings): Promise<TestNode> {
     const node = new TestNode(settings)
     try {
@@ -74,7 +80,7 @@ export class TestNode {
     await driver.advanceTo(targetOf(move, this.clock.wallMs()))
   }
 
-  /** Rejects if the node has failed meanwhile, which is a bug of schedd. */
+  /** Stops the node. Rejects if the node has failed meanwhile, which is a bug in schedd. */
   async close(): Promise<void> {
     this.driver?.stop(new ClockError('the test cluster is closed'))
     for (const close of this.closers.splice(0).reverse()) await close()
@@ -97,7 +103,8 @@ export class TestNode {
     const [first] = node.shards.shards.values()
     const { local, scheduler } = defined(first, 'a ready node has its shard')
     const machine = (): Machine => local.replica.machine
-    // The shard is empty, so this loads nothing, but from now on it knows even its distant timers.
+    // Mark the timers of all future times as loaded. The shard is still empty, so nothing is read,
+    // but from now on it keeps even distant timers in memory, where the time driver can see them.
     machine().beginLoad(2 * timeMsMax)
     machine().endLoad()
     const api = handlersOf(forCallers(node, clock))
@@ -119,7 +126,7 @@ export class TestNode {
 
   private async listen(node: SchedNode, api: Api): Promise<void> {
     const { clock, advance, settings } = this
-    // The caller gets the message of an unexpected error, and the test shows it.
+    // Nothing is logged, since the caller receives the message of an unexpected error anyway.
     const onError = (): void => {}
     const options = { api, onError, security: undefined }
     const calls = await startPublicServer(forCallers(node, clock), options)
@@ -166,9 +173,9 @@ function configOf(addresses: { readonly client: string; readonly admin: string }
   const nodes = [{ id: 1, peer: 'localhost:1', ...addresses }]
   const config = {
     node: { id: 1, dataDirectory: 'memory' },
-    // One shard, so that all tasks are in one order.
+    // With one shard, all tasks run in a single order.
     cluster: { name: 'test', nodes, shards: 1, replicationFactor: 1 },
-    // Webhooks are limited by host name instead (webhook-routes.ts).
+    // Private networks are allowed, because webhook-routes.ts limits webhooks by host name.
     webhook: { allowNetworks: ['127.0.0.0/8', '::1/128', ...privateNetworks] },
     secrets: { keyFile: 'memory' },
   }
@@ -178,7 +185,9 @@ function configOf(addresses: { readonly client: string; readonly admin: string }
 
 const privateNetworks = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7']
 
-/** The node as its API sees it: with the clock on which the deadlines of calls go by. */
+/**
+ * Returns a view of the node for the API, with a clock on which calls also time out in real time.
+ */
 function forCallers(node: SchedNode, { forCallers: value }: ManualClock): ApiNode {
   return Object.create(node, { clock: { value }, quorumBoundedClock: { value } }) as ApiNode
 }

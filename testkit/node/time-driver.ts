@@ -1,7 +1,7 @@
-// Moves a test cluster's clock from one due time to the next, and lets the node finish at each.
-// Owns: where the clock stops, and for how long.  Does not: know what is due; the node says so.
-//   TESTKIT-1. The clock never passes a time at which the node has work, and leaves it only when
-//       that work is recorded, or its receiver or worker was waited for in vain.
+// Advances a test cluster's clock. It asks the node for its next due time, stops the clock there
+// until the node has finished its work, and repeats that up to the requested time.
+//   TESTKIT-1. The clock never skips a time at which the node has work. It moves on only when that
+//       work is recorded, or when the wait for its receiver or worker has timed out.
 
 import { systemClock } from '#base/clock'
 import { stepMs } from '#engine/node/wakeup-scheduler'
@@ -11,18 +11,21 @@ import type { ManualClock } from './manual-clock.ts'
 import type { SerialExecutor } from './serial-executor.ts'
 import type { WorkerWatch } from './worker-watch.ts'
 
-/** Stops in one advance: a schedule of seconds that is advanced by years must end in an error. */
+/** The limit on stops in one advance. Advancing a schedule of seconds by years fails, not hangs. */
 const stopsMax = 1_000_000
-/** Timers up to this delay are the node's periodic look at its background jobs. */
+/** Firing the timers up to this delay makes the node check its background jobs. */
 const maintenanceMs = 100
 /** Work passes through up to this many short timers before it writes to the log again. */
 const quietRoundsMin = 3
 /** While leases are held, or a burst is paced, the node needs time in small steps. */
 const busyStepMs = 1_000
 const burstStepMs = 25
-/** Background jobs run once in this time at most. They get it to notice what a test has changed. */
+/**
+ * The minimum interval of background jobs. Each advance stops once after this time, so that they
+ * notice what the test has changed.
+ */
 const jobsIntervalMs = 5_000
-/** How often workers are looked at while the clock waits for them, in real time. */
+/** The interval, in real time, at which workers are checked while the clock waits for them. */
 const lookAgainMs = 5
 
 export interface TimeDriverOptions {
@@ -61,7 +64,7 @@ export class TimeDriver {
     }
   }
 
-  /** Something happened that the clock may be waiting for. */
+  /** Reports that something has happened for which the clock may be waiting. */
   notice(): void {
     this.wakeUp()
   }

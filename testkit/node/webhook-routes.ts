@@ -7,7 +7,7 @@ import { isLoopback } from '#engine/kernel/addresses'
 
 export class WebhookRoutes {
   private readonly allowedHosts: ReadonlySet<string>
-  /** By origin: the loopback port on which the test's handlers are served. */
+  /** For each origin, the loopback port on which the test's handlers are served. */
   private readonly ports = new Map<string, number>()
 
   constructor(allowedHosts: readonly string[]) {
@@ -18,7 +18,7 @@ export class WebhookRoutes {
     this.ports.set(origin, port)
   }
 
-  /** Only the socket is replaced, so URL, credentials and error messages stay the task's own. */
+  /** Wraps a connector. Only the socket changes, so URL, credentials and errors stay the task's. */
   readonly route = (direct: Connector): Connector => ({
     connect: this.routed(direct.connect),
     connectAs: (certificate) => this.routed(direct.connectAs(certificate)),
@@ -41,7 +41,7 @@ export class WebhookRoutes {
 }
 
 class HostRefused extends Error {
-  /** The code by which the executor knows an address that is blocked. */
+  /** The executor recognises a blocked address by this code. */
   readonly code = 'ERR_ADDRESS_REFUSED'
 
   constructor(hostname: string) {

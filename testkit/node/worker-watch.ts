@@ -1,6 +1,6 @@
-// Tells whether the clock of a test cluster has to wait for a worker: one that runs a task, or one
-// that is about to take a due task. Workers live in real time, on a stream or by long polls.
-// Owns: who polls, and for how long each has been waited for.
+// Decides whether the clock of a test cluster has to wait for a worker, because the worker is
+// running a task or is about to take a due one. Workers run in real time, and connect by a stream
+// or by long polls. Due tasks that need a worker are kept in wait lists.
 
 import { systemClock } from '#base/clock'
 import type { Handler } from '#engine/api/request/methods'
@@ -34,14 +34,17 @@ export interface WorkerWatchOptions {
 export class WorkerWatch {
   private readonly options: WorkerWatchOptions
   private readonly pollers = new Map<string, Poller>()
-  /** Since when each lease and each wait list has been waited for. */
+  /** The real time at which the clock began to wait for each lease and each wait list. */
   private awaited = new Map<string, number>()
 
   constructor(options: WorkerWatchOptions) {
     this.options = options
   }
 
-  /** Decorates LeaseTasks. A call that does not wait is a test's own, and is not waited for. */
+  /**
+   * Wraps the LeaseTasks handler to track polling workers. A call without `wait` is assumed to come
+   * from the test itself, and the clock does not wait for it.
+   */
   watching(leaseTasks: Handler): Handler {
     return async (request, call) => {
       const asked: LeaseRequest = request
@@ -61,7 +64,7 @@ export class WorkerWatch {
     }
   }
 
-  /** False once everything outstanding has been waited for in vain. */
+  /** Returns whether any outstanding work has been waited for less than `attemptWaitMs`. */
   isBusy(): boolean {
     const nowMs = systemClock.monotonicMs()
     const names = [...this.ofStreams(), ...this.ofPollers(nowMs)]
@@ -71,7 +74,7 @@ export class WorkerWatch {
     )
   }
 
-  /** Stands in for the keepalives that connected workers would send during the next `stepMs`. */
+  /** Simulates the keepalives that connected workers would send during the next `stepMs`. */
   keepAlive(stepMs: number): void {
     const { gateway } = this.options
     for (const worker of gateway.workers.values()) {
@@ -115,7 +118,10 @@ export class WorkerWatch {
     }
   }
 
-  /** A wait list whose count changes is being served, and is waited for anew. */
+  /**
+   * Returns a name for each wait list that matches `interests`. The name includes the list's
+   * length, so the wait starts again whenever a worker makes progress.
+   */
   private dueFor(interests: readonly Interest[]): string[] {
     const machine = this.options.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists()).of(interests)

@@ -1,5 +1,5 @@
-// Groups on a test cluster, by the API's own calls. The test is the worker, and each task's handler
-// is named like the task.
+// Helpers for testing groups (a parent task and its children) on a test cluster through raw API
+// calls. The test acts as the worker, and each task's handler has the same name as the task.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -19,7 +19,7 @@ export async function familyRig(t: TestContext, options: Parameters<typeof recor
     assert.ok(task)
     return task
   }
-  /** With the reason, if it has ended. */
+  /** Returns the task's state, followed by its end reason unless it has none or succeeded. */
   const stateOf = async (taskId = ''): Promise<string> => {
     const { state, endReason } = await get(taskId)
     return `${state} ${endReason}`.replaceAll(
@@ -27,7 +27,7 @@ export async function familyRig(t: TestContext, options: Parameters<typeof recor
       '',
     )
   }
-  /** The ids of the children; that of the parent is `parent`. */
+  /** Creates a group whose parent has the id `parent`, and returns the ids of the children. */
   const group = async (children: object[], more: object = {}): Promise<string[]> => {
     const task = work('parent', { taskId: 'parent' })
     return (await client.call('CreateGroup', { task, children, ...more })).childIds

@@ -12,7 +12,7 @@ export const dayMs: number = 24 * hourMs
 interface Recorded extends Pick<TestCluster, 'client' | 'clock'> {
   readonly schedd: TestCluster
   readonly calls: readonly { readonly id: string; readonly time: Date }[]
-  /** Of the calls, in milliseconds after `startMs`. */
+  /** Returns the times of the calls, in milliseconds after `startMs`. */
   readonly times: () => number[]
 }
 
@@ -20,7 +20,7 @@ export async function recorded(
   t: TestContext,
   { answer, ...options }: TestClusterOptions & { readonly answer?: WebhookHandler } = {},
 ): Promise<Recorded> {
-  // However slow the machine is, no handler is given up on.
+  // The long `attemptWait` makes the clock wait for every handler, however slow the machine is.
   const schedd = await testCluster({ startTime: startMs, attemptWait: '1h', ...options })
   t.after(() => schedd.close())
   const { client, clock } = schedd
