@@ -1,4 +1,5 @@
-// This node's handlers for the node calls (cluster/node-calls.ts).
+// This node's handlers for the calls that nodes make to each other, such as status, backup and
+// leadership transfer. cluster/node-calls.ts defines the calls.
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -32,11 +33,11 @@ import { scrubBytesPerSecondMax } from './scrub.ts'
 import type { NodeParts } from './shard-set.ts'
 
 const transferPollMs = 20
-/** Lets the answer leave before the restart. */
+/** A requested restart is delayed by this long, so that the response is sent first. */
 const restartAfterMs = 300
 /** File sizes are measured at most this often. */
 const diskEveryMs = 10_000
-/** Digests in one answer. */
+/** The maximum number of state hashes in one response. */
 const stateHashIndexesMax = 8_192
 
 interface DiskUsage {
@@ -120,7 +121,10 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
   }
 }
 
-/** A folder may vanish during the measurement; the rest of the report is still valid. */
+/**
+ * Measures the disk usage, and falls back to zeros on an error. A directory may be deleted during
+ * the measurement, and the rest of the status report is still useful.
+ */
 async function measureDisk({ environment, files, shards, store }: NodeParts): Promise<DiskUsage> {
   const sizeOf = async (id: RaftGroupId) =>
     [id, await store.sizeOf(keys.raftGroupRange(id))] as const
@@ -140,7 +144,10 @@ function sourceOf(node: NodeParts, raftGroup: number): BackupSource {
   return { handle: shard.handle, cutSnapshot: () => shard.replica.cutSnapshot() }
 }
 
-/** Lagging followers catch up from memory (raft/host/raft-group.ts), as after any flush. */
+/**
+ * Flushes a replica's state so that its log on disk can be released. Lagging followers still catch
+ * up from the entries in memory (raft/host/raft-group.ts), as after any flush.
+ */
 async function compact(node: NodeParts, raftGroup: number): Promise<{ index: number }> {
   const cut = await sourceOf(node, raftGroup).cutSnapshot()
   if (cut === undefined) {
@@ -148,7 +155,8 @@ async function compact(node: NodeParts, raftGroup: number): Promise<{ index: num
     throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
   }
   await cut.close()
-  // A release waits until its entries are durable: the first write syncs them, the second releases.
+  // Two writes are needed, because log entries are released only once they are durable. The first
+  // write syncs them, and the second releases them.
   await node.host.write([])
   await node.host.write([])
   return { index: cut.meta.index }

@@ -1,5 +1,5 @@
-// The view of a node (node.ts) that its wiring code uses. While the node is being constructed,
-// later members are not set yet: read those lazily.
+// The interface of a node (node.ts) that its wiring code uses. That code runs while the node is
+// still being constructed, so members that are created later must be read lazily.
 
 import type { RaftGroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -39,7 +39,10 @@ export interface NodeContext {
   readonly store: StateStore
   readonly clock: Clock
   readonly clocks: ClockQuorum
-  /** The source of recorded timestamps (CLOCK-3). */
+  /**
+   * The node's clock, kept close to the time that a majority of nodes report. All stored timestamps
+   * come from it (CLOCK-3).
+   */
   readonly quorumBoundedClock: Clock
   readonly peers: PeerRegistry
   readonly wakeups: WakeupScheduler
@@ -52,17 +55,26 @@ export interface NodeContext {
   readonly host: Host
   readonly router: Router
   readonly cluster: NodeCalls
-  /** Undefined until the metadata group has started; until then the next three throw. */
+  /**
+   * The metadata group, or undefined until it has started. Until then, reading `metadata`,
+   * `topology` or `resources` throws.
+   */
   readonly startedMetadata: MetadataGroup | undefined
   readonly metadata: MetadataGroup
   readonly topology: Topology
   readonly resources: MetadataClient
   readonly stopping: boolean
-  /** Whether shards may use the feature: every node understands it (TOPOLOGY-17). */
+  /**
+   * Returns whether shards may use a feature, which requires that every node supports it
+   * (TOPOLOGY-17).
+   */
   readonly allows: (feature: ShardFeature) => boolean
   /** The cluster's feature level. */
   readonly level: () => number
-  /** The newest format that no rollback would have to read (FORMAT-1). */
+  /**
+   * Returns the newest state format that may be written. A format is used only once no node can be
+   * rolled back to a version that cannot read it (FORMAT-1).
+   */
   readonly stateFormat: () => StateFormat
   readonly emit: (event: NodeEvent) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -70,7 +82,10 @@ export interface NodeContext {
   /** All known nodes of the cluster, including this one. */
   nodeIds(): readonly NodeId[]
   ownAddress(): NodeConfig['cluster']['nodes'][number]
-  /** An operator wants this node to lead nothing and steal no work. */
+  /**
+   * Returns whether an operator has drained this node, so that it should lead no shard and take no
+   * work from other nodes.
+   */
   isDrained(): boolean
   restoreRaftGroup(
     raftGroup: RaftGroupId,

@@ -1,6 +1,6 @@
 // The events that a node emits to its log and to tests.
 
-/** `seconds`: how long the outage has lasted. */
+/** The start, continuation or end of an outage. `seconds` is how long the outage has lasted. */
 export type OutageEvent = { readonly seconds: number } & (
   | {
       readonly type: 'peerLost'
@@ -24,10 +24,10 @@ export type NodeEvent =
       readonly term: number
     }
   | { readonly type: 'ready' }
-  /** This node, as leader, changed the group's membership; `step` describes how. */
+  /** This node, as the leader, changed a Raft group's membership. `step` describes the change. */
   | { readonly type: 'members'; readonly group: number; readonly step: string }
   | { readonly type: 'peerRestarted'; readonly node: number }
-  /** A replica begins here without data, or was moved away. */
+  /** An empty replica was created on this node, or a replica was moved away. */
   | { readonly type: 'replica'; readonly group: number; readonly message: string }
   | { readonly type: 'backupCompleted'; readonly backupId: string; readonly location: string }
   | {
@@ -35,8 +35,11 @@ export type NodeEvent =
       readonly message: string
       readonly fields: Readonly<Record<string, unknown>>
     }
-  /** The node has work that only a start can do; its owner must restart it. */
+  /**
+   * The node has work that can be done only at startup. The code that opened the node must restart
+   * it.
+   */
   | { readonly type: 'restart' }
-  /** The node was removed from the cluster; its owner must stop it. */
+  /** The node was removed from the cluster. The code that opened the node must stop it. */
   | { readonly type: 'removed'; readonly message: string }
   | { readonly type: 'fatal'; readonly error: unknown }

@@ -23,7 +23,8 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
   const { store, metadata, shards } = node
   return [
     {
-      // The code that hit the failure may have caught it and carried on (STORAGE-8).
+      // A store failure must stop the node even if the code that ran into it caught the error and
+      // continued (STORAGE-8).
       name: 'stop if the store has failed',
       isEnabled: () => store.failure !== undefined,
       run: () => node.onFatal(store.failure),

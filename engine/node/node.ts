@@ -1,4 +1,5 @@
-// The composition root. A node starts peers → metadata group → shards, and stops in reverse.
+// Creates all parts of a node and connects them. A node starts its peer connections first, then the
+// metadata group and then the shards. It stops them in reverse order.
 
 import { defined } from '#base/assert'
 import type { RaftGroupId, NodeId } from '#base/brand'
@@ -62,7 +63,7 @@ const refreshTimeoutMs = 3_000
 export class SchedNode implements NodeParts {
   readonly self: NodeId
   readonly sessionId: number
-  /** Replaced by `reconfigure`. */
+  /** The current configuration. `reconfigure` replaces it. */
   config: NodeConfig
   readonly clock: Clock
   readonly clocks: ClockQuorum
@@ -90,7 +91,7 @@ export class SchedNode implements NodeParts {
   readonly members: MembershipDriver
   readonly leaderships: Leaderships
   readonly raftConfig: RaftConfig
-  /** The log's contents at the start. */
+  /** The Raft groups that were found in the write-ahead log at startup. */
   private readonly recovered = new Map<RaftGroupId, RecoveredRaftGroup>()
   private readonly records: MemberRecords
   private readonly incarnations: PeerIncarnations
@@ -124,7 +125,8 @@ export class SchedNode implements NodeParts {
     this.log = options.log
     this.self = config.node.id as NodeId
     this.startedMs = clock.wallMs()
-    // Unique per process: the node, and the millisecond of its start (of a span of 34 years).
+    // The session id is unique to this process. It combines the node's id with the start time in
+    // milliseconds, which wraps around after 34 years.
     this.sessionId = this.self * 2 ** 40 + (this.startedMs % 2 ** 40)
     this.clocks = new ClockQuorum(this.self, clock)
     this.quorumBoundedClock = quorumBoundedClock(clock, this.clocks, this)
@@ -159,7 +161,8 @@ export class SchedNode implements NodeParts {
       node: self,
       incarnation,
       peers: () => this.peerIds(),
-      // Until it has a topology, a joining node knows only some of the nodes.
+      // Use the nodes that the check-in response lists. Until it has a topology, a joining node
+      // knows only some of the nodes.
       onNodes: (nodes) =>
         this.wasBootstrapped || transport.setPeers(addressesInUse(config.cluster, nodes)),
     })
@@ -205,7 +208,10 @@ export class SchedNode implements NodeParts {
       warn: this.warn,
     })
   }
-  /** Whether peers can refill an empty disk, judging by the configuration alone. */
+  /**
+   * Whether the data could be rebuilt from peers after a disk loss, judging by the configuration
+   * alone.
+   */
   private get isReplicated(): boolean {
     return this.config.cluster.replicationFactor > 1 || this.config.node.joinToken !== undefined
   }
@@ -300,7 +306,7 @@ export class SchedNode implements NodeParts {
     const state = this.startedMetadata?.state
     const isKnown = state !== undefined && state.clusterName !== ''
     const nodes = isKnown ? state.nodes : this.config.cluster.nodes
-    // Cached: the quorum-bounded clock calls this for every timestamp.
+    // The list is cached, because the quorum-bounded clock calls this for every timestamp.
     if (nodes !== this.known.of)
       this.known = { of: nodes, ids: nodes.map(({ id }) => id as NodeId) }
     return this.known.ids
@@ -356,7 +362,10 @@ export class SchedNode implements NodeParts {
     }
   }
 
-  /** `config` may differ only in what can be reloaded (reload.ts). */
+  /**
+   * Applies a new configuration. It may differ from the current one only in the sections that can
+   * be reloaded (reload.ts).
+   */
   reconfigure(config: NodeConfig): void {
     this.config = config
     this.executor.configure?.(config.webhook)

@@ -14,12 +14,15 @@ import { SchedNode } from './node.ts'
 
 export interface NodeOptions {
   readonly config: NodeConfig
-  /** Default: the real environment. */
+  /** The clock, disk and network to use. The default is the real ones. */
   readonly environment?: NodeEnvironment
   readonly onEvent: (event: NodeEvent) => void
 }
 
-/** Rejects if the node must not run (bad data, port in use). */
+/**
+ * Opens and starts a node. Rejects if it must not run, for example because its data is damaged or a
+ * port is in use.
+ */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, environment = realEnvironment } = options
   assertMayStart(config)
@@ -35,7 +38,8 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     store = await environment.openState(directory)
     assertRestored(store)
     assertNotGone(store, config.node.id as NodeId)
-    // The log records a snapshot only after its installation, so a staged one is not needed.
+    // Discard snapshots that were received but not installed. The log records a snapshot only after
+    // its installation, so nothing refers to them.
     const { staged } = await recoverInstalls(store)
     for (const { group } of staged) await discardStaged(store, group)
     log = await environment.openLog(directory)
@@ -58,7 +62,10 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
   }
 }
 
-/** A node that knows no other has nobody to tell it that its cluster exists already. */
+/**
+ * Refuses to start a node that has no data and no configured peers, unless it may create a cluster.
+ * It could not learn that its cluster already exists, and would create a second one.
+ */
 function assertMayStart({ node, cluster }: NodeConfig): void {
   if (node.mayFoundCluster || cluster.nodes.length > 1) return
   if (readDataIdentity(node.dataDirectory) !== undefined) return

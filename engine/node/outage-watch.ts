@@ -1,15 +1,18 @@
-// Notices what a node cannot reach: peers and the leaders of groups. It reports the beginning and
-// the end of each outage, and judges whether the node can serve.
-// It sends nothing, and the cluster does not act on its findings.
+// Detects the peers and the Raft group leaders that a node cannot reach. It emits an event at the
+// start and the end of each outage, and decides whether the node can serve clients. It only
+// observes: it sends no messages, and the cluster does not act on its findings.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { invitationOf, metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import type { RaftGroupHandle } from '#raft/host'
 import type { OutageEvent } from './node-events.ts'
 
-/** An election or a quick restart is over by then, so it is no outage. */
+/** A shorter interruption, such as an election or a quick restart, does not count as an outage. */
 export const outageAfterMs = 3_000
-/** An outage that lasts is logged again, for whoever reads only the end of the log. */
+/**
+ * A continuing outage is logged again at this interval, so that it is visible at the end of the
+ * log.
+ */
 export const remindEveryMs = 60_000
 
 export type RaftGroupView = Pick<RaftGroupHandle, 'leader' | 'voters'>
@@ -17,12 +20,12 @@ export type RaftGroupView = Pick<RaftGroupHandle, 'leader' | 'voters'>
 export interface Watched {
   readonly self: NodeId
   readonly topology: () => Topology
-  /** With the address at which each is called. */
+  /** Returns the cluster's nodes, with the addresses at which this node contacts them. */
   readonly peers: () => readonly { readonly node: NodeId; readonly address: string }[]
   readonly isAlive: (node: NodeId) => boolean
-  /** Why the last ping failed. */
+  /** Returns why the last ping of a node failed. */
   readonly failureOf: (node: NodeId) => string | undefined
-  /** Undefined: no replica runs here. */
+  /** Returns this node's replica of a Raft group, or undefined if it has none. */
   readonly replicaOf: (raftGroup: RaftGroupId) => RaftGroupView | undefined
   readonly emit: (event: OutageEvent) => void
 }
@@ -36,16 +39,19 @@ export class OutageWatch {
   private readonly options: Watched
   private readonly silentPeers = new Map<NodeId, Outage>()
   private leaderlessSinceMs = new Map<RaftGroupId, number>()
-  /** The groups that the last event named. */
+  /** The current outage of leaders, with the Raft groups that its last event named. */
   private told: (Outage & { readonly groups: string }) | undefined
-  /** It reaches the leaders of most groups: one lost shard must not take all nodes out of use. */
+  /**
+   * True if the node reaches the leaders of most Raft groups. Not all are required, because one
+   * lost shard must not take every node out of service.
+   */
   hasMajority = true
 
   constructor(watched: Watched) {
     this.options = watched
   }
 
-  /** Called every fraction of a second, with the monotonic time. */
+  /** Checks for outages. It is called several times a second, with the monotonic time. */
   look(nowMs: number): void {
     this.lookAtPeers(nowMs)
     this.lookAtRaftGroups(nowMs)
@@ -68,7 +74,7 @@ export class OutageWatch {
       this.silentPeers.set(peer, outage)
       if (!isDue(outage, nowMs)) continue
       outage.toldMs = nowMs
-      // gRPC ends its message with a heading, also when nothing follows it.
+      // gRPC appends "Resolution note:" to its message even when there is no note.
       const error = failureOf(peer)?.replace(/\s*Resolution note: $/, '') ?? 'no answer'
       emit({ type: 'peerLost', peer, address, seconds, error })
     }
@@ -93,7 +99,8 @@ export class OutageWatch {
       if (told !== undefined) emit({ type: 'leadersBack', seconds: secondsOf(told, nowMs) })
       return
     }
-    // Leaders go and return one by one; a line for each would hide the rest of the log.
+    // Limit the rate of events. Leaders are lost and elected one by one, and a line for each would
+    // flood the log.
     const waitMs = told?.groups === raftGroups.join() ? remindEveryMs : outageAfterMs
     if (nowMs - (told?.toldMs ?? Number.NEGATIVE_INFINITY) < waitMs) return
     const sinceMs = told?.sinceMs ?? Math.min(...lasting.map(([, ms]) => ms))
@@ -106,12 +113,16 @@ export class OutageWatch {
     const replica = replicaOf(raftGroup)
     if (replica !== undefined && replica.voters.length > 0) return hasLeader(replica, self, isAlive)
     if (raftGroup === metadataGroupId) return false
-    // Without a replica of its own, a node knows only whether an election can succeed.
+    // Without a local replica the node cannot see the leader, so it checks whether an election
+    // could succeed.
     return isMajorityAlive((topology().placement[raftGroup - 1] ?? []) as NodeId[], isAlive)
   }
 }
 
-/** An idle group sends no heartbeats, so Raft may not know yet that the others are gone. */
+/**
+ * Returns whether a Raft group has a working leader. It also checks that the nodes are alive,
+ * because an idle Raft group sends no heartbeats and may not have noticed that they are gone.
+ */
 export function hasLeader(
   { leader, voters }: RaftGroupView,
   self: NodeId,

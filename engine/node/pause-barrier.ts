@@ -1,9 +1,15 @@
-// The pause barrier: once a node has passed it, no attempt starts there during a cluster pause.
-//   PAUSE-1. The pause is applied and on disk, so the node's next process starts paused.
-//   PAUSE-2. Grants that it planned earlier as a leader are dropped, or committed and started.
-//   PAUSE-3. Leases that it requested earlier, for itself or workers, have arrived and started.
-// A lease request may be answered with grants planned before the pause; running the barrier twice
-// on all nodes (api/cluster/pause-service.ts) ensures that no such answer is in flight.
+// The barrier with which a node confirms a cluster pause. Once a node has passed it, no further
+// attempt starts there until the cluster is resumed.
+//
+// Another leader may still answer a request for leases with grants that it planned before the
+// pause. api/cluster/pause-service.ts therefore runs the barrier twice on all nodes, after which no
+// such response is in flight. Passing the barrier guarantees the following.
+//   PAUSE-1. The node has applied the pause and written it to disk, so it is still paused after a
+//       restart.
+//   PAUSE-2. The lease grants that the node planned earlier as a leader have been dropped, or have
+//       been committed and started.
+//   PAUSE-3. The leases that the node requested earlier, for itself or for workers, have arrived
+//       and started.
 
 import { type Clock, pause } from '#base/clock'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
@@ -11,7 +17,7 @@ import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 
-/** Polling interval; an entry takes a few milliseconds. */
+/** The polling interval. Committing a log entry takes a few milliseconds. */
 const pollMs = 2
 
 export interface BarrierNode {
@@ -29,7 +35,7 @@ export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promis
   const untilMs = clock.monotonicMs() + timeoutMs
   await metadata.client.refresh(timeoutMs)
   await metadata.machine.flush()
-  // Wait only for work in flight now: a busy leader is never idle.
+  // Wait only for the work that is in flight now, because a busy leader never becomes idle.
   const planned = [...shards.shards.values()].flatMap(({ scheduler }) => {
     const { underWay } = scheduler
     return underWay === undefined ? [] : [until(() => scheduler.underWay !== underWay)]

@@ -8,7 +8,9 @@ import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import type { NodeConfig } from '#engine/kernel/config'
 
 export interface NodeSecurity {
-  /** Undefined, like the others: without TLS. */
+  /**
+   * The TLS settings of the peer port. This and the next two fields are undefined if TLS is off.
+   */
   readonly peers: PeerSecurity | undefined
   readonly clients: PortSecurity | undefined
   readonly admin: PortSecurity | undefined

@@ -6,7 +6,10 @@ import type { Logger } from 'pino'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import type { SchedNode } from './node.ts'
 
-/** Whoever uses one of these reads it from `node.config` each time, or is told by `reconfigure`. */
+/**
+ * The sections that can change without a restart. Code that uses them must read `node.config` each
+ * time, or be notified by `reconfigure`.
+ */
 const reloadable = [
   'backup',
   'insecure',
@@ -16,7 +19,10 @@ const reloadable = [
   'webhook',
 ] as const satisfies readonly (keyof NodeConfig)[]
 
-/** A configuration that `read` refuses changes nothing. */
+/**
+ * Reads the configuration again and applies it. If it is invalid, the error is logged and nothing
+ * changes.
+ */
 export function reload(
   node: Pick<SchedNode, 'config' | 'reconfigure'>,
   logger: Logger,
@@ -35,12 +41,13 @@ export function reload(
   }
   const taken = Object.fromEntries(reloadable.map((section) => [section, written[section]]))
   const config = Object.freeze({ ...node.config, ...taken })
-  // Paths only: some values are secret.
+  // Log only the names of the settings, because some values are secret.
   const applied = changedPaths(node.config, config, [])
   const needRestart = changedPaths(config, written, [])
   node.reconfigure(config)
   logger.level = config.log.level
-  // Whoever sent the signal looks for this line, whatever the level.
+  // Log the result at any log level, because the operator who asked for the reload is waiting for
+  // it.
   const always = logger.child({}, { level: 'info' })
   const fields = { event: 'reloaded', applied, needRestart }
   const done = applied.length === 0 ? 'nothing to apply' : `applied ${applied.join(', ')}`

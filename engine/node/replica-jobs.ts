@@ -1,5 +1,6 @@
-// The background jobs that keep a node's replicas in order. They load the timing wheels, read
-// records ahead, flush, let followers catch up after a peak, and backfill the creation index.
+// The background jobs that maintain a node's replicas. They load upcoming timers into the timing
+// wheels, read records ahead of their due time, flush changed records, let followers catch up after
+// a load peak, and backfill the index of tasks by creation time.
 
 import { getHeapStatistics } from 'node:v8'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
@@ -15,7 +16,10 @@ type Node = Pick<NodeContext, 'background' | 'clock' | 'stateFormat'>
 /** The node's current shards. An iteration skips those that are removed while it waits. */
 type Shards = ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'handle'>>
 
-/** Shards load one after another, since their windows run out at the same moment. */
+/**
+ * Creates the job that loads upcoming timers from disk. All shards need their next timers at the
+ * same moment, so they load one after another.
+ */
 export function createLoadJob({ background }: Node, shards: Shards): BackgroundJob {
   const run = async (): Promise<void> => {
     for (const { replica } of shards.values()) {
@@ -36,7 +40,10 @@ export function createFlushJob({ background }: Node, shards: Shards): Background
   return { name: 'flush', run }
 }
 
-/** Works off the backlog that followers have built up in a peak (HOST-11). */
+/**
+ * Creates the job that applies the committed entries which followers postponed during a load peak
+ * (HOST-11).
+ */
 export function createCatchUpJob({ background }: Node, shards: Shards): BackgroundJob {
   const run = async (): Promise<void> => {
     for (const { replica, handle } of shards.values()) {
@@ -51,7 +58,10 @@ export function createCatchUpJob({ background }: Node, shards: Shards): Backgrou
   return { name: 'catch up', run }
 }
 
-/** Builds the creation index of the tasks that were stored before it (shard/creation-index.ts). */
+/**
+ * Creates the job that adds tasks to the creation index if they were stored before that index
+ * existed (shard/creation-index.ts).
+ */
 export function createBackfillJob(
   node: Node,
   shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica'>>,
@@ -62,11 +72,13 @@ export function createBackfillJob(
   const run = async (): Promise<void> => {
     for (let turn = 0; ; turn += 1) {
       await background.nextSlice()
-      // Shards take turns, so that one which waits for a snapshot holds up no other.
+      // Shards take turns, so that a shard that is waiting for a snapshot does not hold up the
+      // others.
       const lacking = findLacking()
       const replica = lacking[turn % lacking.length]?.replica
       if (replica === undefined || background.isStopped || background.postpones(name)) return
-      // A flush begins the index, and an idle shard would make none.
+      // A shard starts its index at its next flush. Force that flush, because an idle shard would
+      // never make one.
       await (replica.durable.backfill === undefined ? replica.flush() : replica.backfill())
     }
   }
@@ -83,7 +95,8 @@ export function createPrefetcher(node: Node, shards: Shards, cache: ScheduleCach
     bytesMax: Math.min(bytesMax, getHeapStatistics().heap_size_limit * heapShare),
     shards: () =>
       [...shards.values()]
-        // While a snapshot is installed, the store's rows are not those of the machine.
+        // Skip a replica that is installing a snapshot, because the store's rows do not match its
+        // state machine then.
         .filter(({ handle }) => handle.appliedMeta() !== undefined)
         .map(({ replica, handle }) => ({ machine: replica.machine, isLeader: handle.isLeader })),
   })

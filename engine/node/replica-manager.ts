@@ -1,5 +1,9 @@
-// Replica lifecycle: starts each replica as the member that the topology names, discards those that
-// moved away, and requests new member numbers for lost ones.
+// Manages the lifecycle of a node's replicas. It starts the replicas that the topology places here,
+// discards those that have moved away, and has damaged ones rebuilt.
+//
+// A replica's Raft identity is the node's id plus a member number. A replica that has lost its data
+// has forgotten its votes, so it must rejoin under a higher number. The node asks the metadata
+// group for that number in a call named "check-in".
 
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -39,7 +43,7 @@ const waitsForMajority = 'waits for a majority of the metadata group to renew it
 
 export interface RunningMember {
   readonly id: NodeId
-  /** The group's initial members; empty for a member that joined later. */
+  /** The Raft group's initial members. It is empty for a member that joined later. */
   readonly bootstrap: Membership
 }
 
@@ -48,25 +52,34 @@ export interface ReplicaManagerOptions {
   readonly clock: Clock
   readonly store: StateStore
   readonly records: MemberRecords
-  /** The log's contents at the start; groups that begin later are added. */
+  /**
+   * The Raft groups that were found in the write-ahead log at startup. Groups that are created
+   * later are added to it.
+   */
   readonly recovered: Map<RaftGroupId, RecoveredRaftGroup>
   readonly write: WriteLog
-  /** Another node has a replica of the group. */
+  /** Returns whether another node has a replica of the Raft group. */
   readonly canRebuild: (raftGroup: RaftGroupId) => boolean
-  /** Resolves to undefined if no peer could answer. */
+  /**
+   * Reports this node and its lost replicas to the metadata group. Resolves to undefined if no peer
+   * could answer.
+   */
   readonly checkIn: (lost: CheckIn['lost']) => Promise<AdmissionOutcome | undefined>
   readonly startShard: (
     raftGroup: RaftGroupId,
     nodes: readonly NodeId[],
     member: RunningMember,
   ) => Promise<void>
-  /** False: the shard still has results to report. */
+  /**
+   * Stops a shard's replica. Resolves to false if it cannot stop yet, because it still has attempt
+   * results to report.
+   */
   readonly endShard: (raftGroup: RaftGroupId) => Promise<boolean>
   /** Resolves when the local metadata replica has every acknowledged entry. */
   readonly refresh: () => Promise<void>
   readonly isStopping: () => boolean
   readonly onFatal: (error: unknown) => void
-  /** Logs that a replica begins or leaves, which is routine. */
+  /** Logs a routine event: a replica was created or has left. */
   readonly note: (raftGroup: RaftGroupId, message: string) => void
   /** Logs the loss of a replica. */
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -75,23 +88,29 @@ export interface ReplicaManagerOptions {
 export class ReplicaManager {
   private readonly options: ReplicaManagerOptions
   private readonly running = new Map<RaftGroupId, number>()
-  /** Lost member numbers that the metadata group has yet to raise. */
+  /** The member numbers of lost replicas that the metadata group has not raised yet. */
   private readonly lost = new Map<RaftGroupId, number>()
-  /** Since the start. */
+  /** The number of replicas lost since the node started. */
   lostCount = 0
   private isKnown = false
   private starting: Promise<void> | undefined
   private isDirty = false
-  /** Set while a replica cannot be discarded yet: reconciles again. */
+  /**
+   * The function that repeats the reconciliation. It is set while some replica cannot be discarded
+   * yet.
+   */
   private again: (() => Promise<void>) | undefined
-  /** The local topology is known to be at least as new as everything on this disk. */
+  /** True once the local topology is known to be at least as new as everything on this disk. */
   private isConfirmed = false
 
   constructor(options: ReplicaManagerOptions) {
     this.options = options
   }
 
-  /** Records damaged replicas as lost before anything else touches them (NODE-3). */
+  /**
+   * Records damaged replicas as lost before anything else uses them, so that they never run under
+   * their old member number again (NODE-3).
+   */
   async noteDamage(damaged: readonly DamagedRaftGroup[]): Promise<void> {
     const { records, canRebuild } = this.options
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
@@ -116,7 +135,10 @@ export class ReplicaManager {
     })
   }
 
-  /** Runs before any shard starts. If the replica is lost, waits for a new member number. */
+  /**
+   * Starts the replica of the metadata group, before any shard. If that replica is lost, it waits
+   * for a new member number.
+   */
   async startMetadata(
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
@@ -168,7 +190,7 @@ export class ReplicaManager {
         if (this.options.isStopping()) return
         const raftGroup = (position + 1) as RaftGroupId
         if (!this.isHere(state(), raftGroup) || this.running.has(raftGroup)) continue
-        // A leaving replica resumes if it exists, but is never created.
+        // A replica that is being moved away is restarted if it exists, but is never created.
         const isWanted = nodes.includes(this.options.self)
         if (!isWanted && this.options.records.find(raftGroup)?.state !== 'live') continue
         await this.startShard(state(), raftGroup, isMetadataCurrent)
@@ -178,10 +200,14 @@ export class ReplicaManager {
     }
   }
 
-  /** Discards replicas that have left their groups (TOPOLOGY-9). False if some remain. */
+  /**
+   * Discards the replicas that have left their Raft groups (TOPOLOGY-9). Returns false if some
+   * could not be discarded yet.
+   */
   private async dismiss(state: Topology): Promise<boolean> {
     const { recovered, endShard, isStopping } = this.options
-    // An unconfirmed topology may be replaying the departure of a replica that has since returned.
+    // Discard nothing until the topology is confirmed. While the metadata log is being replayed, it
+    // may show the removal of a replica that has since returned.
     const isSure = this.isConfirmed
     let areGone = true
     for (const raftGroup of new Set([...this.running.keys(), ...recovered.keys()])) {
@@ -193,7 +219,10 @@ export class ReplicaManager {
     return areGone
   }
 
-  /** It is placed here, or may still be needed for a majority (TOPOLOGY-9). */
+  /**
+   * Returns whether a replica belongs on this node. One that is being moved away still does,
+   * because it may be needed for a majority (TOPOLOGY-9).
+   */
   private isHere(state: Topology, raftGroup: RaftGroupId): boolean {
     const { self: node } = this.options
     return (
@@ -205,7 +234,8 @@ export class ReplicaManager {
   private async discard(raftGroup: RaftGroupId): Promise<void> {
     const { records, recovered, write, store, note } = this.options
     const number = this.running.get(raftGroup) ?? records.find(raftGroup)?.number ?? 0
-    // If the group returns, it must be under another number (NODE-3).
+    // Record the replica as lost, so that it needs a new member number if the shard returns to this
+    // node (NODE-3).
     await records.lose([{ group: raftGroup, number, reason: 'it was moved to another node' }])
     this.running.delete(raftGroup)
     await beginRaftGroup({ group: raftGroup, afresh: true, write, store })
@@ -244,7 +274,9 @@ export class ReplicaManager {
     )
   }
 
-  /** False if the replica turned out to be lost, which is then recorded. */
+  /**
+   * Starts a replica. If it turns out to have lost data, this records the loss and returns false.
+   */
   private async tryStart(
     raftGroup: RaftGroupId,
     plan: MemberPlan & { readonly type: 'goOn' | 'begin' },
@@ -257,7 +289,8 @@ export class ReplicaManager {
       plan.type === 'goOn' ? (records.find(raftGroup)?.bootstrap ?? bootstrap) : bootstrap
     if (plan.type === 'begin') {
       const { afresh } = plan
-      // A crash may have left the group in the log without a record.
+      // After a crash the Raft group may already be in the log, although its member record was not
+      // written.
       if (afresh || !recovered.has(raftGroup)) {
         recovered.set(raftGroup, await beginRaftGroup({ group: raftGroup, afresh, write, store }))
       }
@@ -283,8 +316,9 @@ export class ReplicaManager {
   }
 
   /**
-   * If the topology names a newer member than the running one, this data directory is a stale copy
-   * or was replaced. It must stop, and must not resume as the newer member either.
+   * Throws if the topology names a higher member number than the one running here. This data
+   * directory is then a stale copy or has been replaced. The node must stop, and must not resume as
+   * the newer member either.
    */
   private async assertCurrent(state: Topology): Promise<void> {
     for (const [raftGroup, number] of this.running) {
@@ -327,7 +361,8 @@ export class ReplicaManager {
     if (answer?.admission !== 'welcome') return answer
     this.isKnown = true
     for (const raftGroup of this.lost.keys()) {
-      // The number is never raised for a group that is no longer placed here.
+      // Stop asking about a Raft group that is no longer placed here, because its number will never
+      // be raised.
       if (!answer.numbers.some((each) => each.group === raftGroup)) this.lost.delete(raftGroup)
     }
     return answer

@@ -1,11 +1,14 @@
-// Restores a backup, and the archive after it, into the data directory of one node of a new
-// cluster, before its first start.
+// Restores a backup into the data directory of one node of a new cluster, before that node's first
+// start. A backup has one part (a snapshot) for each Raft group. The archive, which holds the log
+// entries written after the backup, is replayed on top of it. The time that this reaches is the
+// "restored point".
 //   BACKUP-5. The new cluster has another name, so its nodes and the old ones refuse each other.
-//   BACKUP-6. Indexes and terms start 2^32 above the backup's, beyond anything the old cluster
-//       acknowledged later: no fencing token is reused, and old messages have stale terms
-//       (PITFALL-30).
-//   BACKUP-7. Each node restores its own replicas, all identically: rows, index, term, digest and
-//       members follow from the location, the request and the configuration alone.
+//   BACKUP-6. Log indexes and terms start 2^32 above the backup's, beyond anything that the old
+//       cluster acknowledged later. No fencing token is therefore reused, and messages from the old
+//       cluster have stale terms (PITFALL-30).
+//   BACKUP-7. Each node restores its own replicas, and all nodes get the same result. The rows,
+//       index, term, state hash and members depend only on the backup location, the request and the
+//       configuration.
 //   BACKUP-8. No node starts from a data directory whose restore did not finish.
 
 import { hash } from 'node:crypto'
@@ -48,33 +51,51 @@ import {
 import { keysLackedBy, lackedKeysError, restoredResources } from './restore/restored-resources.ts'
 import { passOverTasks, type TaskOutlook } from './restore/restored-tasks.ts'
 
-/** Leaves room for two million successive restores (BACKUP-6). */
+/**
+ * The amount that is added to log indexes and terms (BACKUP-6). It leaves room for two million
+ * successive restores.
+ */
 export const indexRaise: number = 2 ** 32
 const rowsPerBatch = 4_000
-/** A restore under way outlasts a disturbance of its bucket that is this long. */
+/** How long a running restore retries when its S3 bucket is unavailable. */
 const retryForMs = 5 * 60_000
 
-/** All but `config` and the callbacks must be the same on all nodes (BACKUP-7). */
+/**
+ * The options of a restore. Everything except `config` and the callbacks must be the same on all
+ * nodes, so that their replicas are identical (BACKUP-7).
+ */
 export interface RestoreRequest extends PointRequest {
   readonly config: NodeConfig
   readonly location: string
-  /** Tasks that became due since the restored point, until then, are EXPIRED. Absent: they run. */
+  /**
+   * Tasks that became due between the restored point and this time are marked EXPIRED. If it is
+   * absent, they run.
+   */
   readonly expireUntilMs?: number | undefined
-  /** The old cluster delivered nothing after this time. Absent: until the new one starts. */
+  /**
+   * The time after which the old cluster delivered nothing. If it is absent, the old cluster is
+   * assumed to have run until the new one starts.
+   */
   readonly stoppedMs?: number | undefined
-  /** The new cluster starts no attempt until it is resumed. */
+  /** If true, the new cluster starts no attempt until it is resumed. */
   readonly isPaused?: boolean | undefined
-  /** Restores although the configuration lacks keys of secrets. */
+  /**
+   * If true, the restore proceeds even if the configuration lacks keys that are needed to decrypt
+   * the secrets.
+   */
   readonly allowsLackedKeys?: boolean | undefined
-  /** Private age keys, one of which opens an encrypted backup. */
+  /** Private keys in the format of the tool `age`. One of them must decrypt an encrypted backup. */
   readonly identities?: readonly string[] | undefined
-  /** Who restores, for the audit log. */
+  /** The user who runs the restore, for the audit log. */
   readonly actor?: string
-  /** Called before anything is written. */
+  /** Called with the chosen restore point, before anything is written. */
   readonly onPoint?: (point: RestorePoint) => void
-  /** Called before the restore takes effect. If it rejects, no node starts from the directory. */
+  /**
+   * Called with a summary before the restore takes effect. If it rejects, no node can start from
+   * the directory.
+   */
   readonly onOutlook?: (outlook: Outlook) => Promise<void>
-  /** Sees each batch of rows as the backup has them. */
+  /** Called with each batch of rows, exactly as they are in the backup. */
   readonly onRows?: (raftGroup: RaftGroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
   readonly say?: (message: string) => void
@@ -85,16 +106,16 @@ export interface Outlook {
   readonly point: RestorePoint
   /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
-  /** Of this node's shards. */
+  /** The effect of the restore on the tasks of this node's shards. */
   readonly tasks: TaskOutlook
-  /** Ids of the keys of secrets that the configuration lacks. */
+  /** The ids of the keys that secrets are encrypted with, but that the configuration lacks. */
   readonly lackedKeys: readonly string[]
 }
 
 export interface Restored extends Outlook {
   readonly clusterName: string
   readonly rows: number
-  /** Applied from the archive. */
+  /** The number of log entries that were applied from the archive. */
   readonly entries: number
 }
 
@@ -126,7 +147,8 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
       )
     }
     store = await openStateStore(directory.state, { metadataCopyFile: directory.metadataCopyFile })
-    // Older builds know only this mark.
+    // Mark the unfinished restore in the state store too, because older builds check only this
+    // mark.
     await writeValues(store, { restoring: point.manifest.backupId })
     log = await openWal({ directory: directory.wal })
     const restored = await restoreInto(restore, store, log)
@@ -140,10 +162,13 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
   }
 }
 
-/** Refuses what it can before the data directory is touched. */
+/**
+ * Chooses the restore point, and makes every check that is possible before the data directory is
+ * touched.
+ */
 async function prepare(request: RestoreRequest): Promise<Restore> {
   const { config, location, identities, clock = systemClock } = request
-  // A wrong address is told at once; only what follows is retried for long.
+  // Try the bucket once without the long retries, so that a wrong address is reported at once.
   if (location.startsWith('s3:')) await openBackupStore(location, config.backup.s3).files('none')
   const source = openBackupStore(location, config.backup.s3, retryForMs)
   const point = await choosePoint(source, request)
@@ -155,13 +180,17 @@ async function prepare(request: RestoreRequest): Promise<Restore> {
   const reader = archive && new ArchiveReader(source, archive, identities)
   await reader?.assertReadable()
   request.onPoint?.(point)
-  // The old cluster's admissions, drains and losses do not carry over.
+  // Start from a fresh topology. The old cluster's node admissions, drains and lost replicas do not
+  // carry over.
   const founded = initialTopology(config.cluster, manifest.completedMs)
   const topology = { ...founded, restoredPoint: nameOf(request, point, founded) }
   return { ...request, source, point, reader, topology, nowMs }
 }
 
-/** Differs whenever two nodes would restore something different (BACKUP-18). */
+/**
+ * Describes the restore point with a fingerprint, which differs whenever two nodes would restore
+ * different data. The nodes compare it at their first start (BACKUP-18).
+ */
 function nameOf(request: RestoreRequest, point: RestorePoint, topology: Topology): string {
   const { expireUntilMs, stoppedMs, isPaused = false } = request
   const { manifest, archive, toMs, completeMs } = point
@@ -184,7 +213,8 @@ async function restoreInto(restore: Restore, store: StateStore, log: LogStore): 
     return lacked
   }
   let rows = await copyPart(restore, metadataGroupId, store)
-  // Before the shards, which may take an hour; the archive may bring further keys.
+  // Check the keys before copying the shards, which may take an hour. They are checked again later,
+  // because the archive may add secrets that use other keys.
   await checkKeys()
   for (const shard of shards) rows += await copyPart(restore, shard, store)
   if (reader !== undefined) say(`replaying ${point.archive?.segments.length} segments`)
@@ -223,7 +253,10 @@ function auditOf({ config, point, nowMs, actor = '', location, isPaused }: Resto
   return JSON.stringify(record)
 }
 
-/** Runs before the data directory is made, so that the next try finds it empty. */
+/**
+ * Throws unless one of the identities decrypts the backup. It runs before the data directory is
+ * created, so that the next try finds the directory empty.
+ */
 async function refuseWrongKey(
   source: BackupStore,
   manifest: Manifest,
@@ -239,7 +272,8 @@ async function refuseWrongKey(
 }
 
 function refuseUnfit({ node, cluster }: NodeConfig, manifest: Manifest): void {
-  // Such a node asks for admission instead of comparing its restore with its peers' (BACKUP-18).
+  // A node with a join token would ask to be admitted, instead of comparing its restore with its
+  // peers' (BACKUP-18).
   if (node.joinToken !== undefined) {
     throw new RestoreError(
       'node.joinToken is set, so this node would wait to join a cluster instead of starting from ' +
@@ -284,7 +318,7 @@ function refuseTimes(request: RestoreRequest, point: RestorePoint, nowMs: number
   }
 }
 
-/** Returns the number of rows. */
+/** Copies a Raft group's part into the state store, and returns the number of rows. */
 async function copyPart(
   restore: Restore,
   raftGroup: RaftGroupId,
@@ -308,7 +342,7 @@ async function copyPart(
   throw new RestoreError(`the part of group ${raftGroup} has no head`)
 }
 
-/** Makes the restored state the first snapshot of the new cluster's group. */
+/** Makes the restored state the first snapshot of the new cluster's Raft group. */
 async function foundRaftGroup(
   restore: Restore,
   id: RaftGroupId,
@@ -322,7 +356,8 @@ async function foundRaftGroup(
   const replayedTerm = isMetadata
     ? (await openMetadataMachine(store)).durable.term
     : decodeMeta(stored).shard.appliedTerm
-  // Entries beyond the restored point or a gap gave out tokens too.
+  // Start from the highest archived index. Entries after the restored point or after a gap are not
+  // applied, but their indexes were still used as fencing tokens.
   const index = point.archive?.groups[id]?.highest ?? part.index
   const term = Math.max(part.term, replayedTerm)
   const { voters, learners } = metadataMembers(state.nodes)
@@ -351,7 +386,7 @@ function restoredShard(
   { index, term, membership }: SnapshotMeta,
   { expireUntilMs, stoppedMs = 0 }: RestoreRequest,
 ): Uint8Array {
-  // The payload sums are counted anew at the start.
+  // Drop the stored totals of payload sizes. The node recomputes them at startup.
   const { shard: old, payloadBytes: _, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : withOverdueEnded(old, expireUntilMs)
   const lostPeriod = { belowNumber: old.nextNumber, untilMs: stoppedMs }

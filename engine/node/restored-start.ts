@@ -1,7 +1,8 @@
-// The first start of a restored node: compares what it holds with its peers, and puts the restore
-// on record.
-//   BACKUP-18. A restored node takes part only after every other node has shown the same point.
-//       Until then it remembers no data directory that holds something else: that one is emptied.
+// Handles the first start of a node that was restored from a backup. The node checks that its peers
+// were restored to the same point, and writes the restore to the audit log.
+//   BACKUP-18. A restored node joins the cluster only after every other node has reported the same
+//       restore point. Until then it does not record the identity ("incarnation") of a peer's data
+//       directory that holds other data, because that directory will have to be emptied.
 
 import type { NodeId } from '#base/brand'
 import { readValue, writeValues } from '#engine/cluster/membership/node-identity'
@@ -14,12 +15,18 @@ import type { NodeContext } from './node-context.ts'
 
 const noteTimeoutMs = 5_000
 
-/** '' if the cluster was not restored. */
+/**
+ * Returns the description of the point that the cluster was restored to, or '' if it was not
+ * restored.
+ */
 export function restoredPointOf({ startedMetadata, store }: NodeContext): string {
   return (startedMetadata?.state ?? storedTopology(store))?.restoredPoint ?? ''
 }
 
-/** Introduces this node to a peer, unless that holds something else (BACKUP-18). */
+/**
+ * Introduces this node to a peer. Throws if the peer was not restored to the same point
+ * (BACKUP-18).
+ */
 export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise<Introduction> {
   const own = pointToCompare(node)
   if (own === '') return await node.transport.introduce(peer)
@@ -34,19 +41,25 @@ export async function introduceIfAlike(node: NodeContext, peer: NodeId): Promise
   )
 }
 
-/** Rejects unless the peer's incarnation may be remembered (BACKUP-18). */
+/**
+ * Rejects unless the peer was restored to the same point, so that its incarnation may be recorded
+ * (BACKUP-18).
+ */
 export async function assertAlike(node: NodeContext, peer: NodeId): Promise<void> {
   const own = pointToCompare(node)
   if (own === '' || (await node.cluster.tryCall(peer, 'restoredPoint', {}))?.point === own) return
   throw new Error(`node ${node.self} was restored from ${own}, and node ${peer} must be too`)
 }
 
-/** '' once the node is admitted, or if it was not restored. */
+/**
+ * Returns the restore point that peers must match. It is '' once the node has been admitted, or if
+ * it was not restored.
+ */
 function pointToCompare(node: NodeContext): string {
   return readValue(node.store, 'admitted') === undefined ? restoredPointOf(node) : ''
 }
 
-/** The job writes the audit record that a restore has left. */
+/** Creates the job that commits the audit record which the restore left in the state store. */
 export function createRestoreReportJob(node: NodeContext): BackgroundJob {
   let pending = readValue(node.store, 'restoreAudit')
   const report = async (audit: AuditRecord): Promise<void> => {

@@ -1,15 +1,22 @@
-// Background scrub: reads the whole state periodically, to find bit rot while peers can repair it.
-// On damage the node stops; its next start quarantines the damaged groups.
+// A background job that periodically reads the whole state store, to find bit rot while peers can
+// still repair it. If it finds damage, the node stops, and its next start quarantines the damaged
+// Raft groups.
 
 import type { Clock } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { StateStore } from '#storage'
 
-/** Delay of a process's first scrub; every start verifies the files anyway. */
+/** The delay before a process's first scrub. Every start verifies the files anyway. */
 const scrubFirstMs: number = 10 * 60 * 1000
-/** From the end of one scrub to the next: rot is found within a day. */
+/**
+ * The time from the end of one scrub to the start of the next. It is chosen so that damage is found
+ * within a day.
+ */
 const scrubIntervalMs: number = 12 * 60 * 60 * 1000
-/** Leaves disk bandwidth for other work: a gigabyte takes about two minutes. */
+/**
+ * The read rate of a scrub, which leaves disk bandwidth for other work. A gigabyte takes about two
+ * minutes.
+ */
 export const scrubBytesPerSecondMax: number = 8 << 20
 /** Delay between reporting damage and stopping for it, so that the caller can record it. */
 const scrubAfterReportMs: number = 5_000
@@ -39,11 +46,15 @@ export class Scrubber {
     const { store, clock } = this.options
     this.dueMs = Number.POSITIVE_INFINITY
     await store.scrub({ bytesPerSecondMax: scrubBytesPerSecondMax })
-    // Keep a time set by `hasten`: this scrub may already have passed the damage.
+    // Keep an earlier time that `hasten` has set meanwhile, because this scrub may have read the
+    // damaged data before the damage occurred.
     this.dueMs = Math.min(this.dueMs, clock.monotonicMs() + scrubIntervalMs)
   }
 
-  /** An on-demand scrub has reported damage: scrub soon, which stops the node. */
+  /**
+   * Schedules a scrub soon. It is called when an on-demand scrub has reported damage, so that this
+   * job finds the damage too and stops the node.
+   */
   hasten(): void {
     this.dueMs = Math.min(this.dueMs, this.options.clock.monotonicMs() + scrubAfterReportMs)
   }

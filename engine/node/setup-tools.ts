@@ -1,4 +1,4 @@
-// What `schedd init` and `schedd join` need of the engine.
+// Re-exports the parts of the engine that `schedd init` and `schedd join` need.
 
 export { readRootKey } from '#engine/api/access/callers'
 export { type JoinBundle, keyFileNames, oldSecretsKeyForm } from '#engine/api/cluster/join-bundle'

@@ -1,4 +1,5 @@
-// The shards on this node: wires each replica to its leader scheduler and the shared executor.
+// The shard replicas on this node. Each is connected to its own leader scheduler, which grants
+// leases while the replica leads, and to the executor, which all shards share.
 
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { DisabledTargets } from '#engine/catalog/disabled-targets'
@@ -53,7 +54,7 @@ import { SlowStart } from './slow-start.ts'
 import { paceSteps } from './step-pacing.ts'
 import { WorkStealer } from './work-stealer.ts'
 
-/** Interval of the sweep for leases with no running attempt. */
+/** The interval at which the node looks for leases that it holds without a running attempt. */
 const sweepIntervalMs = 2_000
 
 export interface NodeParts extends NodeContext {
@@ -77,9 +78,9 @@ export class ShardSet {
   private readonly limits: LimitView
   private readonly queues: ResourceView
   private readonly connections: HostConnections
-  /** Per destination host. */
+  /** The circuit breakers of the target hosts. */
   readonly hostBreakers: CircuitBreakers
-  /** Per concurrency key; only throttling responses lower their limits. */
+  /** The circuit breakers of the concurrency keys. Only throttling responses lower their limits. */
   private readonly keyBreakers = new CircuitBreakers({
     concurrency: Infinity,
     perHostMax: Infinity,
@@ -113,7 +114,7 @@ export class ShardSet {
     const { clock, quorumBoundedClock } = options
     const file = options.environment.historyFile?.(options.files)
     this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: options.warn })
-    // Lazy: the metadata group starts later.
+    // The table is read lazily, because the metadata group starts later.
     const table = (): ResourceReader => options.resources.table
     const holds = new Holds(
       { table, isCurrent: () => options.metadata.isCurrent },
@@ -170,7 +171,7 @@ export class ShardSet {
     })
   }
 
-  /** Every shard placed here has started and has a leader. */
+  /** Returns whether every shard placed on this node has started and has a leader. */
   areLed({ shards, placement }: Topology): boolean {
     const here = placement.filter((nodes) => nodes.includes(this.options.self)).length
     if (shards === 0 || this.shards.size < here) return false
@@ -180,7 +181,7 @@ export class ShardSet {
   private readonly jitter = (): number =>
     this.options.environment.jitter ?? this.options.environment.random(0, 65_536)
 
-  /** Throws DataLossError if the replica has lost data. */
+  /** Starts a shard's replica. Throws DataLossError if the replica has lost data. */
   async start(
     raftGroup: RaftGroupId,
     nodes: readonly NodeId[],
@@ -190,7 +191,8 @@ export class ShardSet {
     const { clock, store } = options
     const replica = await this.openReplica(raftGroup, bootstrap)
     const restored = await this.restore(replica, bootstrap)
-    // No await from here on, so no leadership is announced before the scheduler exists.
+    // Nothing is awaited from here on, so that `onLeadership` cannot be called before the scheduler
+    // exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && options.wakeups.soon(parts.scheduler)
     const countTerm = this.counters.watch(replica)
@@ -285,7 +287,11 @@ export class ShardSet {
   private readonly agingMsOf = (namespace: string, queue: string): number =>
     agingMs(this.queues.queue(namespace, queue)?.message)
 
-  /** Followers may learn of commits a heartbeat late: leaders answer calls and send revocations. */
+  /**
+   * Creates a shard's Raft core. Followers learn of a commit only with the next message or
+   * heartbeat. That is soon enough, because the leader answers the calls and sends lease
+   * revocations itself.
+   */
   private coreOf(self: RunningMember['id'], restored: RestoredState) {
     const seed = this.options.environment.random(0, 2 ** 31)
     return createRaftNode(
@@ -300,12 +306,16 @@ export class ShardSet {
   }
 
   private proposerOf(handle: RaftGroupHandle, replica: ShardReplica): Proposer {
-    // After a start, the shard may know of a level before this node's metadata does.
+    // After a restart, the shard may know of a higher feature level than this node's metadata
+    // replica has applied.
     const level = (): number => Math.max(this.options.level(), replica.machine.level)
     return new Proposer(handle, this.options.quorumBoundedClock, level, replica.entries.encode)
   }
 
-  /** Stops a replica that has left its group. False while it has unrecorded attempts. */
+  /**
+   * Stops a replica that has left its Raft group. Returns false, without stopping it, while this
+   * node has attempts whose results the shard has not recorded.
+   */
   async end(raftGroup: RaftGroupId): Promise<boolean> {
     const shard = this.shards.get(raftGroup)
     if (shard === undefined) return true
@@ -339,7 +349,10 @@ export class ShardSet {
     })
   }
 
-  /** The sources of due tasks for workers and for other nodes' executors. */
+  /**
+   * Creates the components that hand a shard's due tasks to workers and to the executors of other
+   * nodes.
+   */
   private workSourcesOf(
     handle: RaftGroupHandle,
     replica: ShardReplica,
@@ -381,14 +394,14 @@ export class ShardSet {
     }
   }
 
-  /** Shards that are led here and have more due than this node can run. */
+  /** Returns the shards that this node leads and that have more due tasks than it can run. */
   backlogged(): RaftGroupId[] {
     return [...this.shards]
       .filter(([, { stealing }]) => stealing.hasBacklog)
       .map(([raftGroup]) => raftGroup)
   }
 
-  /** Tasks that are due in the shards that are led here, and that nothing holds back. */
+  /** Counts the due tasks that no pause or limit holds back, in the shards that this node leads. */
   private waitingCount(): number {
     let count = 0
     for (const { local } of this.shards.values()) {
@@ -397,7 +410,10 @@ export class ShardSet {
     return count
   }
 
-  /** A task that another leader granted to this node, as it is known here by now. */
+  /**
+   * Returns the latest known version of a task that another leader granted to this node. Returns
+   * undefined if the local replica shows that the lease has already ended.
+   */
   private newest(raftGroup: RaftGroupId, granted: TaskRecord): TaskRecord | undefined {
     const token = granted.lease?.token ?? 0
     const replica = this.shards.get(raftGroup)?.local.replica
@@ -415,7 +431,8 @@ export class ShardSet {
     work.revoked(leases.map(({ sessionId }) => sessionId))
     this.executing.revoke(raftGroup, leases)
     if (!handle.isLeader) return
-    // Remote executors are notified directly; their own replicas, if any, may learn of it late.
+    // Notify the executors on other nodes directly. Those nodes may have no replica of the shard,
+    // or may apply the revocation late.
     const sessions = this.locals.get(raftGroup)?.replica.machine.sessions
     const byNode = new Map<NodeId, RevokedLease[]>()
     for (const lease of leases) {
@@ -427,7 +444,10 @@ export class ShardSet {
       void this.options.cluster.tryCall(node, 'revoke', { group: raftGroup, leases: theirs })
   }
 
-  /** A slot is free: wakes the result's shard first, then all with ready tasks. */
+  /**
+   * Called when an attempt has ended and freed a slot. It wakes the attempt's shard first, and then
+   * all shards with ready tasks.
+   */
   private onResult(raftGroup: RaftGroupId): void {
     const own = this.shards.get(raftGroup)
     if (own !== undefined) this.options.wakeups.soon(own.scheduler)
@@ -435,7 +455,7 @@ export class ShardSet {
   }
 
   private onSlotFree(): void {
-    // Once for all that come in this turn.
+    // Wake the shards only once for all slots that come free in this event loop turn.
     if (this.slotsCame) return
     this.slotsCame = true
     this.options.clock.soon(() => {
@@ -471,19 +491,27 @@ export class ShardSet {
     return new ResourceQueues(of === undefined ? options : { ...options, of })
   }
 
-  /** A host or a key has room for more: tasks of any shard may wait for it. */
+  /**
+   * Called when a host or a concurrency key has capacity again. Tasks of any shard may be waiting
+   * for it.
+   */
   private onRoom(): void {
     for (const { scheduler } of this.shards.values()) {
       if (scheduler.waitsForResources) this.options.wakeups.soon(scheduler)
     }
   }
 
-  /** For example, a queue was paused or resumed. */
+  /**
+   * Wakes all schedulers after a resource has changed, for example when a queue was paused or
+   * resumed.
+   */
   resourcesChanged(): void {
     for (const { scheduler } of this.shards.values()) this.options.wakeups.soon(scheduler)
   }
 
-  /** A peer's process was replaced. */
+  /**
+   * Notifies all schedulers that a peer has a new process, and therefore a new executor session.
+   */
   sessionsChanged(): void {
     for (const { scheduler } of this.shards.values()) {
       scheduler.sessionsChanged()
@@ -508,13 +536,17 @@ export class ShardSet {
   driveSessions(): void {
     for (const { scheduler, session, local } of this.shards.values()) {
       if (scheduler.active) this.options.wakeups.soon(scheduler)
-      // A follower that runs stolen attempts learns from its replica when they are cancelled.
+      // A follower that runs attempts for another leader keeps its replica up to date, in order to
+      // learn when they are cancelled.
       else if (session.hasWork) void local.handle.catchUp()
     }
     this.executing.reportToLeaders()
   }
 
-  /** Finds this node's leases that have no attempt, because the answer to their grant was lost. */
+  /**
+   * Finds the leases that this node holds without running an attempt, which happens when the
+   * response to their grant was lost.
+   */
   sweepLeases(): void {
     for (const [raftGroup, { scheduler, session, local }] of this.shards) {
       if (scheduler.active) scheduler.sweep()

@@ -1,20 +1,27 @@
-// Slow start after a cluster pause: hours of backlog fall due at once, and would otherwise flood
-// receivers and delay clients.
+// Limits the rate of attempts for a short time after a cluster pause ends. Hours of backlog become
+// due at once, and would otherwise flood the receivers and delay clients. The limit is a token
+// bucket whose rate doubles every second.
 
 import type { Clock } from '#base/clock'
 
 /** Duration of the slow start. */
 export const slowStartMs = 10_000
-/** Attempts per node in its first second; the rate doubles every second. */
+/** The number of attempts that a node may start in the first second. */
 export const slowStartPerSecond = 200
 /** Unused rate accumulates for at most this long. */
 const savedMs = 100
-/** Starts that a step waits for, since a small batch costs nearly as much as a large one. */
+/**
+ * The scheduler waits until about this many attempts may start, because a small batch costs nearly
+ * as much as a large one.
+ */
 const startsPerStep = 200
 
 export class SlowStart {
   private readonly clock: Clock
-  /** Wall clock; 0: there was no pause, or it is in force. */
+  /**
+   * Returns the wall time at which the cluster was resumed, or 0 if it was never paused or is still
+   * paused.
+   */
   private readonly resumedMs: () => number
   private saved = 0
   private savedAtMs = 0
@@ -27,7 +34,7 @@ export class SlowStart {
     this.resumedMs = resumedMs
   }
 
-  /** Attempts a second; Infinity: as many as the node can. */
+  /** The current limit in attempts per second, or Infinity outside a slow start. */
   get rate(): number {
     return this.rateAt(this.clock.wallMs())
   }
@@ -41,7 +48,7 @@ export class SlowStart {
     return slowStartPerSecond * 2 ** Math.floor(Math.max(0, sinceMs) / 1_000)
   }
 
-  /** How many may be started now. */
+  /** Returns how many attempts may be started now. */
   room(nowMs: number): number {
     const { rate } = this
     const wasSlow = this.isSlow
@@ -61,12 +68,15 @@ export class SlowStart {
     if (this.isSlow) this.saved -= 1
   }
 
-  /** More could be started than there was room for. */
+  /** Records that the limit held back attempts that were ready to start. */
   heldBack(): void {
     this.isHeld = true
   }
 
-  /** After a scheduler step: the ms until the next one; 0 if nothing was held back. */
+  /**
+   * Called after a step of the scheduler loop. Returns the milliseconds to wait before the next
+   * step, or 0 if nothing was held back.
+   */
   endStep(): number {
     const { isHeld } = this
     this.isHeld = false

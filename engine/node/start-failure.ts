@@ -1,4 +1,5 @@
-// Exit codes of a failure, from which a supervisor knows whether to retry.
+// Maps a failure to an exit code, from which a supervisor knows whether restarting the node can
+// help.
 
 import { RemovedError } from '#engine/cluster/membership/removal-tombstone'
 import { ConfigError } from '#engine/kernel/config'
@@ -15,7 +16,10 @@ export function exitCodeOf(error: unknown): number {
   return isFinal || error instanceof ConfigError ? unusableExit : 1
 }
 
-/** Only disk space is missing, and nothing has been started yet. */
+/**
+ * Returns whether the start failed only because the disk is full. Nothing has been started in that
+ * case.
+ */
 export function isFullDisk(error: unknown): boolean {
   return error instanceof DiskFailure && error.code === 'DISK_FULL'
 }

@@ -1,4 +1,6 @@
-// Puts the steps of a node's leader schedulers under the burst pace and the slow start.
+// Connects two rate limits to the loop that runs a node's leader schedulers: the pacing of bursts
+// while clients are calling (burst-pace.ts), and the slow start after a cluster pause
+// (slow-start.ts).
 
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { LocalShard } from '#engine/scheduler/local-shard'
@@ -24,7 +26,8 @@ export function paceSteps(node: NodeContext, paced: Paced): BurstPace {
     inFlight: () => node.executor.inFlight,
     areHostsFull,
     batchSize: () => node.config.webhook.batchSize,
-    // A write needs both the node that takes it and its leader.
+    // Count both the calls that this node receives and those that its shards serve. A client's
+    // write depends on the receiving node and on the shard's leader.
     callCount: () =>
       [...locals.values()].reduce((sum, one) => sum + one.callCount, node.router.callCount),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),

@@ -23,7 +23,8 @@ export function connectPeers(
   let leaving: Promise<void> | undefined
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
     const error = await acceptTombstone(store, self, tombstone)
-    // A removed node may still be running stolen attempts, so it stops gracefully.
+    // A removed node may still be running attempts that it took over from other nodes, so it stops
+    // gracefully.
     if (tombstone === 'removed') node.emit({ type: 'removed', message: error.message })
     else onFatal(error)
   }

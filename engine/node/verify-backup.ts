@@ -32,7 +32,10 @@ export interface VerifyRequest {
   readonly source: BackupStore
   readonly s3: S3Config
   readonly manifest: Manifest
-  /** Absent: the keys of secrets are not checked. */
+  /**
+   * The configured keys for secrets. If this is absent, it is not checked whether the backup's
+   * secrets can be decrypted.
+   */
   readonly secrets?: NodeConfig['secrets'] | undefined
   readonly identities?: readonly string[] | undefined
   /** An empty directory, which the caller removes. */
@@ -40,7 +43,7 @@ export interface VerifyRequest {
   readonly say?: (message: string) => void
 }
 
-/** What the scratch node holds. */
+/** The counts of the records that the scratch node holds after the restore. */
 export interface BackupContents {
   rows: number
   tasks: number
@@ -51,9 +54,15 @@ export interface BackupContents {
 }
 
 export interface Verified extends BackupContents {
-  /** Ids of the keys that its secrets need, if there was no configuration to check. */
+  /**
+   * The ids of the keys that the backup's secrets need. They are listed if no `secrets`
+   * configuration was given to check them against.
+   */
   readonly uncheckedKeys: readonly string[]
-  /** Absent: no archive continues the backup. */
+  /**
+   * The result of replaying the log entries archived after the backup. It is absent if there is no
+   * archive.
+   */
   readonly archive?: { readonly entries: number; readonly completeTime: string }
 }
 
@@ -69,7 +78,8 @@ export async function verifyByRestoring(request: VerifyRequest): Promise<Verifie
   const survey = await surveyArchive(source, manifest)
   if (survey === undefined) return contents
   await rm(config.node.dataDirectory, { recursive: true })
-  // The replay compares each shard with the digests that its replicas had (ARCHIVE-7).
+  // Restore again, this time with the archive. The replay compares each shard with the state hashes
+  // that its replicas had (ARCHIVE-7).
   const { entries, point, lackedKeys: uncheckedKeys } = await restoreBackup(restore)
   const problems = point.archive?.problems ?? []
   if (problems.length > 0) {
@@ -122,7 +132,10 @@ async function verifyParts(
   }
 }
 
-/** A cluster of one node. Nothing ever listens on its addresses (BACKUP-17). */
+/**
+ * Builds the configuration of a one-node cluster. Nothing ever listens on its addresses
+ * (BACKUP-17).
+ */
 export function scratchConfig(
   of: Pick<VerifyRequest, 'scratch' | 's3' | 'secrets'> & {
     readonly shards: number
@@ -163,7 +176,7 @@ async function compareRaftGroup(store: StateStore, expected: Expected, contents:
   compare('the tasks by queue and state', found.counts.snapshot(), machine.counts())
 }
 
-/** Decodes every record, and counts the tasks and the members of each group anew. */
+/** Decodes every record, and recounts the tasks and the children of each parent task. */
 async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents: BackupContents) {
   const sum = new RowChecksum()
   const counts = new TaskCounts([])
@@ -215,7 +228,9 @@ function compare(what: string, found: unknown, expected: unknown): void {
   throw new Error(`the restored node differs in ${what}${values}`)
 }
 
-/** Over all rows of a group but its head, which a restore rewrites. */
+/**
+ * A checksum over all rows of a Raft group except its meta row (`head`), which a restore rewrites.
+ */
 class RowChecksum {
   value = 0
   private head: Uint8Array | undefined

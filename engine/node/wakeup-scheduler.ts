@@ -1,31 +1,33 @@
-// Wakes the leader schedulers of all shards from one timer, on a change or at a due time.
-// Node's timers fire up to 1 ms early and overflow at 2^31 ms, so a woken scheduler rechecks the
-// clock and no sleep exceeds `sleepMaxMs`.
+// Runs ("pumps") the leader schedulers of all shards from one loop, when something has changed or a
+// task is due. Node's timers fire up to 1 ms early and overflow at 2^31 ms, so a scheduler rechecks
+// the clock when it wakes, and no sleep is longer than `sleepMaxMs`.
 
 import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
 /**
- * Minimum interval between runs, so that tasks of all shards share one round: one write, one frame
- * per peer. Without it, at 1,000 tasks a second, each cost two log writes and 1,900 µs of CPU.
+ * The minimum interval between runs. It lets the tasks of all shards share one round of the Raft
+ * host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each task
+ * cost two log writes and 1,900 µs of CPU.
  */
 export const stepMs = 5
 /**
- * The next run follows after this multiple of the last one's duration, within bounds: under load
- * entries grow, and the event loop stays free for clients.
+ * The interval between runs is this multiple of the last run's duration, kept between `stepMs` and
+ * `stepMsMax`. Under load the batches therefore grow, and the event loop stays available for
+ * clients.
  */
 const restPerRun = 4
 export const stepMsMax = 50
 
 export interface Pumped {
-  /** When it last took slots of the executor, by the monotonic clock. */
+  /** The monotonic time at which the scheduler last took executor slots. */
   readonly grantedAtMs: number
-  /** False: it does not lead, and has nothing to do. */
+  /** False if the replica is not the leader, so that the scheduler has nothing to do. */
   readonly active?: boolean
   pump(): void
 }
 
-/** Is told of each run, and may put off the next. */
+/** A pacer is notified of each run, and can delay the next one. */
 export interface Pacer {
   beginStep(): void
   /** Returns the ms for which the next run waits, unless `resumeAt` is called. */
@@ -38,7 +40,7 @@ export class WakeupScheduler {
   private readonly due = new Set<Pumped>()
   private readonly all = new Set<Pumped>()
   private scheduled = false
-  /** The next run begins then, or later. */
+  /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
   private pausedUntilMs = Number.NEGATIVE_INFINITY
   private pacer: Pacer | undefined
@@ -73,7 +75,7 @@ export class WakeupScheduler {
     this.schedule()
   }
 
-  /** Pumps soon, once for all calls of this turn. */
+  /** Schedules a run of one scheduler. Several calls before that run are merged. */
   soon(pumped: Pumped): void {
     this.due.add(pumped)
     if (!this.scheduled && !this.stopped) this.schedule()
@@ -86,7 +88,7 @@ export class WakeupScheduler {
     if (waitMs <= 0) this.clock.soon(this.run)
   }
 
-  /** Pumps everyone at `wallMs`, or earlier. */
+  /** Runs all active schedulers at `wallMs`, or earlier. */
   wakeAt(wallMs: number): void {
     if (this.stopped) return
     this.clock.expect?.(wallMs)
@@ -112,7 +114,8 @@ export class WakeupScheduler {
     this.runTimer = undefined
     if (this.stopped) return
     const beganMs = this.clock.monotonicMs()
-    // Round robin: when slots are scarce the first shard takes them all, and is last next time.
+    // Run the shard that has waited longest first. When slots are scarce it takes them all, and is
+    // last in the next run.
     const due = [...this.due].sort((a, b) => a.grantedAtMs - b.grantedAtMs)
     this.due.clear()
     this.pacer?.beginStep()

@@ -1,7 +1,11 @@
-// Work stealing: fills free executor slots from other leaders (scheduler/work-stealing.ts).
-//   STEAL-2. A request is never retried after a lost answer, which could grant twice the free
-//       slots. The next request lists the session's leases, and idle ones are released.
-//   STEAL-3. The leases in an answer are trusted from the time the request was sent (LEADER-3).
+// The requesting side of work stealing. It fills this node's free executor slots with due tasks
+// from leaders on other nodes (scheduler/work-stealing.ts). A lease is "idle" if this node holds it
+// but runs no attempt for it, for example because the response that granted it was lost.
+//   STEAL-2. A request whose response was lost is never retried, because twice as many leases as
+//       free slots could be granted. Instead, the next request asks for a list of this node's
+//       leases, and the idle ones are released.
+//   STEAL-3. The lifetime of the leases in a response is counted from when the request was sent,
+//       not from when the response arrived (LEADER-3).
 //   STEAL-4. Local shards come first: nothing is stolen while their tasks wait for a slot, and some
 //       slots stay reserved for them.
 
@@ -13,11 +17,11 @@ import type { TaskRecord } from '#machine'
 import type { NodeExecutor, NodeExecutorOptions } from './node-executor.ts'
 
 export const stealLimits = {
-  /** Tasks per steal request. */
+  /** The maximum number of tasks in one request. */
   orderMax: 128,
   /** One in this many slots is never used for stolen work. */
   ownPart: 8,
-  /** A shard is asked this often at most. */
+  /** The minimum interval between requests to one shard. */
   orderEveryMs: 20,
   /** An advertised backlog is assumed to last this long. */
   heardForMs: 1_500,
@@ -28,11 +32,20 @@ export interface WorkStealerOptions
   extends Pick<NodeExecutorOptions, 'nodeId' | 'sessionId' | 'ttlMs' | 'clock' | 'router'> {
   readonly executor: NodeExecutor
   readonly isLedHere: (raftGroup: RaftGroupId) => boolean
-  /** This node's proposals as the shard's former leader are applied, or never will be. */
+  /**
+   * Returns whether every proposal that this node made as the shard's former leader has been
+   * applied, or never will be.
+   */
   readonly isSettled: (raftGroup: RaftGroupId) => boolean
-  /** Due tasks of shards that are led here wait for slots; or this node is to take no more. */
+  /**
+   * Returns whether this node must not steal, because due tasks of its own shards are waiting for
+   * slots or because it is stopping or drained.
+   */
   readonly isBusy: () => boolean
-  /** The task as this node knows it by now; undefined: its lease is gone already. */
+  /**
+   * Returns the latest known version of a granted task, or undefined if its lease has already
+   * ended.
+   */
   readonly newest: (raftGroup: RaftGroupId, task: TaskRecord) => TaskRecord | undefined
   readonly onFatal: (error: unknown) => void
 }
@@ -45,14 +58,14 @@ export class WorkStealer {
   private readonly looping = new Set<RaftGroupId>()
   private readonly ordering = new Set<RaftGroupId>()
   private isStopped = false
-  /** Attempts that were taken since the start. */
+  /** The number of attempts stolen since the node started. */
   takenCount = 0
 
   constructor(options: WorkStealerOptions) {
     this.options = options
   }
 
-  /** A peer advertises the shards in which it has a backlog. */
+  /** Records the shards in which a peer advertises a backlog, and starts stealing from them. */
   hear(raftGroups: readonly number[]): void {
     const untilMs = this.options.clock.monotonicMs() + stealLimits.heardForMs
     for (const raftGroup of raftGroups as readonly RaftGroupId[]) {
@@ -61,7 +74,10 @@ export class WorkStealer {
     }
   }
 
-  /** The session seems to hold idle leases; ignored if their grant may still be in flight. */
+  /**
+   * Schedules a check for idle leases on a shard. It does nothing while a request is in flight,
+   * because that request may have been granted the leases.
+   */
   doubt(raftGroup: RaftGroupId): void {
     if (this.ordering.has(raftGroup)) return
     this.doubts.add(raftGroup)
@@ -80,7 +96,10 @@ export class WorkStealer {
       .finally(() => this.looping.delete(raftGroup))
   }
 
-  /** Sends one request at a time while there is a backlog or a doubt to resolve. */
+  /**
+   * Sends one request at a time, for as long as the shard has a backlog or idle leases need to be
+   * checked.
+   */
   private async stealLoop(raftGroup: RaftGroupId): Promise<void> {
     while (!this.isStopped && !this.options.isLedHere(raftGroup)) {
       const hasBacklog = (this.backlogs.get(raftGroup) ?? 0) > this.options.clock.monotonicMs()
@@ -119,7 +138,8 @@ export class WorkStealer {
         this.begin(raftGroup, answer)
         if (isInDoubt) this.doubts.delete(raftGroup)
       } else {
-        // This node led in the meantime and may have released these leases as idle (STEAL-2).
+        // This node became the shard's leader during the request, and may have released these
+        // leases as idle. Their attempts must not start (STEAL-2).
         for (const { number, lease } of answer.tasks)
           session.releaseLease(number, lease?.token ?? 0)
       }

@@ -1,17 +1,18 @@
-// Histograms of synced log writes: of the last minute for status reports, of all for metrics.
+// Histograms of the durations of synced log writes. One covers the last minute, for status reports,
+// and one covers the life of the process, for metrics.
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import type { Clock } from '#base/clock'
 import { Histogram } from './metrics-histogram.ts'
 
 const stretchMs = 10_000
-/** Six whole ones make the minute; another one is being filled. */
+/** The last minute is kept as six complete intervals, plus the one that is being filled. */
 const stretchCount = 7
-/** Microseconds, up to an hour, with 1 % precision. */
+/** Durations are recorded in microseconds, up to an hour, with a precision of 1%. */
 const range = { lowest: 1, highest: 3_600_000_000, figures: 2 }
 
 interface Stretch {
-  /** Which stretch of `stretchMs` it holds. */
+  /** The interval that this histogram covers, as monotonic time divided by `stretchMs`. */
   number: number
   readonly times: RecordableHistogram
 }
@@ -40,7 +41,7 @@ export class WriteTimes {
     stretch.times.record(Math.min(Math.max(1, Math.round(tookMs * 1_000)), range.highest))
   }
 
-  /** Undefined if there were no writes. */
+  /** Returns the 99th percentile of the last minute, or undefined if there were no writes. */
   p99Ms(): number | undefined {
     const first = this.number - stretchCount + 1
     const all = createHistogram(range)

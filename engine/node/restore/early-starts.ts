@@ -1,14 +1,17 @@
-// Finds, in the archive after the restored point, the at-most-once tasks that the old cluster may
-// have started ahead of their restored time. Made due in the lost period, they are in doubt
-// (ARCHIVE-9).
+// Finds the at-most-once tasks that the old cluster may have started earlier than their restored
+// due time, by reading the archived log entries after the restored point.
+//
+// The "lost period" is the time after the restored point in which the old cluster may still have
+// run. The new cluster fails at-most-once tasks that were due in it, rather than risk running them
+// twice. This file moves the tasks that it finds into that period (ARCHIVE-9).
 
 import { compareText } from '#base/order'
 import { type Command, dueAtMs, isBlocked, type Machine } from '#machine'
 
 export interface LostTimes {
-  /** The restored point. */
+  /** The restored point, at which the lost period begins. */
   readonly fromMs: number
-  /** Until then the old cluster may have run, as far as the archive tells. */
+  /** The latest time at which the old cluster may have run, judging by the archive. */
   readonly untilMs: number
 }
 
@@ -17,9 +20,9 @@ type Trigger = Extract<Command, { type: 'TriggerSchedule' }>
 const unconditional = { expectedVersion: 0, requestHash: 0 } as const
 
 export class EarlyStarts {
-  /** At the restored point. */
+  /** The shard's state machine at the restored point. */
   private readonly machine: Machine
-  /** By key: the earliest time that the task was given. */
+  /** The earliest due time that a later command gave each task, by task key. */
   private readonly moved = new Map<string, number>()
   private readonly triggers: Trigger[] = []
 
@@ -27,7 +30,10 @@ export class EarlyStarts {
     this.machine = machine
   }
 
-  /** The grant itself may be lost, but the change before it is not (ARCHIVE-11). */
+  /**
+   * Inspects a command from after the restored point. The grant of a lease may be missing from the
+   * archive, but the earlier change that made the task due is always there (ARCHIVE-11).
+   */
   note(command: Command): void {
     switch (command.type) {
       case 'GrantLeases':
@@ -40,7 +46,7 @@ export class EarlyStarts {
       case 'UpdateTask': {
         const { key, definition } = command
         const restored = this.machine.peekTask(key)?.definition
-        // An update that names no other time leaves a retry where it is.
+        // An update that keeps the due time does not move a pending retry.
         const isMoved = restored !== undefined && dueAtMs(restored) !== dueAtMs(definition)
         if (isMoved || this.moved.has(key)) this.move(key, definition.fireAtMs)
         return
@@ -54,7 +60,8 @@ export class EarlyStarts {
         return
       }
       case 'CollectEvent': {
-        // The event may have filled its digest, or begun the next one (COLLECT-3).
+        // The event may have made its digest due early, by filling it or by starting the next one
+        // (COLLECT-3).
         const holder = this.machine.readReservation(command.reservation.key)?.task
         const digest = holder === undefined ? undefined : this.machine.peekTask(holder)
         if (digest?.extra?.collected === undefined) return
@@ -76,11 +83,14 @@ export class EarlyStarts {
     this.moved.set(key, Math.min(toMs, this.moved.get(key) ?? Infinity))
   }
 
-  /** Applied at the restored point, they make those tasks due in the lost period. */
+  /**
+   * Yields the commands that, applied at the restored point, make the affected tasks due in the
+   * lost period.
+   */
   *commands({ fromMs, untilMs }: LostTimes): Generator<Command> {
     for (const [key, toMs] of [...this.moved].sort(([a], [b]) => compareText(a, b))) {
       const task = this.machine.peekTask(key)
-      // RunTask would end its wait.
+      // Reschedule a task that waits for other tasks, because RunTask would end that wait.
       if (task !== undefined && isBlocked(task) && toMs <= untilMs) {
         yield { type: 'RescheduleTask', key, fireAtMs: fromMs, ...unconditional }
         continue
@@ -89,7 +99,8 @@ export class EarlyStarts {
       if (dueMs <= fromMs || toMs > untilMs) continue
       yield { type: 'RunTask', key, atMs: fromMs, ...unconditional }
     }
-    // The schedule would make these runs once more, at their times.
+    // Recreate the runs that were triggered by hand ahead of their time. Otherwise the schedule
+    // would start them again at their nominal times.
     for (const trigger of this.triggers) {
       const runs = trigger.runs
         .filter(({ nominalMs, fireAtMs }) => nominalMs > fireAtMs)

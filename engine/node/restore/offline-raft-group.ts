@@ -1,7 +1,9 @@
-// A group's state machine without Raft, for a restore to apply entries to.
-//   ARCHIVE-9. What the archive shows after the restored point is not undone where that would do
-//       harm: a revoked API key stays revoked, and an AT_MOST_ONCE task that was started, or
-//       moved to a time at which the old cluster ran, is in doubt.
+// Runs a Raft group's state machine without Raft, so that a restore can apply archived log entries
+// to it.
+//   ARCHIVE-9. A restore does not undo changes that the archive shows after the restored point if
+//       undoing them would do harm. A revoked API key stays revoked. An AT_MOST_ONCE task that was
+//       started, or was moved to a time at which the old cluster still ran, is treated as possibly
+//       run.
 
 import { unpack } from 'msgpackr'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
@@ -27,14 +29,14 @@ import { EarlyStarts, type LostTimes } from './early-starts.ts'
 export interface OfflineRaftGroup {
   appliedIndex(): LogIndex
   apply(entry: Entry): Promise<void>
-  /** When it was proposed; 0: it does not say. */
+  /** Returns the time at which the entry was proposed, or 0 if the entry does not record it. */
   timeOf(entry: Entry): number
   stateHashAt(index: number): IndexedStateHash | undefined
-  /** Looks at an entry that is not restored. */
+  /** Inspects an entry after the restored point for changes that must not be undone. */
   noteLater(entry: Entry): void
   /** Applies what `noteLater` has found (ARCHIVE-9). */
   keepIrreversible(lost: LostTimes): Promise<void>
-  /** Flushes. */
+  /** Flushes the state to the store. */
   close(): Promise<void>
 }
 
@@ -50,7 +52,8 @@ export function openMetadataMachine(store: StateStore): Promise<MetadataMachine>
   return MetadataMachine.open({
     store,
     bootstrap: noMembership,
-    // At time 0 no audit record is old; the running node removes them.
+    // With the clock at 0, no audit record expires during the restore. The running node removes old
+    // ones later.
     wallMs: () => 0,
     auditKeptDays: 1,
     onChange: nothing,
@@ -98,7 +101,7 @@ async function openMetadata(store: StateStore): Promise<OfflineRaftGroup> {
 
 async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<OfflineRaftGroup> {
   const failure = Promise.withResolvers<never>()
-  // It is awaited only while something waits for the store.
+  // Avoid an unhandled rejection. The promise is awaited only while something waits for the store.
   failure.promise.catch(() => {})
   const options = { group: raftGroup, store, clock: systemClock, bootstrap: noMembership }
   const replica = await ShardReplica.open({ ...options, onFatal: failure.reject })
@@ -139,7 +142,7 @@ function entryAfter(
   return { index: (at.index + 1) as LogIndex, term: at.term, kind: 'command', payload }
 }
 
-/** A state machine uses no other method of its handle. */
+/** Creates a stub Raft handle with the only two methods that a state machine calls. */
 function handleAt(appliedMeta: () => SnapshotMeta): RaftGroupHandle {
   const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
     appliedMeta,

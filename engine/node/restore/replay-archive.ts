@@ -1,7 +1,9 @@
-// Applies the archive to the groups of a backup that were copied into a state store.
-//   ARCHIVE-7. Each entry is applied once. One that is archived twice must be the same both times,
-//       and a shard must arrive at the digests that its replicas had.
-//   ARCHIVE-8. A restore to a time applies, of each group, the entries before its first later one.
+// Replays the archive, which holds the log entries written after a backup, onto the Raft groups
+// that a restore has copied into a state store.
+//   ARCHIVE-7. Each entry is applied once. An entry that was archived twice must be identical both
+//       times, and a shard must reach the state hashes that its replicas had.
+//   ARCHIVE-8. A restore to a given time applies each Raft group's entries up to, but not
+//       including, the first entry that is later than that time.
 
 import { crc32 } from 'node:zlib'
 import { defined } from '#base/assert'
@@ -18,14 +20,14 @@ export interface ReplayOrder {
   readonly reader: ArchiveReader
   readonly groups: readonly RaftGroupId[]
   readonly toMs: number | undefined
-  /** When the lost period begins. */
+  /** The time up to which the restore is complete. Later changes of the old cluster may be lost. */
   readonly completeMs: number
 }
 
 interface Replay {
   readonly group: OfflineRaftGroup
   readonly from: LogIndex
-  /** Of each applied entry, in order. */
+  /** The checksums of the applied entries, in order. */
   readonly checksums: number[]
   isCut: boolean
 }
@@ -73,7 +75,8 @@ async function applyRun(replay: Replay, run: ArchivedRun, toMs: number | undefin
       throw flaw(run.path, `${what}; two clusters have written to this archive`)
     }
     if (before !== undefined) continue
-    // Whatever its leader's clock showed, an entry is older than its segment.
+    // An entry is older than the archive segment that holds it, whatever its leader's clock showed.
+    // A segment that was closed before `toMs` is therefore applied in full.
     replay.isCut ||= toMs !== undefined && run.cutMs > toMs && group.timeOf(entry) > toMs
     if (replay.isCut) return
     await group.apply(entry)

@@ -1,5 +1,5 @@
-// Chooses what a restore goes to: a backup, the archive that continues it, and a time.
-// It only reads, so every refusal here leaves the data directory as it was.
+// Chooses the point to restore to: a backup, the archive of log entries that continues it, and a
+// time. It only reads, so an error here leaves the data directory unchanged.
 
 import { type ArchiveSurvey, surveyArchive } from '#engine/cluster/backup/archive-reader'
 import {
@@ -17,9 +17,9 @@ export class RestoreError extends Error {
 }
 
 export interface PointRequest {
-  /** Absent: the newest that fits. */
+  /** The backup to restore. If it is absent, the newest suitable backup is used. */
   readonly backupId?: string | undefined
-  /** Absent: as far as the archive reaches. */
+  /** The time to restore to. If it is absent, the restore goes as far as the archive reaches. */
   readonly toMs?: number | undefined
   readonly ignoresArchive?: boolean | undefined
 }
@@ -30,9 +30,12 @@ export interface RestorePoint {
   readonly toMs: number | undefined
   /** Everything that was acknowledged before this time is restored. */
   readonly completeMs: number
-  /** Nothing that happened after this time is. */
+  /** Nothing that happened after this time is restored. */
   readonly endMs: number
-  /** An older backup whose archive is incomplete, but may hold later changes than this point. */
+  /**
+   * An older backup that was not chosen. Its archive is incomplete, but may hold later changes than
+   * this point.
+   */
   readonly passedOver?: RestorePoint
 }
 
@@ -48,7 +51,8 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
     const which = asked.toMs === undefined ? '' : ` from before ${timeText(asked.toMs)}`
     throw new RestoreError(`there is no complete backup${which} at ${source.location}`)
   }
-  // Only a scheduled backup has an archive, which usually reaches past a later one made by hand.
+  // Prefer the newest scheduled backup. Only scheduled backups have an archive, and it usually
+  // reaches past any later manual backup.
   const scheduled = candidates.find(({ scheduleId }) => scheduleId !== undefined) ?? newest
   const point = await pointOf(source, scheduled, asked)
   const isBest = scheduled === newest || point.completeMs > newest.createdMs
@@ -58,7 +62,10 @@ export async function choosePoint(source: BackupStore, asked: PointRequest): Pro
   return problems.length > 0 || endMs > newest.createdMs ? { ...manual, passedOver: point } : manual
 }
 
-/** Throws {@link RestoreError} unless the backup is there and complete. */
+/**
+ * Returns a backup's manifest. Throws {@link RestoreError} unless the backup exists and is
+ * complete.
+ */
 export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
   const { location } = source
   const manifest = await readManifest(source, backupId)
@@ -71,12 +78,13 @@ export async function wholeBackup(source: BackupStore, backupId: string): Promis
   )
 }
 
-/** Newest first. */
+/** Returns the backups that were completed by `toMs`, newest first. */
 async function candidatesAt(source: BackupStore, toMs = Infinity): Promise<Manifest[]> {
   const found: Manifest[] = []
   for (const id of await listBackups(source)) {
     if (timeOfId(id) > toMs) continue
-    // An unreadable newest one is an error: taking an older one is for a person to decide.
+    // Fail if the newest backup is unreadable. A person must decide whether to fall back to an
+    // older one.
     const manifest = await readManifest(source, id).catch((error: unknown) =>
       found.length === 0 ? Promise.reject(error) : undefined,
     )

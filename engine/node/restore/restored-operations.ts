@@ -1,11 +1,15 @@
-// What becomes of the operations that were under way at the restored point. The old cluster went on
-// with them, so they must not start its at-most-once tasks again (RESTORED-1).
+// Adjusts the long-running operations that were unfinished at the point to which a cluster is
+// restored. The old cluster continued them after that point, so they must not start the same
+// at-most-once tasks again (RESTORED-1).
 
 import { decodeOperation, encodeOperation, hasEnded } from '#engine/catalog/operation-record'
 import type { StoredResources } from '#engine/catalog/resource-table'
 import { toTimestamp } from '#engine/kernel/wire-time'
 
-/** The schedule that owns the old cluster's backups is left out too. */
+/**
+ * Returns the resources with their operations adjusted. It also drops the record of the backup
+ * schedule, which owns the old cluster's backups.
+ */
 export function restoredOperations(resources: StoredResources, lostMs: number): StoredResources {
   const records = resources.records.flatMap((record) => {
     if (record.kind !== 'operation') return record.kind === 'backupSchedule' ? [] : [record]
@@ -26,7 +30,8 @@ function restored(value: Uint8Array, lostMs: number): Uint8Array | undefined {
       const details = { ...request.details, lostMs }
       return encodeOperation({ ...record, request: { ...request, details } })
     }
-    // A redrive overrides the doubt, so only a person may ask for it.
+    // Cancel a redrive. It would restart even the at-most-once tasks that may already have run, and
+    // only a person may decide that.
     case 'OPERATION_KIND_REDRIVE': {
       const end = { state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(lostMs) } as const
       return encodeOperation({ ...record, operation: { ...operation, ...end } })

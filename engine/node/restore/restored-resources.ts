@@ -1,4 +1,5 @@
-// The catalog of a restored cluster: what changes in it, and the keys that its secrets need.
+// Adjusts the metadata group's resources for a restored cluster, and finds the encryption keys that
+// its secrets need.
 
 import { readFileSync } from 'node:fs'
 import { clusterPauseOf, putClusterPause } from '#engine/catalog/cluster-pause'
@@ -27,7 +28,8 @@ export function restoredResources(
   const table = new ResourceTable(restoredOperations(stored, atMs))
   const change = (changes: readonly ResourceChange[]): void =>
     void table.apply({ changes, requestHash: 0, atMs })
-  // The restoring build founds the cluster, and its features are in force (version-in-force.ts).
+  // Drop the old cluster's version. The new cluster has the features of the build that restores it
+  // (version-in-force.ts).
   change(removalsOf(table.list('clusterVersion')))
   for (const record of table.list('ruleState')) {
     const state = stateOf(record)
@@ -43,12 +45,15 @@ export function restoredResources(
   return table.stored()
 }
 
-/** The ids of the keys that secrets in the store are encrypted under, and that `secrets` lacks. */
+/**
+ * Returns the ids of the keys that the stored secrets are encrypted with, but that the
+ * configuration lacks.
+ */
 export async function keysLackedBy(
   secrets: NodeConfig['secrets'],
   store: StateStore,
 ): Promise<string[]> {
-  // It encrypts nothing, so it needs no randomness.
+  // This keyring encrypts nothing, so it needs no random numbers.
   const keyring = new Keyring(
     secrets,
     (path) => readFileSync(path, 'utf8'),

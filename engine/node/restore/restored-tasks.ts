@@ -1,5 +1,5 @@
-// One pass over a restored shard's tasks: counts what the lost period means for them, and expires
-// the overdue ones on request.
+// Scans a restored shard's tasks once. It counts the tasks that are overdue or that the old cluster
+// may have run after the restored point, and expires the overdue ones on request.
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
@@ -10,11 +10,17 @@ import { dueAtMs, hasEnded, isBlocked, stageOf, type TaskRecord } from '#machine
 import { keys, type StateStore } from '#storage'
 
 export interface TaskOutlook {
-  /** Waiting tasks whose time has come. */
+  /** The number of waiting tasks that are already due. */
   overdue: number
-  /** At-least-once tasks that the old cluster may have delivered. */
+  /**
+   * The number of at-least-once tasks that the old cluster may have delivered, and that will run
+   * again.
+   */
   mayRepeat: number
-  /** At-most-once tasks that it may have delivered; they fail instead (RESTORED-1). */
+  /**
+   * The number of at-most-once tasks that the old cluster may have delivered. They fail instead of
+   * running (RESTORED-1).
+   */
   inDoubt: number
 }
 
@@ -23,7 +29,7 @@ export interface TaskPass {
   readonly nowMs: number
   readonly lostUntilMs: number
   readonly expireUntilMs: number | undefined
-  /** The counts are added to it. */
+  /** The totals to which the scan adds its counts. */
   readonly outlook: TaskOutlook
 }
 

@@ -1,5 +1,6 @@
-// The OTLP/HTTP exporter, in JSON or protobuf. It is made of the same parts as OpenTelemetry's two
-// ready-made ones, which tell only a global logger of spans that a collector rejects.
+// The OTLP/HTTP span exporter, for JSON or protobuf. It is built from the same parts as
+// OpenTelemetry's two ready-made exporters. Those are not used because they report the spans that a
+// collector rejects only to a global logger.
 
 import { OTLPExporterBase } from '@opentelemetry/otlp-exporter-base'
 import {
@@ -21,7 +22,10 @@ const encodings = {
 
 const reasonCharsMax = 300
 
-/** It reads the variables for headers, certificates, compression and timeout by itself. */
+/**
+ * Creates the exporter. It reads the standard OTEL_* variables for headers, certificates,
+ * compression and the timeout by itself.
+ */
 export function createOtlpExporter(
   { url, protocol }: Pick<TracingSettings, 'url' | 'protocol'>,
   onRejected: (count: number, cause: string) => void,

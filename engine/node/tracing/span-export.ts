@@ -14,20 +14,29 @@ import type { Clock } from '#base/clock'
 import { version } from '#engine/kernel/version'
 import type { EndedSpan } from './task-spans.ts'
 
-/** Spans that wait for the collector; more are dropped. */
+/** The maximum number of spans that wait for the collector. Further spans are dropped. */
 export const spansPendingMax = 16_384
-/** Spans in one request. They are encoded on the event loop, so this bounds its pause. */
+/**
+ * The maximum number of spans in one request. They are encoded on the event loop, so this limits
+ * how long the loop is blocked.
+ */
 export const spansPerRequestMax = 256
-/** Requests in flight. With one, a collector 100 ms away takes only 2,560 spans a second. */
+/**
+ * The maximum number of requests in flight. With only one, a collector that is 100 ms away could
+ * receive only 2,560 spans a second.
+ */
 export const spanRequestsMax = 8
-/** A smaller batch is sent after this long. */
+/** A batch that is not full is sent after this long. */
 export const spanDelayMs = 1_000
 /** A stopping node waits this long for the collector to take its last spans. */
 export const spanFlushMsMax = 2_000
 /** Lost spans are logged at most this often. */
 const lossLogIntervalMs = 60_000
 
-/** `ExportResultCode.SUCCESS`. Failures are counted here, and the processor only logs them. */
+/**
+ * The result `ExportResultCode.SUCCESS`, which the SDK's batch processor always gets. It would only
+ * log a failure, and this file counts failures itself.
+ */
 const exported = { code: 0 }
 
 export interface SpanExportOptions {
@@ -41,7 +50,10 @@ export class SpanExport {
   private readonly options: SpanExportOptions
   private readonly provider: TracerProvider
   private readonly tracer: Tracer
-  /** The SDK takes ids from a generator only; it is asked while this span is being started. */
+  /**
+   * The ids of the span that is being started. The SDK accepts ids only from a generator, so the
+   * generator returns these.
+   */
   private starting = { traceId: '', spanId: '' }
   private pendingCount = 0
   private lostCount = 0
@@ -81,7 +93,8 @@ export class SpanExport {
     const span = this.tracer.startSpan(name, { kind, attributes, links, startTime }, context)
     if (attributes['error.type'] !== undefined) span.setStatus({ code: SpanStatusCode.ERROR })
     this.pendingCount += 1
-    // The two times may come from the clocks of two leaders.
+    // The end may precede the start, because the two times may come from the clocks of different
+    // leaders.
     span.end(new Date(Math.max(startMs, endMs)))
   }
 
@@ -101,13 +114,17 @@ export class SpanExport {
     timer.cancel()
   }
 
-  /** The processor waits for each export, so it is told "done" as soon as another may begin. */
+  /**
+   * Wraps the exporter to count lost spans and to allow concurrent requests. The batch processor
+   * waits for each export, so the wrapper reports completion as soon as another request may begin.
+   */
   private counting(exporter: SpanExporter): SpanExporter {
     let requestCount = 0
     const waiting: (() => void)[] = []
     return {
       export: (spans, done) => {
-        // In a later turn, so that the batches of a backlog are not encoded in one pause.
+        // Continue in a later event loop turn, so that a backlog of batches is not encoded without
+        // a break.
         const proceed = (): void => void setImmediate(done, exported)
         requestCount += 1
         if (requestCount < spanRequestsMax) proceed()
@@ -124,7 +141,10 @@ export class SpanExport {
   }
 }
 
-/** A refused connection to a name with several addresses has a code and no message. */
+/**
+ * Describes an export error, by its code if it has one. A refused connection to a host with several
+ * addresses has a code but no message.
+ */
 function causeOf({ code, message }: Error & { readonly code?: unknown }): string {
   if (typeof code === 'number') return `the collector answered with status ${code}`
   return `the export failed (${typeof code === 'string' ? code : message})`

@@ -1,4 +1,5 @@
-// Turns a task's transition into the spans that it ends: its creation, a wait, or an attempt.
+// Turns a change of a task's record into the tracing span that the change ends: the task's
+// creation, a wait or an attempt.
 //   TRACE-2. A span holds names and numbers only: no payload, response, header, label, error text,
 //       or path or query of a URL, any of which may be a secret.
 
@@ -29,7 +30,9 @@ export interface EndedSpan {
   readonly attributes: Attributes
 }
 
-/** Undefined: the transition ends no span, or the task is not sampled. */
+/**
+ * Returns the span that a transition ends, or undefined if it ends none or the task is not sampled.
+ */
 export function spanOf(
   { was, task }: TaskTransition,
   rules: TraceRules,
@@ -44,7 +47,8 @@ export function spanOf(
   if (was === undefined) return creationSpan('create task', task, trace, nowMs)
   if (endedLease) return attemptSpan({ was, task }, endedLease, trace)
   if (endsWait) return waitSpan({ was, task }, trace)
-  // A debounced task takes the context of its last caller, and its later spans need a parent there.
+  // A debounced task moves to the trace of its last caller. Its later spans need a parent span in
+  // that trace.
   const hasMoved = new TaskTrace(was, rules).creation.spanId !== trace.creation.spanId
   return hasMoved ? creationSpan('update task', task, trace, nowMs) : undefined
 }
@@ -58,7 +62,7 @@ function isWaiting(task: TaskRecord): boolean {
   return task.lease === undefined && !hasEnded(task)
 }
 
-/** From the proposal to the commit. */
+/** Builds the span from the proposal of the change to its commit. */
 function creationSpan(name: string, task: TaskRecord, trace: TaskTrace, nowMs: number): EndedSpan {
   const attributes = taskAttributes(task)
   const trigger = triggerSourceOf(task)
@@ -76,7 +80,7 @@ function creationSpan(name: string, task: TaskRecord, trace: TaskTrace, nowMs: n
   }
 }
 
-/** Until the grant of a lease, or until the task ends without one. */
+/** Builds the span of a wait, which lasts until a lease is granted or the task ends without one. */
 function waitSpan({ was, task }: Change, trace: TaskTrace): EndedSpan {
   const attributes = taskAttributes(task)
   const endMs = task.updatedAtMs
@@ -91,7 +95,10 @@ function waitSpan({ was, task }: Change, trace: TaskTrace): EndedSpan {
   return { name: 'wait', kind: SpanKind.INTERNAL, context, parent, startMs, endMs, attributes }
 }
 
-/** From the grant of the lease to the commit of its end, however that came about. */
+/**
+ * Builds the span of an attempt, from the grant of its lease until the lease's end is committed,
+ * whatever ended it.
+ */
 function attemptSpan({ was, task }: Change, lease: Lease, trace: TaskTrace): EndedSpan {
   const { target } = trace.spec
   const attributes = Object.assign(taskAttributes(task), targetAttributes(target))
@@ -100,7 +107,7 @@ function attemptSpan({ was, task }: Change, lease: Lease, trace: TaskTrace): End
   const last = task.attempts.at(-1)
   if (last?.token === lease.token) Object.assign(attributes, resultAttributes(last))
   else {
-    // Attempts that do not count leave no record.
+    // A snoozed or released attempt does not count, and so has no attempt record.
     const isSnoozed = (task.extra?.snoozeCount ?? 0) > (was.extra?.snoozeCount ?? 0)
     attributes['schedd.attempt.outcome'] = isSnoozed ? 'SNOOZED' : 'RELEASED'
   }

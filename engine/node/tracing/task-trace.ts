@@ -1,6 +1,7 @@
 // The trace of one task: its trace id, its parent, whether it is sampled, and the ids of its spans.
-//   TRACE-1. All of these follow from the task's record. The node that sends an attempt and the
-//       leader that records its end agree on its span without storing or sending anything.
+//   TRACE-1. A task's trace id, parent, sampling decision and span ids are all derived from its
+//       record. The node that sends an attempt and the leader that records its end therefore agree
+//       on its span without storing or sending anything.
 
 import { hash } from 'node:crypto'
 import { type SpanContext, TraceFlags } from '@opentelemetry/api'
@@ -15,7 +16,10 @@ export interface TraceRules extends Pick<TracingSettings, 'sampleRatio' | 'follo
 
 export class TaskTrace {
   readonly spec: Spec
-  /** The caller's span, or that of the task which a callback reports. */
+  /**
+   * The caller's span. For a callback task, it is the creation span of the task that triggered the
+   * callback.
+   */
   readonly parent: SpanContext | undefined
   readonly isSampled: boolean
   private readonly traceId: string
@@ -24,7 +28,7 @@ export class TaskTrace {
   constructor(task: TaskRecord, rules: TraceRules) {
     this.spec = decodeSpec(task.definition.spec)
     this.parent = parentOf(task, this.spec, rules)
-    // The number and the time tell apart tasks that reuse an id.
+    // The task's number and creation time distinguish tasks that reuse an id.
     const { key, number, createdAtMs } = task
     const { traceId = '', spanId = '' } = this.parent ?? {}
     this.seed = `${rules.clusterName} ${key} ${number} ${createdAtMs} ${traceId} ${spanId}`
@@ -40,12 +44,18 @@ export class TaskTrace {
     return this.contextOf('creation')
   }
 
-  /** Named by the version of the task that ended it. */
+  /**
+   * Returns the span context of a wait. It is identified by the task's version at the end of the
+   * wait.
+   */
   wait(version: number): SpanContext {
     return this.contextOf(`wait ${version}`)
   }
 
-  /** Named by its fencing token, since a snoozed attempt's number is used again. */
+  /**
+   * Returns the span context of an attempt. It is identified by the fencing token, because a
+   * snoozed attempt's number is used again.
+   */
   attempt(token: number): SpanContext {
     return this.contextOf(`attempt ${token}`)
   }
@@ -67,7 +77,10 @@ function parentOf(task: TaskRecord, spec: Spec, rules: TraceRules): SpanContext 
   return spec.traceContext ? parseHeaders(spec.traceContext) : undefined
 }
 
-/** In [0, 1), from the end of the id, which is its random part. */
+/**
+ * Maps a trace id to a number in [0, 1) for sampling. It uses the end of the id, which is the
+ * random part.
+ */
 function shareOf(traceId: string): number {
   return Number.parseInt(traceId.slice(-13), 16) / 2 ** 52
 }

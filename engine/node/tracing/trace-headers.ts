@@ -4,10 +4,16 @@ import { createTraceState, isSpanContextValid, type SpanContext } from '@opentel
 import type { TraceHeaders } from '#engine/shard/task-tracer'
 import { apiLimits } from '#proto'
 
-/** Later versions may append fields, and ff is no version. */
+/**
+ * The format of `traceparent`. Later versions of the standard may append fields, and the version ff
+ * is invalid.
+ */
 const traceparentPattern = /^(?!ff)([\da-f]{2})-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(-.*)?$/
 
-/** Undefined: the headers are not valid, and the standard says to begin a new trace. */
+/**
+ * Parses the headers. Returns undefined if they are invalid, in which case the standard says to
+ * begin a new trace.
+ */
 export function parseHeaders({ traceparent, tracestate }: TraceHeaders): SpanContext | undefined {
   const match = traceparentPattern.exec(traceparent.trim())
   if (match === null) return undefined

@@ -42,7 +42,8 @@ export function createTracer(
   return {
     record: (transitions, nowMs) => {
       for (const transition of transitions) {
-        // This runs while an entry is applied: an unreadable definition must cost its span only.
+        // This runs while a log entry is being applied, so it must not throw. A task with an
+        // unreadable definition only loses its span.
         try {
           const span = spanOf(transition, rules, nowMs)
           if (span !== undefined) spans.add(span)
