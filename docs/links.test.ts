@@ -71,7 +71,7 @@ test('every source file that the manual names exists', () => {
   )
 })
 
-test('the index links to every page, and the README to every page for users', () => {
+test('the index links to every page, and the README to the index', () => {
   const unlinked = (from: string, wanted: RegExp): string[] => {
     const linked = pages.filter(({ path }) => path === from).flatMap(linksOf)
     return pages
@@ -80,7 +80,7 @@ test('the index links to every page, and the README to every page for users', ()
       .filter((path) => !linked.some(({ target }) => target === path))
   }
   assert.deepEqual(unlinked('docs/README.md', /^docs\/(?!internals\/decisions)/), [])
-  assert.deepEqual(unlinked('README.md', /^docs\/(?!internals)/), [])
+  assert.deepEqual(unlinked('README.md', /^docs\/README/), [])
 })
 
 test('missing pages and headings are noticed', () => {

@@ -60,7 +60,7 @@ const programs: Readonly<Record<string, 'sh' | 'ts' | 'python'>> = {
   python: 'python',
 }
 /** A block in any other language is a mistake, so that a typo cannot hide an example. */
-const shownOnly = ['text', 'json', 'sql', 'ini', 'promql', 'proto', 'http']
+const shownOnly = ['text', 'json', 'sql', 'ini', 'promql', 'proto', 'http', 'mermaid']
 
 export function parsePage(text: string): Page {
   const steps: Step[] = []

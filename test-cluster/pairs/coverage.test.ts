@@ -1,7 +1,7 @@
 // If this breaks: an option has been added that the pairs neither try nor excuse, two values never
 // meet, or the manual no longer says what a checker holds it to.
 // Run: slow
-// Covers: proto/sched/v1/ docs/guides/ docs/concepts.md docs/reference/api.md
+// Covers: proto/sched/v1/ docs/guides/ docs/concepts.md docs/reference/
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

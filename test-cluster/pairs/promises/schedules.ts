@@ -79,7 +79,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'catch-up',
     cites: [
-      'docs/guides/schedules.md',
+      'docs/reference/schedules.md',
       'occurrences that have piled up, missed or only late, wait',
     ],
     judge: ofSchedules(function* (h) {

@@ -29,7 +29,7 @@ function doubtsAbout(c: Case): Readonly<Record<string, boolean>> {
 export const warningPromises: readonly ManualPromise[] = [
   {
     name: 'warnings',
-    cites: ['docs/reference/api.md', 'doubts that it is meant, says so'],
+    cites: ['docs/reference/api.md', 'probably does not do what you intended'],
     *judge({ c, warnings }) {
       const expected = Object.entries(doubtsAbout(c)).flatMap(([field, is]) => (is ? field : []))
       const named = [...new Set(warnings.map((one) => one.split('.').at(-1) ?? ''))]
