@@ -48,9 +48,9 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | Children | {batchCountMax} in one call, {machine/limits#childrenMax} in one group |
 | Levels below the root | {machine/limits#familyDepthMax} |
 | Name of a child | {childNameBytesMax} |
-| Predecessors | {predecessorCountMax} of one child |
+| Predecessors (siblings to run after) | {predecessorCountMax} of one child |
 | Predecessors of all children of a task | {machine/limits#edgesPerParentMax} |
-| Abandoned groups that a success fails | {machine/limits#openGroupsTrackedMax}; others time out |
+| [Nested groups left open](groups.md#names-and-repetitions) that fail as soon as the handler's retry succeeds | {machine/limits#openGroupsTrackedMax}; others time out |
 | Timeout of a wait | {groupTimeoutMsMin} to {groupTimeoutMsMax}; no child may be due later |
 | Digest | {machine/limits#collectedEventsMax} events and {machine/limits#collectedBytesMax} |
 
@@ -59,10 +59,10 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | what | limit | default |
 |---|---|---|
 | attempts | {attemptsMax}, or unlimited | until the maximum age |
-| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault}, or max attempts |
+| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault}; none if the attempts are limited |
 | first backoff | {minBackoffMsMin} to {minBackoffMsMax} | {minBackoffMsDefault} |
 | longest backoff | {maxBackoffMsMax} | {maxBackoffMsDefault} |
-| longest backoff, if attempts are counted | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |
+| longest backoff, if the attempts are limited | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |
 | multiplier | {backoffMultiplierMin} to {backoffMultiplierMax} | {backoffMultiplierDefault} |
 | longest \`Retry-After\` obeyed | {maxRetryAfterMsMax} | {maxRetryAfterMsDefault} |
 | listed waits of a retry policy | {retryWaitCountMax}, each up to {retryWaitMsMax} | |
@@ -74,7 +74,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 |---|---|---|
 | attempt timeout | {attemptTimeoutMsMin} to {attemptTimeoutPushMsMax} | {attemptTimeoutMsDefault} |
 | connecting a webhook | {delivery/webhook/connector#connectTimeoutMs} | |
-| a host's own connections from each node | {hostConnectionsMax} | |
+| connections from each node to one host | {hostConnectionsMax} | |
 | URL | {urlCharsMax} | |
 | headers | {headerCountMax}; name {headerNameCharsMax}, value {headerValueCharsMax} | |
 | headers of an SQS message | {api/tasks/message-input#sqsHeadersMax} | |
@@ -88,7 +88,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
 | wait for a handler that outlasts its timeout | {machine/limits#overrunMsMax} | |
 | queues of a worker | {workerQueueCountMax} | |
-| capacity | {workerCapacityMax} | |
+| concurrent attempts of a worker | {workerCapacityMax} | |
 | lease on a stream | {workerLeaseMsMin} to {workerLeaseMsMax} | {workerLeaseMsDefault} |
 | lease of a poll | {leaseTasksTtlMsMin} to {leaseTasksTtlMsMax} | {leaseTasksTtlMsDefault} |
 | one poll (\`LeaseTasks\`) | {leaseTasksMax} tasks, {leaseTasksWaitMsMax} of waiting | |
@@ -99,7 +99,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | progress (truncated) | {api/workers/worker-progress#progressBytesMax} | |
 | lines of an attempt's log (the last are kept) | {machine/limits#logLinesMax} | |
 | characters of that log | {machine/limits#logCharsMax} | |
-| the same once a later attempt has ended | {machine/limits#olderLogCharsMax} | |
+| characters that remain of it once a later attempt has ended | {machine/limits#olderLogCharsMax} | |
 | line of a log (truncated) | {machine/limits#logLineCharsMax} characters | |
 
 ## Schedules and calendars
@@ -165,11 +165,11 @@ These hold for each file of \`schedctl apply\` and \`diff\`, and for YAML that i
 | size as YAML | {cli/resource-files/yaml-source#yamlBytesMax} |
 | size as JSON | {cli/resource-files/yaml-source#jsonBytesMax} |
 | levels of nesting | {cli/resource-files/yaml-aliases#depthMax} |
-| values that its aliases stand for | {cli/resource-files/yaml-aliases#aliasedValuesMax} |
+| values that YAML aliases expand to | {cli/resource-files/yaml-aliases#aliasedValuesMax} |
 
 ## The cluster
 
-These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED\`.
+These limits apply to all namespaces together. Creating more fails with \`OVERLOADED\`.
 
 | what | limit |
 |---|---|
@@ -178,7 +178,7 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | keys with their own limit, weight or pause | {catalog/resource-table#keysMax} |
 | calendars | {catalog/resource-table#calendarsMax} |
 | acknowledged problems | {catalog/resource-table#acknowledgementsMax} |
-| the time of an acknowledgement | {api/problems/acknowledgements#spanMsMax} |
+| how long a problem can stay acknowledged | {api/problems/acknowledgements#spanMsMax} |
 | connections | {catalog/resource-table#connectionsMax} |
 | signing secrets | {catalog/resource-table#secretsMax} |
 | credentials | {catalog/resource-table#credentialsMax} |
@@ -193,7 +193,7 @@ A repeated write is recognised while its request id is remembered. After that it
 
 | the write | its id is remembered |
 |---|---|
-| creates or changes a task or schedule | While that is stored, and the id is among its newest. |
+| creates or changes a task or schedule | While the task or schedule is stored, and the id is one of its newest. |
 | created a task, now deleted | Until {creationMemoryMs} after the creation. |
 | created a schedule, now deleted | Until {creationMemoryMs} after the deletion. |
 | deletes a task | For {requestIdMemoryMs}. |
@@ -201,11 +201,11 @@ A repeated write is recognised while its request id is remembered. After that it
 | replaces or debounces a task by its dedupe key, or adds to a digest | For {requestIdMemoryMs}. |
 | gets an existing task by its dedupe key | For {creationMemoryMs}. |
 | starts an operation | While the operation is kept. |
-| changes a queue or another resource | While it is among the newest of the cluster. |
+| changes a queue or another resource | While the id is one of the cluster's newest. |
 
 A task or schedule keeps its newest {machine/limits#idempotencyRecordsMax} ids,
 and the cluster {catalog/resource-table#requestsRememberedMax} for other resources.
-A task that reaches the age of its retention is forgotten with all its ids.
+When a task's retention ends, all its request ids are forgotten.
 
 ## What is remembered
 
@@ -217,8 +217,8 @@ A task that reaches the age of its retention is forgotten with all its ids.
 | audit records | \`cluster.auditKeptDays\`, and {cluster/metadata/audit-log#keptMax} of them |
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
-| the same, of one shard | {cluster/backup/archiver#groupBytesMax} |
-| wait of a changed at-most-once task for it | {scheduler/limits/archive-wait#archiveWaitMsMax} |
+| part of that log that one shard can use | {cluster/backup/archiver#groupBytesMax} |
+| time that a changed at-most-once task waits for the change to be backed up | {scheduler/limits/archive-wait#archiveWaitMsMax} |
 `
 
 /** API limits that users hardly meet, or that the text takes from where they are enforced. */

@@ -26,7 +26,7 @@ const rows: readonly Row[] = [
     },
   },
   {
-    name: 'times out, and goes on',
+    name: 'times out, and keeps running',
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
@@ -39,7 +39,7 @@ const rows: readonly Row[] = [
   },
   ...[true, false].map(
     (obeys): Row => ({
-      name: obeys ? 'its worker stops' : 'its worker stops, and it goes on',
+      name: obeys ? 'its worker stops' : 'keeps running after its worker stops',
       run: async (s) => void (await s.waits(await stopDuring(s, { obeys }), backoffMs)),
     }),
   ),

@@ -75,7 +75,7 @@ export const outcomeRows: readonly Row[] = [
     },
   },
   {
-    name: 'fails for good',
+    name: 'fails permanently',
     without: withoutRequests,
     async run(s) {
       const run = await s.begin()
@@ -84,7 +84,7 @@ export const outcomeRows: readonly Row[] = [
     },
   },
   {
-    name: 'fails as a retry rule describes',
+    name: 'fails, and matches a retry rule',
     task: { retry: { rules: [{ kinds: ['HTTP_STATUS', 'BROKER', 'WORKER'], action: 'FAIL' }] } },
     async run(s) {
       const run = await s.begin()

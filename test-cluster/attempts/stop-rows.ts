@@ -104,7 +104,7 @@ export const stopRows: readonly Row[] = [
     },
   },
   {
-    name: 'times out, and goes on',
+    name: 'times out, and keeps running',
     task: { attemptTimeoutMs },
     async run(s) {
       const run = await s.begin()
@@ -116,7 +116,7 @@ export const stopRows: readonly Row[] = [
     },
   },
   {
-    name: 'times out, and finishes unaware',
+    name: 'times out, and returns unaware of it',
     without: { ...onlyWorkers, exec: 'the command is killed', raw: 'the program has to choose' },
     task: { attemptTimeoutMs, worker: { handler: 'unaware' }, retry: { minBackoffMs: 100 } },
     async run(s) {
@@ -129,7 +129,7 @@ export const stopRows: readonly Row[] = [
     },
   },
   {
-    name: 'times out as a retry rule describes',
+    name: 'times out, and matches a retry rule',
     task: { attemptTimeoutMs, retry: { rules: [{ kinds: ['TIMEOUT'], action: 'FAIL' }] } },
     run: async (s) => s.endsAs(await timeOut(s), 'FAILED PERMANENT_ERROR'),
   },
@@ -208,7 +208,7 @@ export const stopRows: readonly Row[] = [
     run: async (s) => assertRunsElsewhere(s, await stopDuring(s, { obeys: true })),
   },
   {
-    name: 'its worker stops, and it goes on',
+    name: 'keeps running after its worker stops',
     without: { ...onlyWorkers, raw: 'the program has to choose' },
     task: { retry: { maxAttempts: 1 } },
     worker: ownWorker,
@@ -236,7 +236,7 @@ export const stopRows: readonly Row[] = [
     },
   },
   {
-    name: 'its worker hangs up while it waits',
+    name: 'its worker disconnects before it starts',
     without: onlyWorkers,
     task: once,
     worker: killedWorker,

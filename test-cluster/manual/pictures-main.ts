@@ -2,7 +2,6 @@
 // It runs inside `test` because the fixtures use the test's context to stop what they have started.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
@@ -75,8 +74,6 @@ async function savePicture(page: Page, picture: (typeof pictures)[number]): Prom
   await page.goto('about:blank')
   await page.goto(`/#/default/${picture.route}`, { waitUntil: 'networkidle' })
   await settled(page)
-  const input = await page.screenshot({ animations: 'disabled' })
-  // A palette makes the file much smaller, and the dashboard has few colours.
-  const output = `PNG8:${join(root, 'docs/images', picture.name)}.png`
-  execFileSync('convert', ['png:-', '-strip', '+dither', '-colors', '255', output], { input })
+  const path = join(root, 'docs/images', `${picture.name}.png`)
+  await page.screenshot({ path, animations: 'disabled' })
 }
