@@ -50,16 +50,19 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | Name of a child | {childNameBytesMax} |
 | Predecessors (siblings to run after) | {predecessorCountMax} of one child |
 | Predecessors of all children of a task | {machine/limits#edgesPerParentMax} |
-| [Nested groups left open](groups.md#names-and-repetitions) that fail as soon as the handler's retry succeeds | {machine/limits#openGroupsTrackedMax}; others time out |
+| Nested groups that fail at once when left open | {machine/limits#openGroupsTrackedMax} |
 | Timeout of a wait | {groupTimeoutMsMin} to {groupTimeoutMsMax}; no child may be due later |
 | Digest | {machine/limits#collectedEventsMax} events and {machine/limits#collectedBytesMax} |
+
+If a handler [leaves more nested groups open](groups.md#names-and-repetitions) than that, the
+others fail at their timeout.
 
 ## Retries
 
 | what | limit | default |
 |---|---|---|
 | attempts | {attemptsMax}, or unlimited | until the maximum age |
-| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault}; none if the attempts are limited |
+| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault} |
 | first backoff | {minBackoffMsMin} to {minBackoffMsMax} | {minBackoffMsDefault} |
 | longest backoff | {maxBackoffMsMax} | {maxBackoffMsDefault} |
 | longest backoff, if the attempts are limited | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |
@@ -67,6 +70,8 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | longest \`Retry-After\` obeyed | {maxRetryAfterMsMax} | {maxRetryAfterMsDefault} |
 | listed waits of a retry policy | {retryWaitCountMax}, each up to {retryWaitMsMax} | |
 | retry rules | {retryRuleCountMax}, with {retryRuleErrorTypeCountMax} error types each | |
+
+If you limit the number of attempts, there is no maximum age unless you set one.
 
 ## Webhooks and brokers
 
@@ -99,7 +104,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | progress (truncated) | {api/workers/worker-progress#progressBytesMax} | |
 | lines of an attempt's log (the last are kept) | {machine/limits#logLinesMax} | |
 | characters of that log | {machine/limits#logCharsMax} | |
-| characters that remain of it once a later attempt has ended | {machine/limits#olderLogCharsMax} | |
+| characters kept of it once a later attempt has ended | {machine/limits#olderLogCharsMax} | |
 | line of a log (truncated) | {machine/limits#logLineCharsMax} characters | |
 
 ## Schedules and calendars
@@ -193,7 +198,7 @@ A repeated write is recognised while its request id is remembered. After that it
 
 | the write | its id is remembered |
 |---|---|
-| creates or changes a task or schedule | While the task or schedule is stored, and the id is one of its newest. |
+| creates or changes a task or schedule | While it is stored, and the id is one of its newest. |
 | created a task, now deleted | Until {creationMemoryMs} after the creation. |
 | created a schedule, now deleted | Until {creationMemoryMs} after the deletion. |
 | deletes a task | For {requestIdMemoryMs}. |
@@ -218,7 +223,7 @@ When a task's retention ends, all its request ids are forgotten.
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
 | log that a node keeps for continuous backup | {cluster/backup/archiver#nodeBytesMax} |
 | part of that log that one shard can use | {cluster/backup/archiver#groupBytesMax} |
-| time that a changed at-most-once task waits for the change to be backed up | {scheduler/limits/archive-wait#archiveWaitMsMax} |
+| an at-most-once task's wait for that backup | {scheduler/limits/archive-wait#archiveWaitMsMax} |
 `
 
 /** API limits that users hardly meet, or that the text takes from where they are enforced. */
