@@ -96,6 +96,8 @@ test('every try carries the very same request: its hashes make it happen once', 
 
 test('what may be tried again is, until the deadline; a refusal is final', async () => {
   for (const code of Object.keys(errorTable) as ErrorCode[]) {
+    // The leader is only behind. A test below covers that.
+    if (code === 'UPGRADE_NOT_FINALIZED') continue
     const error = new SchedulerError(code, 'as told')
     const { router, asked, clock } = routerTo(() => error)
     // Each try takes a millisecond of this clock; the wait that comes next must fit into the rest.
@@ -223,6 +225,14 @@ test('TOPOLOGY-17: a command above the level fails the call, and is sent nowhere
   const call = router.call(shard, 'write', { ...write, commands }, clock.monotonicMs() + 1_000)
   await assert.rejects(call, { code: 'UPGRADE_NOT_FINALIZED' })
   assert.deepEqual(asked, [])
+})
+
+test('a leader that has not learned of the finalization yet is asked again', async () => {
+  const refusal = new SchedulerError('UPGRADE_NOT_FINALIZED', 'it is new in this version')
+  const { clock, router } = routerTo((_, count) => (count < 3 ? refusal : answer))
+  const hurried = router.call(shard, 'write', write, clock.monotonicMs() + 1)
+  await assert.rejects(hurried, { tryAgain: 'yes' })
+  assert.equal(await router.call(shard, 'write', write, clock.monotonicMs() + 1_000), answer)
 })
 
 test('a node that stood still does not write what its client has given up', async () => {

@@ -111,8 +111,10 @@ export class Router {
         const send = (): Promise<AnswerOf<N>> => this.callOnce(raftGroup, call, { leftMs, attempt })
         const answer = await (grantsLeases ? this.order(send) : send())
         return maybeDone === undefined ? answer : { ...answer, isResent: true }
-      } catch (error) {
-        if (!(error instanceof SchedulerError)) throw error
+      } catch (thrown) {
+        if (!(thrown instanceof SchedulerError)) throw thrown
+        const isBehind = call.name === 'write' && thrown.code === 'UPGRADE_NOT_FINALIZED'
+        const error = isBehind ? createLeaderBehindError(raftGroup) : thrown
         attempt += 1
         const again = this.learn(raftGroup, error)
         if (call.name === 'write' && error.tryAgain === 'sameRequestId') maybeDone = error
@@ -185,6 +187,15 @@ export class Router {
     this.hints.set(raftGroup, leader)
     return before !== leader && leader !== this.options.self
   }
+}
+
+/**
+ * A write is sent only if its commands are in force. A leader that refuses them as too new has not
+ * applied the finalization yet, and will accept them in a moment.
+ */
+function createLeaderBehindError(raftGroup: RaftGroupId): SchedulerError {
+  const message = `the leader of shard ${raftGroup} has not seen the upgrade yet; try again`
+  return new SchedulerError('NO_LEADER', message)
 }
 
 function tooLate(raftGroup: RaftGroupId): SchedulerError {

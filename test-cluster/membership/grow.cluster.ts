@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { clientFor, eventually, onceHeard, startFixture, within } from '../rig/cluster-fixture.ts'
+import { clientFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { ProcessCluster } from '#cli/local-cluster'
 import { checkDeliveries } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
@@ -48,9 +48,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
     const { moves } = await client.call('RebalanceCluster', { dryRun: true })
     return moves.length >= shards / 2 || `${moves.length} moves`
   })
-  const balancing = await onceHeard(/has not reported support for/, () =>
-    client.call('RebalanceCluster', { maxParallel: 2 }),
-  )
+  const balancing = await client.call('RebalanceCluster', { maxParallel: 2 })
   await succeeded(client, balancing.operation?.operationId)
   const spread = (await replicasOf(client)).slice(1)
   const held = [1, 2, 3, 4].map((id) => spread.filter((nodes) => nodes.includes(`${id}`)).length)

@@ -103,7 +103,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'old-nodes-forgotten',
     rule: 'TOPOLOGY-13',
     file: 'engine/cluster/metadata/feature-levels.ts',
-    find: '?.level ?? 0',
+    find: '?.level ?? finalized',
     replace: '?.level ?? commandLevel',
     effect: 'a node that was not upgraded yet stops at what the others have written',
   },

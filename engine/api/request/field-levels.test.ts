@@ -71,16 +71,13 @@ test('a node that had not heard of the finalization asks the client to try again
   await assert.rejects(sent, { tryAgain: 'yes' })
 })
 
-test('so does one that has not heard its peers yet, but not one that knows an older peer', async () => {
-  const sent = (heard: number) =>
-    send('TaskService/CreateTask', { task: keyed }, { heard, finalized: commandLevel })
-  await assert.rejects(sent(0), { tryAgain: 'yes' })
-  await assert.rejects(sent(9), { code: 'NODE_TOO_OLD' })
-})
-
-test('so does one that has just started in the middle of a later upgrade', async () => {
-  const sent = send('TaskService/CreateTask', { task: keyed }, { heard: 0, finalized: 10 })
-  await assert.rejects(sent, { tryAgain: 'yes' })
+test('a peer that has not been heard holds no finalized field back, but an older one does', async () => {
+  for (const finalized of [10, commandLevel]) {
+    const sent = (heard: number) =>
+      send('TaskService/CreateTask', { task: keyed }, { heard, finalized })
+    assert.deepEqual(await sent(0), {})
+    await assert.rejects(sent(9), { code: 'NODE_TOO_OLD' })
+  }
 })
 
 test('fields that are unset, in force or of another message pass', async () => {

@@ -62,21 +62,22 @@ const levelErrors: ReadonlySet<string> = new Set(['UPGRADE_NOT_FINALIZED', 'NODE
 
 /**
  * Rethrows a feature-level error only if it still holds with fresh metadata, and otherwise throws a
- * retryable error. A node that has just started assumes the oldest level, and that assumption must
+ * retryable error. A node whose metadata is behind assumes an older level, and that must
  * not make a client give up.
  */
 async function confirm(cluster: Cluster, error: unknown, timeoutMs: number): Promise<never> {
   if (!(error instanceof SchedulerError) || !levelErrors.has(error.code)) throw error
   const assumed = clusterLevelOf(cluster.levels())
   await cluster.refresh(timeoutMs)
-  const { state, finalized, heard } = cluster.levels()
-  const levelOf = (node: number): number => Math.min(heard(node) ?? finalized, finalized)
-  const possible = Math.min(...state.nodes.map(({ id }) => levelOf(id)))
-  // The error is final only if the cluster's level can be neither this build's level nor, during an
-  // upgrade, any other level above the assumed one.
-  if (possible < commandLevel && possible <= assumed) throw error
-  const cause = 'this node has not learned the versions of all others yet'
-  throw new SchedulerError('NO_LEADER', `${cause}: try again, and start any that has never run`)
+  const levels = cluster.levels()
+  const level = clusterLevelOf(levels)
+  const isBootstrapped = levels.state.nodes.length > 0
+  // In the middle of an upgrade, too, the level in force may be above the one that was assumed.
+  if (isBootstrapped && level < commandLevel && level <= assumed) throw error
+  throw new SchedulerError(
+    'NO_LEADER',
+    "this node did not know the cluster's version yet; try again",
+  )
 }
 
 interface Paths {

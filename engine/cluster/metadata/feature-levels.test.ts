@@ -31,7 +31,7 @@ function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, n
 
 test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
   assert.deepEqual(nodesBelow(known({}), 7), [])
-  const mixed = known({ levels: { 1: commandLevel, 2: 6 } })
+  const mixed = known({ levels: { 1: commandLevel, 2: 6 }, finalized: 6 })
   assert.deepEqual(nodesBelow(mixed, 7), [2, 3], 'one is old, one was not heard')
   assert.ok(isKnown(mixed, 'SetDrain'), 'what all versions know')
   assert.throws(
@@ -42,17 +42,23 @@ test('TOPOLOGY-13: a command waits until every node has said that it knows it', 
 
 test('TOPOLOGY-13: a down node counts with its last level, a removed one does not', () => {
   const levels = { 1: commandLevel, 2: commandLevel }
+  const finalized = 6
   const isAlive = (node: number): boolean => node !== 3
   const health = { levels: [{ node: 3, level: commandLevel }] }
-  assert.deepEqual(nodesBelow(known({ levels, isAlive }), 7), [3])
-  assert.deepEqual(nodesBelow(known({ levels, isAlive, health }), 7), [])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, finalized }), 7), [3])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, finalized, health }), 7), [])
   const drains = [{ node: 3, reason: '', sinceMs: 1, leaves: true }] as const
   const leaving = { ...state, drains }
-  assert.deepEqual(nodesBelow(known({ levels, isAlive, state: leaving }), 7), [])
-  assert.deepEqual(nodesBelow(known({ levels, state: leaving }), 7), [3], 'it lives')
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, finalized, state: leaving }), 7), [])
+  assert.deepEqual(nodesBelow(known({ levels, finalized, state: leaving }), 7), [3], 'it lives')
   const invitations = [{ node: 3, secretHash: '', untilMs: 1 }]
   const invited = { ...state, invitations }
-  assert.deepEqual(nodesBelow(known({ levels, isAlive, state: invited }), 7), [])
+  assert.deepEqual(nodesBelow(known({ levels, isAlive, finalized, state: invited }), 7), [])
+})
+
+test('a new cluster has the features of its founder before the other nodes have reported', () => {
+  assert.equal(clusterLevelOf(known({ levels: { 1: commandLevel } })), commandLevel)
+  assert.equal(clusterLevelOf(known({ levels: { 1: commandLevel }, finalized: 9 })), 9)
 })
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {

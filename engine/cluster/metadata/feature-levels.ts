@@ -1,8 +1,8 @@
 // Decides which features may be used during a rolling upgrade. Each build supports a feature level,
 // and each newer command, field or behaviour needs a minimum level. A level is "in force" once
 // every node supports it and the upgrade has been finalized.
-//   TOPOLOGY-13. A command is proposed only after every node has reported a level that includes it:
-//       an older node would stop at it or misinterpret it.
+//   TOPOLOGY-13. A command is proposed only if every node that takes part has a level that includes
+//       it: an older node would stop at it or misinterpret it.
 //   TOPOLOGY-17. Likewise, a shard's command or field is left out or refused below the level that
 //       its layout declares (shard/codec/downgrade.ts).
 //   TOPOLOGY-18. The features of a version wait until the upgrade to it is finalized; until then
@@ -84,10 +84,13 @@ export function receivingNodes({
 
 /** Returns the nodes that might receive a feature of this level without supporting it. */
 export function nodesBelow(known: KnownLevels, level: number): number[] {
-  const { health, heard } = known
+  const { health, heard, finalized } = known
   if (level === 0) return []
+  // A node that has never reported counts with the finalized level, since its peers refuse it if it
+  // is older (version-in-force.ts). Otherwise a new cluster, or one that a node has just joined,
+  // would behave like the oldest release until every node had answered a ping.
   const levelOf = (node: number): number =>
-    heard(node) ?? health.levels?.find((each) => each.node === node)?.level ?? 0
+    heard(node) ?? health.levels?.find((each) => each.node === node)?.level ?? finalized
   return receivingNodes(known).filter((id) => levelOf(id) < level)
 }
 
