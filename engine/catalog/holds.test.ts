@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StandingClock } from '#engine/testing/solo-raft-group'
+import { nextTurn, StandingClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { type ClusterPause, clusterPauseOf, putClusterPause } from './cluster-pause.ts'
 import { clusterScope, Holds } from './holds.ts'
@@ -93,4 +93,23 @@ test('a paused cluster holds everything back, until its end or until it is resum
   const resumedMs = clock.wallMs() + 60_000
   pauseCluster(store, 0, resumedMs)
   assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [false, resumedMs])
+})
+
+test('an unknown queue is held until it arrives, or turns out to be deleted (LIMIT-19)', async () => {
+  const store = new SoloTable()
+  let hasLeader = false
+  const refresh = async (): Promise<void> => {
+    if (!hasLeader) throw new Error('the metadata group has no leader')
+  }
+  const holds = new Holds({ table: () => store.table, refresh }, new StandingClock())
+  const queues = ['default', 'new', 'deleted']
+  const findScopes = () => queues.map((queue) => holds.pausedScopeOf('n/t', queue))
+  assert.deepEqual(findScopes(), [undefined, 'n/new', 'n/deleted'])
+  await nextTurn()
+  put(store, 'queue', 'n/new', {})
+  hasLeader = true
+  assert.deepEqual([holds.isHeld('n/new'), holds.isHeld('n/deleted')], [false, true])
+  await nextTurn()
+  assert.equal(holds.isHeld('n/deleted'), false)
+  assert.deepEqual(findScopes(), [undefined, undefined, undefined])
 })

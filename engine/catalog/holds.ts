@@ -10,6 +10,7 @@ import { apiCodec } from '#proto'
 import { clusterPauseOf, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
+import { type Refresh, UnknownQueues } from './unknown-queues.ts'
 
 /** A paused scope: `namespace/`, `namespace/queue`, `namespace/queue/key` or the cluster. */
 export type PausedScope = string
@@ -24,6 +25,7 @@ export class Holds {
    * because there may be a pause that this node has not seen.
    */
   private readonly isCurrent: () => boolean
+  private readonly unknownQueues: UnknownQueues | undefined
   private readonly clock: Clock
   private generation = -1
   private scopes: ReadonlySet<PausedScope> = new Set()
@@ -31,17 +33,24 @@ export class Holds {
   private clusterEndedMs = 0
 
   constructor(
-    source: { readonly table: () => ResourceReader; readonly isCurrent?: () => boolean },
+    source: {
+      readonly table: () => ResourceReader
+      readonly isCurrent?: () => boolean
+      readonly refresh?: Refresh
+    },
     clock: Clock,
   ) {
     this.table = source.table
     this.isCurrent = source.isCurrent ?? (() => true)
+    this.unknownQueues = source.refresh && new UnknownQueues(source.table, source.refresh)
     this.clock = clock
   }
 
   /** Returns the widest paused scope that applies to the task, if any. */
   pausedScopeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
     if (!this.isCurrent()) return clusterScope
+    const unknown = this.unknownQueues?.holdIfUnknown(taskKey, queue)
+    if (unknown !== undefined) return unknown
     const scopes = this.current()
     if (scopes.size === 0) return undefined
     if (scopes.has(clusterScope)) return clusterScope
@@ -55,6 +64,7 @@ export class Holds {
   }
 
   isHeld(scope: PausedScope): boolean {
+    if (this.unknownQueues?.isHeld(scope) === true) return true
     return this.current().has(scope) || (scope === clusterScope && !this.isCurrent())
   }
 

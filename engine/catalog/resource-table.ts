@@ -152,9 +152,14 @@ export class ResourceTable {
   /** All versions come from one counter, so a reused key never repeats one. */
   #lastVersion: number
   /** A counter that increases with every change, so that readers can invalidate their caches. */
-  #generation = 0
+  #generation: number
 
-  constructor(stored: StoredResources = noResources) {
+  /**
+   * A table that replaces another, as after a snapshot, continues its generations. If it began at
+   * zero again, a reader could take the pauses, limits and calendars in its cache for current ones.
+   */
+  constructor(stored: StoredResources = noResources, replaced?: ResourceTable) {
+    this.#generation = replaced === undefined ? 0 : replaced.generation + 1
     this.#lastVersion = stored.lastVersion
     for (const record of stored.records) this.#put(record)
     for (const [hash, versions] of stored.requests) this.#requests.set(hash, versions)

@@ -116,8 +116,9 @@ export class ShardSet {
     this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: options.warn })
     // The table is read lazily, because the metadata group starts later.
     const table = (): ResourceReader => options.resources.table
+    const refresh = (timeoutMs: number): Promise<void> => options.resources.refresh(timeoutMs)
     const holds = new Holds(
-      { table, isCurrent: () => options.metadata.isCurrent },
+      { table, refresh, isCurrent: () => options.metadata.isCurrent },
       quorumBoundedClock,
     )
     this.holds = holds

@@ -68,4 +68,20 @@ export const catalogMutants: readonly Mutant[] = [
     replace: '',
     effect: 'tasks of a paused queue are sent',
   },
+  {
+    id: 'unknown-queue-unlimited',
+    rule: 'LIMIT-19',
+    file: 'engine/catalog/unknown-queues.ts',
+    find: '    if (!isFresh) return\n',
+    replace: '',
+    effect: 'a node whose metadata is behind ignores the limits and the pause of a new queue',
+  },
+  {
+    id: 'snapshot-keeps-caches',
+    rule: 'RESOURCE-3',
+    file: 'engine/cluster/metadata/metadata-machine.ts',
+    find: 'new ResourceTable(resources, this.resources)',
+    replace: 'new ResourceTable(resources)',
+    effect: 'a node that caught up by a snapshot ignores the pauses and limits that it had missed',
+  },
 ]

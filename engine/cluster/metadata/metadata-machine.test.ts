@@ -9,6 +9,7 @@ import { Packr } from 'msgpackr'
 import { AuditService } from '#engine/api/audit/audit-service'
 import { EventService } from '#engine/api/events/event-service'
 import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
+import { Holds } from '#engine/catalog/holds'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { auditKeptDaysDefault } from '#engine/kernel/config'
 import { createTicker } from '#engine/testing/job-ticker'
@@ -297,4 +298,19 @@ test('an entry is what every version reads: a note without health leaves them', 
   await client.propose({ type: 'Note', events: [], audits: [] }, 1_000)
   assert.deepEqual(machine.health, health)
   assert.ok(encodeMetadataCommand({ type: 'Note', events: [], audits: [] }).length > 0)
+})
+
+test('a pause that arrives in a snapshot reaches the readers that cache the table', async (t) => {
+  const leader = await open(t)
+  const { machine, clock } = await open(t)
+  const holds = new Holds({ table: () => machine.resources }, clock)
+  assert.equal(holds.isHeld('default/mail'), false)
+  await leader.client.propose(put('mail', 'QUEUE_STATE_PAUSED', 'absent'), call.timeoutMs)
+  const cut = await leader.machine.cutSnapshot()
+  assert.ok(cut !== undefined)
+  const { meta } = cut
+  await machine.stageSnapshot({ meta, term: meta.term, name: 'a', first: 0, chunks: cut.chunks(0) })
+  await cut.close()
+  await machine.installSnapshot(meta)
+  assert.equal(holds.isHeld('default/mail'), true)
 })

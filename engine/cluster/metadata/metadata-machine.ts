@@ -114,7 +114,7 @@ export class MetadataMachine implements StateMachine {
     const { store, auditKeptDays: keptDays } = this.options
     this.current = load(store) ?? this.current
     const { index, resources = noResources, audits: totals } = this.current
-    this.resources = new ResourceTable(resources)
+    this.resources = new ResourceTable(resources, this.resources)
     this.durableIndex = index
     this.events = await EventLog.open(store, metadataGroupId, index)
     this.audits = new AuditLog({ store, group: metadataGroupId, totals, keptDays })

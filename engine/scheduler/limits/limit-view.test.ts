@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { StandingClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { LimitView, scopeOfHost } from './limit-view.ts'
+import { RateLimiterHome } from './rate-limiter.ts'
 
 const messages = {
   queue: 'Queue',
@@ -76,4 +78,15 @@ test('hosts have limits beside those of queues; the set changes only with its me
   assert.equal(view.limitOf(place)?.concurrentMax, 5)
   assert.equal(view.limitedHosts(), hosts, 'attempts in flight need not be counted anew')
   assert.deepEqual(view.scopesOf('n/t', 'mail'), ['n/mail'], 'no queue has the name of a host')
+})
+
+test('a home issues nothing for a queue that it does not know yet (LIMIT-19)', () => {
+  const store = new SoloTable()
+  const home = new RateLimiterHome(new LimitView({ table: () => store.table }), new StandingClock())
+  const places = ['n/mail', 'n/mail/key', 'n/default', 'n/', 'n//host']
+  const asks = places.map((place) => ({ place, wanted: 5, used: 0, share: 0 }))
+  const askForShares = (): number[] => home.answer({ shard: 1, asks }).map(({ share }) => share)
+  assert.deepEqual(askForShares(), [0, 0, -1, -1, -1])
+  put(store, 'queue', 'n/mail', {})
+  assert.deepEqual(askForShares(), [-1, -1, -1, -1, -1])
 })

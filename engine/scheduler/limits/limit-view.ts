@@ -4,6 +4,7 @@
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ConnectionSetting } from '#engine/delivery/host-connections'
+import { defaultQueue } from '#engine/kernel/default-names'
 import { durationMs } from '#engine/kernel/wire-time'
 import { childKey, joinKey, keyPrefix, siblingKey } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
@@ -73,6 +74,13 @@ export class LimitView {
   connectionsOf(host: string): ConnectionSetting | undefined {
     this.refresh()
     return this.connections.get(host)
+  }
+
+  /** Returns whether the scope belongs to a queue that is missing from this node's catalog. */
+  lacksQueue(scope: LimitScope): boolean {
+    const [namespace = '', queue = ''] = scope.split('/', 2)
+    if (queue === '' || queue === defaultQueue) return false
+    return this.table().get('queue', joinKey(namespace, queue)) === undefined
   }
 
   limitOf(scope: LimitScope): ScopeLimit | undefined {

@@ -265,13 +265,15 @@ const unlimited: ScopeLimit = {
   slowStartMs: 0,
 }
 
+type HomeView = Pick<LimitView, 'limitOf'> & Partial<Pick<LimitView, 'lacksQueue'>>
+
 /** Serves the scopes whose home is this shard, with a new limiter for each leadership. */
 export class RateLimiterHome {
-  private readonly view: Pick<LimitView, 'limitOf'>
+  private readonly view: HomeView
   private readonly clock: Clock
   private limiter: DistributedRateLimiter | undefined
 
-  constructor(view: Pick<LimitView, 'limitOf'>, clock: Clock) {
+  constructor(view: HomeView, clock: Clock) {
     this.view = view
     this.clock = clock
   }
@@ -290,8 +292,11 @@ export class RateLimiterHome {
     const nowMs = this.clock.monotonicMs()
     this.limiter ??= new DistributedRateLimiter(nowMs)
     const { limiter } = this
-    return asks
-      .slice(0, allowanceLimits.scopesMax)
-      .map((ask) => limiter.give(shard, ask, this.view.limitOf(ask.place) ?? unlimited, nowMs))
+    return asks.slice(0, allowanceLimits.scopesMax).map((ask) => {
+      const limit = this.view.limitOf(ask.place)
+      // The asking shard knows a limit that has not reached this node yet (LIMIT-19).
+      if (!limit && this.view.lacksQueue?.(ask.place)) return { tokens: 0, share: 0 }
+      return limiter.give(shard, ask, limit ?? unlimited, nowMs)
+    })
   }
 }
