@@ -2,7 +2,7 @@
 // Owns: the connection that they go through.  Does not: start brokers.
 
 import type { TestContext } from 'node:test'
-import { systemClock } from '#base/clock'
+import { type Clock, systemClock } from '#base/clock'
 import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
@@ -34,6 +34,7 @@ let token = 0
 export function deliveryTo(
   t: Pick<TestContext, 'after'>,
   { kind, ports, credential, options = {} }: TestConnection,
+  clock: Clock = systemClock,
 ): Delivery {
   const endpoints = ports.map((port) => ({ host: 'localhost', port, address: '127.0.0.1' }))
   const settings = {
@@ -45,7 +46,7 @@ export function deliveryTo(
     options,
   }
   const source = { settingsOf: () => settings }
-  const executor = new MessageExecutor({ source, clock: systemClock })
+  const executor = new MessageExecutor({ source, clock })
   t.after(() => executor.stop(0))
   return {
     send({ taskId, destination, namespace = 'default', headers = {}, body }) {

@@ -3,6 +3,8 @@
 // checked once its socket is connected, before any byte is sent (EGRESS-2).
 
 import { isIP, type Socket } from 'node:net'
+import type { Connection } from '@platformatic/kafka'
+import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
 import { codeOf, ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import { createProducer, type KafkaLibrary, type KafkaProducer } from './kafka-producer.ts'
 import { answerOf, KafkaPublisher, leavesOf } from './kafka-publisher.ts'
@@ -24,7 +26,8 @@ const retries = 4
 const retryDelayMs = 200
 /** The error codes after which the retry delay doubles, because a leader election takes seconds. */
 const leaderChanges: readonly string[] = ['NOT_LEADER_OR_FOLLOWER', 'LEADER_NOT_AVAILABLE']
-const requestTimeout = 10_000
+/** A broker that owes an answer may be silent for this long. */
+const silenceMsMax = 10_000
 
 type Mechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
@@ -45,7 +48,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     idempotent: true,
     autocreateTopics: false,
     connectTimeout: openTimeoutMs,
-    requestTimeout,
+    requestTimeout: silenceMsMax + libraryTimeoutMarginMs,
     retries,
     // oxlint-disable-next-line max-params -- the library's signature
     retryDelay: (_client, _operation, attempt, _retries, error) => {
@@ -58,6 +61,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     ...(options.tls ? { tls: tlsOptions(options), tlsServerName: isIP(endpoint.host) === 0 } : {}),
     ...(sasl === undefined ? {} : { sasl }),
   })
+  producer.connections.on('connecting', ({ connection }) => closeWhenSilent(connection))
   const guard = new BrokerGuard(producer, options.isRefused)
   const timer = setTimeout(() => void producer.close().catch(ignore), openTimeoutMs)
   try {
@@ -76,6 +80,29 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     throw notAdmitted(place, answerOf(root) || messageOf(root), error)
   } finally {
     clearTimeout(timer)
+  }
+}
+
+/** Closes the connection if its broker stops answering. The library then retries its requests. */
+function closeWhenSilent(connection: Connection): void {
+  let unanswered = 0
+  let cancelTimeout: (() => void) | undefined
+  const restartTimeout = (): void => {
+    cancelTimeout?.()
+    if (unanswered === 0) return
+    cancelTimeout = startAnswerTimeout(silenceMsMax, () => connection.socket?.destroy())
+  }
+  const send = connection.send.bind(connection)
+  connection.send = (...args) => {
+    const callback = args[6]
+    args[6] = (error, reply) => {
+      unanswered -= 1
+      restartTimeout()
+      callback(error, reply)
+    }
+    unanswered += 1
+    if (unanswered === 1) restartTimeout()
+    send(...args)
   }
 }
 

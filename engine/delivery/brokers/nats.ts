@@ -3,6 +3,7 @@
 // (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
+import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
 import { ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import {
   disconnected,
@@ -89,12 +90,17 @@ class NatsPublisher implements Publisher {
       throw new PublishError('IMPOSSIBLE', why)
     }
     if (!message.tryLeave()) throw unwanted()
+    const { timeoutMs } = message
+    const expiry = Promise.withResolvers<never>()
+    const cancelTimeout = startAnswerTimeout(timeoutMs, () => expiry.reject(new Error('timeout')))
     try {
-      const options = { headers, timeout: message.timeoutMs }
-      const ack = await this.stream.publish(subject, body, options)
+      const options = { headers, timeout: timeoutMs + libraryTimeoutMarginMs }
+      const ack = await Promise.race([this.stream.publish(subject, body, options), expiry.promise])
       return { stream: ack.stream, sequence: ack.seq, duplicate: ack.duplicate }
     } catch (error) {
       throw this.failureOf(error, subject)
+    } finally {
+      cancelTimeout()
     }
   }
 
