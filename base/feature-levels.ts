@@ -86,6 +86,8 @@ export const rulesSince = {
    * An update that lowers `runsMax` to the number of runs so far skips the buffered occurrences.
    */
   loweredMaximumEndsBuffer: 11,
+  /** A time that a calendar or the zone excludes does not become the schedule's last occurrence. */
+  excludedTimesAreNotLast: 11,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -116,6 +118,8 @@ export const shardsSince = {
   cancelBufferedRuns: 11,
   /** A schedule continues in local time when its zone changes (SCHEDULE-17). */
   localTimesAcrossZones: 11,
+  /** An update of a schedule records the times that its calendars have excluded so far. */
+  updatesRecordExcludedTimes: 11,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -11,7 +11,11 @@ import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { tzdataVersion } from '#engine/schedule/index'
-import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import {
+  planExcludedTimes,
+  type PlannedStep,
+  planStep,
+} from '#engine/scheduler/schedules/schedule-steps'
 import {
   decodeSchedule,
   encodeSchedule,
@@ -336,12 +340,23 @@ async function tryUpdate(
   const first = open ?? (completes ? never : (kept ?? firstTime(checked, settledMs, runs)))
   // An ended schedule can still be updated, but a changed spec must have a time in the future.
   if (first === undefined && !isSameSpec) throw neverRuns()
+  const excluded = settleExcludedTimes(
+    context,
+    schedule,
+    step,
+    Math.min(nowMs, open?.settledMs ?? settledMs),
+  )
+  // A paused schedule takes no separate steps, so it records only what fits into the update.
+  if (excluded !== undefined && excluded.looks >= settleLooksMax && !schedule.paused) {
+    await writeSchedule(context, read, { type: 'StepSchedule', key, step: excluded.step }, call)
+    return 'AGAIN'
+  }
   const command: Define = {
     ...definition(key, checked, first ?? never),
     expectedVersion: etag ?? schedule.version,
     settledMs: open?.settledMs ?? settledMs,
     pause: undefined,
-    step,
+    step: excluded?.step ?? step,
     updatesRuns: update.updatePendingTasks,
     requestHash,
     lastOccurrence,
@@ -390,6 +405,18 @@ function settlingStep(
     `schedule ${schedule.key} has passed over more than ${settleLooksMax} times since it was ` +
       'paused; resume it before it is changed',
   )
+}
+
+/** Adds to the settling step the times that the old definition has excluded, if there are any. */
+function settleExcludedTimes(
+  context: ScheduleContext,
+  schedule: ScheduleRecord,
+  step: ScheduleStep | undefined,
+  nowMs: number,
+): PlannedStep | undefined {
+  if (!context.router.allows('updatesRecordExcludedTimes')) return undefined
+  const times = tryTimesOf(context, schedule)
+  return times && planExcludedTimes(schedule, times, step, { nowMs, looksMax: settleLooksMax })
 }
 
 /** Reads the attempt that was in flight when the command was applied, if there was one. */

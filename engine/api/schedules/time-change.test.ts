@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { lifeOf, type ScheduleRecord } from '#machine'
 import type { Warning } from '../request/warnings.ts'
 import { startAtLevel } from '../testing/run-actions.ts'
-import { at, make } from '../testing/schedule-requests.ts'
+import { at, make, occurrences } from '../testing/schedule-requests.ts'
 
 /** Times are in UTC and in 2027, as `01-15T09:00`. */
 const parse = (time: string): number => Date.parse(`2027-${time}Z`)
@@ -228,4 +228,26 @@ test('a run is not repeated when its day is closed afterwards', async (t) => {
   await close('01-29')
   assert.equal(await change(fridays), '')
   assert.deepEqual((await passTo('02-06T00:00')).slice(4), ['02-05T09:00'])
+})
+
+test('an update keeps the times that a calendar has skipped since the last run', async (t) => {
+  const spec = { ...cron('0 9 14-16 * *'), ...using('EXCLUDE') }
+  for (const changed of [spec, cron('0 9 16 * *')]) {
+    const { fixture, passTo, change } = await setUp(t, spec, '01-15T12:00')
+    await change(changed)
+    await passTo('01-16T12:00')
+    const listed = await occurrences(fixture, parse('01-14T09:00'))
+    assert.deepEqual(listed, ['2880: READY', '1440: SKIPPED CALENDAR', '0: READY'])
+  }
+})
+
+test('a skip that an update has recorded does not hide the last run from a change of zone', async (t) => {
+  const inZone = (zone: string): object => ({
+    ...cron('0 1,23 14-16 * *', zone),
+    ...using('EXCLUDE'),
+  })
+  const { passTo, change } = await setUp(t, inZone('UTC'), '01-15T02:00')
+  await change(inZone('UTC'))
+  await change(inZone('America/New_York'))
+  assert.deepEqual(await passTo('01-16T07:00'), ['01-14T01:00', '01-14T23:00', '01-16T06:00'])
 })

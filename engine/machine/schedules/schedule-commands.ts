@@ -106,7 +106,8 @@ function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): v
   if (step.isHeld === true) changeLife(state, schedule, { heldUntilMs: step.settledMs })
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
-    lastNominalMs = item.type === 'run' ? item.nominalMs : item.lastMs
+    if (item.type === 'run') lastNominalMs = item.nominalMs
+    else if (countsAsOccurrence(state, item)) lastNominalMs = item.lastMs
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
     // Process ended runs after each item, so that the result does not depend on how the leader
@@ -120,6 +121,18 @@ function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): v
     s.life = { ...life, ...steppedLife(state, life, step) }
   })
   settleEnd(state, schedule)
+}
+
+/**
+ * An update compares the new times with the last occurrence, so that no period runs twice. If a
+ * holiday took the place of that occurrence, a change of zone could repeat the run before it.
+ */
+function countsAsOccurrence(
+  state: State,
+  { reason }: Extract<StepItem, { type: 'skip' }>,
+): boolean {
+  const isExcluded = reason === 'CALENDAR' || reason === 'DST_GAP'
+  return !isExcluded || !follows(state, 'excludedTimesAreNotLast')
 }
 
 function offerItem(

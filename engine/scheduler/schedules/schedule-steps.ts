@@ -79,6 +79,21 @@ export function planAgain(
   return new StepPlanner(schedule, times, withoutRuns).planAgain()
 }
 
+/**
+ * Extends `step` by the excluded times up to `nowMs`, or plans a step for them alone. The leader
+ * records them only with the next occurrence, and after an update it no longer knows the old times.
+ * Returns undefined if there are none. If `looks` reaches `looksMax`, more may be left.
+ */
+export function planExcludedTimes(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes,
+  step: ScheduleStep | undefined,
+  bounds: Pick<StepBounds, 'nowMs' | 'looksMax'>,
+): PlannedStep | undefined {
+  const withoutRuns = { ...bounds, runsMax: 0, allowsOwedRuns: false }
+  return new StepPlanner(schedule, times, withoutRuns).planExcludedTimes(step)
+}
+
 /** Consecutive occurrences skipped for the same reason. */
 interface SkipSeries {
   readonly reason: SkipReason
@@ -148,6 +163,18 @@ class StepPlanner {
     // planned time instead of ending the schedule now.
     if (timeMs === 0 && !this.awaitsEnd && this.lookAtMs === 0) this.lookAtMs = plannedMs
     return this.stepTo(timeMs)
+  }
+
+  planExcludedTimes(earlier: ScheduleStep | undefined): PlannedStep | undefined {
+    if (this.life.isExhausted) return undefined
+    const { settledMs, awaitsEnd, lookAtMs } = earlier ?? this.life
+    const { nextNominalMs } = earlier ?? this.schedule
+    this.items.push(...(earlier?.items ?? []))
+    this.settledMs = settledMs || this.schedule.createdAtMs
+    this.awaitsEnd = awaitsEnd
+    this.lookAtMs = lookAtMs
+    this.skipExcluded(Math.min(this.bounds.nowMs + 1, nextNominalMs || Infinity))
+    return this.looks === 0 ? undefined : this.stepTo(nextNominalMs)
   }
 
   /**
