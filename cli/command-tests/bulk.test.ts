@@ -30,6 +30,23 @@ test('the number of matches is printed before the operation begins', async () =>
   })
 })
 
+test("a schedule's runs are counted by a dry run, which includes the buffered ones", async () => {
+  const counted = { ...operation, state: 'OPERATION_STATE_SUCCEEDED', totalCount: 4 }
+  const byState = [{ state: 'TASK_STATE_RUNNING', count: 1 }]
+  node.answers = { CountTasks: { count: 1, byState }, BulkCancelTasks: { operation: counted } }
+  const { stderr } = await run(['task', 'cancel', '--schedule', 's', '--request-id', 'mine'])
+  assert.match(stderr, /^this cancels 4 tasks\n/)
+  const sent = node.calls.map(({ request }) => JSON.stringify(request))
+  assert.deepEqual(
+    sent.map((text) => text.includes('"dryRun":true')),
+    [true, false],
+  )
+  assert.deepEqual(
+    sent.map((text) => text.includes('"mine"')),
+    [false, true],
+  )
+})
+
 test('an operation with failed items, or for a queue that does not exist, says so', async () => {
   const ended = { ...operation, state: 'OPERATION_STATE_SUCCEEDED' }
   node.answers = { BulkCancelTasks: { operation: { ...ended, succeededCount: 1, failedCount: 8 } } }

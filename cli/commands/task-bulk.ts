@@ -1,7 +1,14 @@
 // `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label`.
 
 import type { TaskState } from '#sdk'
-import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../options/bulk.ts'
+import {
+  announce,
+  announceTasks,
+  bulkOf,
+  bulkOptions,
+  countCancellable,
+  isByFilter,
+} from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { assertChanges } from '../options/request-options.ts'
 import { enumName, taskKind } from '../views/task-kinds.ts'
@@ -35,7 +42,10 @@ export const taskBulkCommands = [
     async run(session, options, ids) {
       const { call, write, done, out, namespace } = session
       if (isByFilter(ids, options, selection)) {
-        const request = await prepareBulk(session, options, 'cancels', liveStates)
+        const filter = await taskFilterOf(options)
+        const count = () => countCancellable(session, filter)
+        await announce(session, { verb: 'cancels', noun: 'task' }, count)
+        const request = { namespace, filter, options: bulkOf(options) }
         return await followOperation(session, await call('BulkCancelTasks', request), options)
       }
       if (options.dryRun) return await preview(session, ids, 'cancelled', liveStates)

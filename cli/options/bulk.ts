@@ -12,6 +12,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
 import { Session } from '../session/session.ts'
 import { countOf, numberOf } from '../input/values.ts'
+import { liveStates } from './task-filter.ts'
 
 export const bulkLimitOptions = {
   '--dry-run': 'count the matches without changing anything',
@@ -81,6 +82,18 @@ export async function countTasks(
   const { byState, lowerBound } = await session.call('CountTasks', { namespace, filter })
   const changed = byState.filter(({ state }) => states.some((one) => state.endsWith(`_${one}`)))
   return { count: changed.reduce((sum, each) => sum + Number(each.count), 0), lowerBound }
+}
+
+/**
+ * Counts what a bulk cancel would change. If the filter names a schedule, that includes its
+ * buffered runs. They are not tasks yet, so only a dry run of the operation finds them.
+ */
+export async function countCancellable(session: Session, filter: TaskFilter): Promise<Count> {
+  if (!filter.scheduleId) return await countTasks(session, filter, liveStates)
+  const request = { namespace: session.namespace, filter, options: bulkOf({ dryRun: true }) }
+  const { operation } = await session.call('BulkCancelTasks', request)
+  const lowerBound = operation?.state !== 'OPERATION_STATE_SUCCEEDED'
+  return { count: Number(operation?.totalCount ?? 0), lowerBound }
 }
 
 /** Prints, for example, "this cancels 12 tasks". */

@@ -11,7 +11,7 @@ import type { Route } from '../route.ts'
 import { type Filter, optionsOf, queryOf } from '../tasks/filter.ts'
 import { numberIn } from '../form-input.ts'
 import { plural } from '../wording.ts'
-import { type BulkKind, fixFields, retry } from './bulk-kinds.ts'
+import { type BulkKind, cancel, fixFields, retry } from './bulk-kinds.ts'
 import { watchOperation } from './progress.ts'
 
 interface BulkProps extends ButtonLook {
@@ -49,6 +49,7 @@ export function BulkButton(props: BulkProps): ComponentChildren {
 
 async function countOf({ route, kind, ...props }: BulkProps): Promise<Counted> {
   const filter = kind === retry ? await untilNewest(route, props.filter) : props.filter
+  if (kind === cancel && filter.scheduleId) return await countWithBufferedRuns(route, filter)
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   const answer = await get<'CountTasksResponse'>(at, { ...queryOf(filter), ...ofKind })
@@ -56,6 +57,18 @@ async function countOf({ route, kind, ...props }: BulkProps): Promise<Counted> {
     .filter(({ state = '' }) => kind.states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
   return { amount, isLowerBound: answer.lowerBound === true, filter }
+}
+
+/**
+ * A cancel also reaches a schedule's buffered runs, which only a dry run counts. Without them, the
+ * form would propose a bound that the operation exceeds.
+ */
+async function countWithBufferedRuns({ namespace }: Route, filter: Filter): Promise<Counted> {
+  const at = path`/v1/namespaces/${namespace}/` + cancel.all.path
+  const request = { filter, options: { dryRun: true } }
+  const { operation = {} } = await post<'BulkCancelTasksResponse'>(at, request)
+  const isLowerBound = operation.state !== 'OPERATION_STATE_SUCCEEDED'
+  return { amount: Number(operation.totalCount ?? 0), isLowerBound, filter }
 }
 
 /**
