@@ -3,7 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import protobuf from 'protobufjs'
 import { contentBits } from '#engine/kernel/hash'
+import { apiCodec, internalRoot, type MessageName } from '#proto'
 
 test('the same content has the same bits in every version', () => {
   const webhook = { url: 'http://127.0.0.1:1234/hook', method: 0, headers: {} }
@@ -18,4 +20,41 @@ test('the order of keys does not count, and times by name are left out', () => {
   assert.equal(contentBits({ a: 1, b: 2 }), contentBits({ b: 2, a: 1 }))
   assert.equal(contentBits({ a: 1, atTime: 5 }), contentBits({ a: 1 }))
   assert.notEqual(contentBits({ a: 1 }), contentBits({ a: 2 }))
+})
+
+/** The hashes that 0.6.0 gives to the messages that are hashed as a whole. */
+const releasedHashes = {
+  CreateScheduleRequest: 271_202,
+  UpdateScheduleRequest: 1_531_038,
+  DeleteScheduleRequest: 847_137,
+  PauseScheduleRequest: 1_717_771,
+  ResumeScheduleRequest: 467_969,
+  TriggerScheduleRequest: 2_018_880,
+  UpdateTaskRequest: 340_444,
+  DeleteTaskRequest: 1_857_736,
+  RunTaskRequest: 320_134,
+  RetryTaskRequest: 320_134,
+  RedriveDeadLetterRequest: 81_150,
+}
+
+/** Builds a message in which every nested message is present, and every other field is unset. */
+function buildSkeleton(type: protobuf.Type, parents: readonly protobuf.Type[] = []): object {
+  const entries = type.fieldsArray.flatMap(({ name, resolvedType, repeated, map }) => {
+    if (!(resolvedType instanceof protobuf.Type) || map || parents.includes(resolvedType)) return []
+    const nested = buildSkeleton(resolvedType, [...parents, type])
+    return [[name, repeated ? [nested] : nested] as const]
+  })
+  return Object.fromEntries(entries)
+}
+
+// A decoded request has every field, with its default if it is unset. So a new field changes the
+// hash of requests that do not use it. If this test fails, keep the numbers, and leave the new
+// field out of the hash while it is unset.
+test('a request has the same hash as in the last release', () => {
+  const hashes = Object.keys(releasedHashes).map((name) => {
+    const codec = apiCodec(name as MessageName)
+    const request = buildSkeleton(internalRoot().lookupType(`sched.v1.${name}`))
+    return [name, contentBits(codec.decode(codec.encode(request)))]
+  })
+  assert.deepEqual(Object.fromEntries(hashes), releasedHashes)
 })
