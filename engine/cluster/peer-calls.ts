@@ -122,7 +122,7 @@ function isUnknownToFirstRelease(error: unknown): boolean {
   return error.message.startsWith("Cannot destructure property 'tasks' of 'answer'")
 }
 
-function decodeRequest(body: Uint8Array): ShardRequest {
+export function decodeRequest(body: Uint8Array): ShardRequest {
   const wire = unpack(body) as { type: string; [wireName: string]: unknown }
   const name = namesByWire.get(wire.type)
   if (name === undefined) throw unknownCall()

@@ -1,6 +1,8 @@
 // This node's executor: its slots, its session with each shard, and reports to remote leaders.
 //   STEAL-1. A result is reported until a leader records or rejects it: the leader that granted the
 //       lease may be gone.
+//   STEAL-5. A report that gets no answer delays later results and renewals only briefly. If they
+//       waited for its timeout, two lost reports would end the session of a healthy node.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -8,7 +10,11 @@ import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
 import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
-import { ExecutorSession, type TargetGuard } from '#engine/scheduler/executor-session'
+import {
+  ExecutorSession,
+  type SessionReport,
+  type TargetGuard,
+} from '#engine/scheduler/executor-session'
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { RevokedLease } from '#machine'
@@ -16,6 +22,8 @@ import type { SlowStart } from './slow-start.ts'
 
 /** Timeout of a report to the shard's leader; it is then retried. */
 const reportTimeoutMs = 3_000
+/** The next report waits this long at most for the answer to the last one (STEAL-5). */
+const answerWaitMsMax = 150
 /** Results for a remote leader are batched for this long. */
 const gatherMs = 5
 
@@ -46,7 +54,8 @@ export class NodeExecutor {
   private readonly counted: Pick<Executor, 'start'>
   private reserved = 0
   private readonly gathering = new Set<RaftGroupId>()
-  private readonly reporting = new Set<RaftGroupId>()
+  /** Each shard's newest report, while it has no answer. */
+  private readonly unanswered = new Map<RaftGroupId, SessionReport>()
   readonly slots: Slots = {
     reserve: (wanted) => {
       const { executor, slowStart, clock } = this.options
@@ -121,8 +130,13 @@ export class NodeExecutor {
     return session
   }
 
+  private isAwaitingAnswer(raftGroup: RaftGroupId): boolean {
+    const sentMs = this.unanswered.get(raftGroup)?.atMonotonicMs
+    return sentMs !== undefined && this.options.clock.monotonicMs() - sentMs < answerWaitMsMax
+  }
+
   private reportSoon(raftGroup: RaftGroupId): void {
-    if (this.gathering.has(raftGroup) || this.reporting.has(raftGroup)) return
+    if (this.gathering.has(raftGroup) || this.isAwaitingAnswer(raftGroup)) return
     this.gathering.add(raftGroup)
     this.options.clock.after(gatherMs, () => {
       this.gathering.delete(raftGroup)
@@ -139,23 +153,26 @@ export class NodeExecutor {
   /** Sends results and a session renewal to the shard's leader. */
   private report(raftGroup: RaftGroupId): void {
     const session = this.sessionWith(raftGroup)
-    if (!session.hasWork || this.reporting.has(raftGroup)) return
+    if (!session.hasWork || this.isAwaitingAnswer(raftGroup)) return
     const report = session.takeReport(true)
     if (report === undefined) return
-    this.reporting.add(raftGroup)
+    this.unanswered.set(raftGroup, report)
+    const stopWaiting = (): void => {
+      if (this.unanswered.get(raftGroup) === report) this.unanswered.delete(raftGroup)
+    }
     const { commands, bytes } = report
     const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
     const deadlineMs = this.options.clock.monotonicMs() + reportTimeoutMs
     const router = this.options.router()
     router.call(raftGroup, 'write', write, deadlineMs).then(
       ({ outcomes }) => {
-        this.reporting.delete(raftGroup)
+        stopWaiting()
         session.reported(report, outcomes)
         if (session.hasResults) this.reportSoon(raftGroup)
       },
       () => {
         // The next call of `reportToLeaders` retries.
-        this.reporting.delete(raftGroup)
+        stopWaiting()
         session.reported(report, undefined)
       },
     )

@@ -105,6 +105,8 @@ interface Fixture extends SoloShard {
   onAnswer: (answer: unknown) => boolean
   /** Results that the leader refuses, since it has too much to do. */
   refusals: number
+  /** How many of the next reports the network loses. */
+  losses: number
   /** Orders that came to the leader. */
   readonly orders: unknown[]
   /** The other node has tasks of its own waiting. */
@@ -164,6 +166,10 @@ async function start(t: TestContext): Promise<Fixture> {
         fixture.refusals -= 1
         throw new SchedulerError('OVERLOADED', 'too much')
       }
+      if (request.name === 'write' && fixture.losses > 0) {
+        fixture.losses -= 1
+        await new Promise(() => {})
+      }
       const answer = encodeAnswer(await answerLocally(local, request, timeoutMs))
       if (request.name === 'steal' && !fixture.onAnswer(decodeAnswer(answer))) {
         throw new SchedulerError('OUTCOME_UNKNOWN', 'the answer was lost')
@@ -197,7 +203,7 @@ async function start(t: TestContext): Promise<Fixture> {
   })
   const session = executor.sessionWith(soloRaftGroup)
   const task = (id: string): TaskRecord => replica.machine.readTask(`default/${id}`) as TaskRecord
-  const state = { onAnswer: () => true, orders: [], refusals: 0, isBusy: false }
+  const state = { onAnswer: () => true, orders: [], refusals: 0, losses: 0, isBusy: false }
   const fixture: Fixture = { ...shard, ...state, own, elsewhere, taker, executor, session, task }
   return fixture
 }
@@ -247,6 +253,27 @@ test('a result is reported until it is recorded (STEAL-1)', async (t) => {
   assert.equal(executor.hasWork, true)
   executor.reportToLeaders()
   await until(() => task('a').state === 'COMPLETED')
+})
+
+test('lost reports hold up neither the renewal nor later results (STEAL-5)', async (t) => {
+  const fixture = await start(t)
+  const { clock, elsewhere, executor, task } = fixture
+  await createTasks(fixture, ['a', 'b'])
+  hear(fixture)
+  await until(() => elsewhere.started.length === 2)
+  clock.pass(ttlMs / 3)
+  fixture.losses = 3
+  for (const left of [2, 1, 0]) {
+    executor.reportToLeaders()
+    executor.reportToLeaders()
+    assert.equal(fixture.losses, left, 'one more renewal is sent after each wait')
+    clock.pass(200)
+  }
+  const [first, second] = elsewhere.started
+  assert.ok(first !== undefined && second !== undefined)
+  first.done(success)
+  await until(() => task('a').state === 'COMPLETED')
+  await until(() => mayBeSent(second.attempt, clock.monotonicMs() + ttlMs / 2))
 })
 
 test('LEADER-10: the backoff of a remote failure starts at its report', async (t) => {

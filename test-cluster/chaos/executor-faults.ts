@@ -38,6 +38,8 @@ export function deriveExecutorFaults(
   nodes: readonly number[],
 ): ExecutorFaults {
   return {
+    // TCP loses no single calls. Bad links count as a cut.
+    listLostCalls: () => [],
     hasDied: ({ node }, { fromMs, untilMs }) =>
       faults.some(
         (fault) =>

@@ -192,7 +192,7 @@ class Run {
     this.clients.close()
     await watching
     await this.settle(healedMs + settleMsMax)
-    this.workers.judge()
+    this.workers.judge(deriveExecutorFaults(recorder.faults, rig.ids))
     const { history, violations } = this
     const settledMs = recorder.nowMs() - healedMs
     const stateHashesCompared = watch.replicas.compared

@@ -11,4 +11,12 @@ export const stallMutants: readonly Mutant[] = [
     replace: 'expireIfUnanswered(one)',
     effect: 'a success that waits in the socket after a stall is repeated',
   },
+  {
+    id: 'lost-report-blocks-renewal',
+    rule: 'STEAL-5',
+    file: 'engine/node/node-executor.ts',
+    find: 'sentMs < answerWaitMsMax',
+    replace: 'sentMs < Infinity',
+    effect: 'two lost reports end the session of a healthy node, and its successes are repeated',
+  },
 ]

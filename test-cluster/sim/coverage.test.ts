@@ -30,6 +30,7 @@ test('every fault struck and every call was answered', () => {
     ...workCalls.map((call) => `call ${call}`),
     ...workLooks.map((what) => `saw ${what}`),
     'saw success lost by a death',
+    'saw late success of a worker',
     ...Object.values(backlogEvents).map((what) => `saw ${what}`),
     'callbacks',
     ...ends.map((end) => `attempt ${end}`),

@@ -2,12 +2,16 @@
 // It samples the machines and links themselves, so it needs no knowledge of the kinds of fault.
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
-import { type Connectivity, type ExecutorFaults, isCutOff } from './checkers/repeats.ts'
+import {
+  type Connectivity,
+  type ExecutorFaults,
+  isCutOff,
+  type Sender,
+} from './checkers/repeats.ts'
 import type { Span } from './checkers/starts.ts'
 import type { EventQueue } from './event-queue.ts'
-import type { Arrival } from './receivers.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
-import type { VirtualNetwork } from './virtual-network.ts'
+import type { LostCall, VirtualNetwork } from './virtual-network.ts'
 
 const sampleEveryMs = 50
 
@@ -48,9 +52,6 @@ export class SampledExecutorFaults implements ExecutorFaults {
 
   private readConnectivity(voters: readonly number[]): Connectivity {
     const { machines, network } = this.cluster
-    // Unlike TCP, this network never resends. One lost report silences its node until the call
-    // times out, which can take as long as a session lasts.
-    const isLossy = network.networkFaults.loss.numerator > 0
     return {
       voters,
       canVote: (node) => {
@@ -58,18 +59,25 @@ export class SampledExecutorFaults implements ExecutorFaults {
         return machine?.process !== undefined && !machine.isPaused && !machine.disk.isStalled
       },
       isStalled: (node) => machines[node - 1]?.isStalled === true,
-      isOpen: (from, to) => !isLossy && network.isOpen(from, to),
+      isOpen: (from, to) => network.isOpen(from, to),
       isCut: (from, to) => !network.isOpen(from, to),
     }
   }
 
-  hasDied({ node }: Arrival, during: Span): boolean {
+  hasDied({ node }: Sender, during: Span): boolean {
     return countWithin(this.cluster.machines[node - 1]?.deathTimes ?? [], during) > 0
   }
 
-  measureCutOffMs({ node, key }: Arrival, during: Span): number {
+  measureCutOffMs({ node, key }: Sender, during: Span): number {
     const times = this.cutOffTimes.get(`${this.cluster.shardOfKey(key)} ${node}`) ?? []
     return countWithin([...times], during) * sampleEveryMs
+  }
+
+  listLostCalls({ node, key }: Sender, { fromMs, untilMs }: Span): LostCall[] {
+    const shard = this.cluster.shardOfKey(key)
+    return this.cluster.network.lostCalls
+      .filter((call) => call.from === node && call.shard === shard)
+      .filter(({ atMs }) => fromMs <= atMs && atMs <= untilMs)
   }
 }
 

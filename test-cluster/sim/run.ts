@@ -267,7 +267,7 @@ function judge(sim: Simulation): void {
     saw: (what: string) => history.saw(what),
   }
   checkRepeats(repeats, violated)
-  sim.workers.judge()
+  sim.workers.judge(sim.executorFaults)
   sim.extra?.judge()
   const untilMs = queue.nowMs - freshMs
   for (const story of history.schedules.values()) {

@@ -40,7 +40,11 @@ import { type MachineContext, VirtualMachine, type VirtualProcess } from './virt
 import { VirtualNetwork } from './virtual-network.ts'
 import { extraOf, type RunningWorkload } from './workload/extra-workloads.ts'
 import { isExtra } from './workload/extra-workload.ts'
-import { type ClientContext, RecordingClient } from './workload/recording-client.ts'
+import {
+  type ClientContext,
+  lostCallMessage,
+  RecordingClient,
+} from './workload/recording-client.ts'
 import { Workers } from './workload/workers.ts'
 
 const callTimeoutMs = 5_000
@@ -332,8 +336,14 @@ export class Simulation {
     const { queue } = this
     const machine = this.machines[node - 1] as VirtualMachine
     return new Promise((resolve, reject) => {
-      queue.after(callTimeoutMs + hopMsMax, () => reject(new Error('no answer in time')))
-      const isLost = (): boolean => this.plan.faults.length > 0 && this.prng.range(0, 50) === 0
+      let wasLost = false
+      queue.after(callTimeoutMs + hopMsMax, () => {
+        reject(new Error(wasLost ? lostCallMessage : 'no answer in time'))
+      })
+      const isLost = (): boolean => {
+        wasLost = this.plan.faults.length > 0 && this.prng.range(0, 50) === 0
+        return wasLost
+      }
       const back = (settle: () => void): void => {
         if (!isLost()) queue.after(this.hopMs(), settle)
       }

@@ -34,6 +34,15 @@ interface Link {
   streamedMs: number
 }
 
+/** A call to a shard whose request or answer did not arrive. */
+export interface LostCall {
+  readonly from: number
+  readonly shard: number
+  readonly atMs: number
+  /** Whether an executor's results or renewal failed to reach the leader. */
+  readonly isReport: boolean
+}
+
 const nothing = (): void => {}
 
 export class VirtualNetwork {
@@ -42,6 +51,7 @@ export class VirtualNetwork {
   breaksStreams = false
   sentCount = 0
   lostCount = 0
+  readonly lostCalls: LostCall[] = []
   private readonly queue: EventQueue
   private readonly prng: Prng
   private readonly links = new Map<number, Link>()
@@ -85,6 +95,10 @@ export class VirtualNetwork {
       if (link.isCut) lost()
       else arrive()
     })
+  }
+
+  recordLostCall(call: Omit<LostCall, 'atMs'>): void {
+    this.lostCalls.push({ ...call, atMs: this.queue.nowMs })
   }
 
   delayMs(): number {

@@ -7,6 +7,7 @@ import type { Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { decodeRequest } from '#engine/cluster/peer-calls'
 import { beatToWire } from '#engine/cluster/transport/heartbeat-codec'
 import {
   type PeerAddress,
@@ -27,6 +28,8 @@ import {
   type WireCallAnswer,
   type WireFrame,
 } from '#engine/cluster/transport/wire'
+import type { WriteRequest } from '#engine/scheduler/local-shard'
+import { isReport } from '#engine/shard/codec/command-codec'
 import type { PeerMessage } from '#raft/core'
 import type {
   RaftGroupMessage,
@@ -223,13 +226,17 @@ export class VirtualPeers implements PeerNetwork {
     const codec = peerService.Call
     const sent = codec.requestDeserialize(codec.requestSerialize(request))
     const { self, incarnation } = this.options
-    return this.ask(to, timeoutMs, async (peer) => {
+    const serve = async (peer: VirtualPeers): Promise<WireCallAnswer> => {
       const tombstone =
         peer.options.tombstoneFor(self, incarnation) ??
         peer.options.tombstoneFor(sent.from as NodeId, 0)
       if (tombstone !== undefined) throw new Error(`node ${self} was ${tombstone}`)
       const answer = await peer.options.onCall(sent)
       return codec.responseDeserialize(codec.responseSerialize(answer))
+    }
+    return this.ask(to, timeoutMs, serve, (part) => {
+      const isReport = part === 'request' && carriesReport(sent)
+      this.sim.network.recordLostCall({ from: self, shard: sent.shard, isReport })
     })
   }
 
@@ -238,12 +245,13 @@ export class VirtualPeers implements PeerNetwork {
     to: NodeId,
     timeoutMs: number,
     answer: (peer: VirtualPeers) => Promise<T>,
+    onLost?: (part: 'request' | 'answer') => void,
   ): Promise<T> {
     const { network } = this.sim
     const { self } = this.options
     return new Promise((resolve, reject) => {
       this.process.schedule(timeoutMs, () => reject(new Error('DEADLINE_EXCEEDED')))
-      network.sendOnce(self, to, () => {
+      const arrive = (): void => {
         const peer = this.target(to)
         if (peer === undefined) {
           network.sendOnce(to, self, () =>
@@ -252,7 +260,12 @@ export class VirtualPeers implements PeerNetwork {
           return
         }
         const back = (settle: () => void): void => {
-          network.sendOnce(to, self, () => this.process.enter(settle))
+          network.sendOnce(
+            to,
+            self,
+            () => this.process.enter(settle),
+            () => onLost?.('answer'),
+          )
         }
         peer.process.enter(() => {
           answer(peer).then(
@@ -260,7 +273,8 @@ export class VirtualPeers implements PeerNetwork {
             (error: unknown) => back(() => reject(error)),
           )
         })
-      })
+      }
+      network.sendOnce(self, to, arrive, () => onLost?.('request'))
     })
   }
 
@@ -423,6 +437,10 @@ export class VirtualPeers implements PeerNetwork {
       else staging.then(answer, () => answer(undefined))
     })
   }
+}
+
+function carriesReport({ kind, body }: WireCall): boolean {
+  return kind === 'write' && isReport((decodeRequest(body).request as WriteRequest).commands)
 }
 
 /** As the other side would decode it. */

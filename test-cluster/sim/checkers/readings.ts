@@ -106,9 +106,10 @@ export class ReadingChecker {
     }
     const when = `${attemptCount} attempt(s), at ${JSON.stringify(endTime)}`
     const text = `${state} ${endReason} after ${when}`
-    // A late success is recorded on its attempt even after the end, which makes a new version.
-    const lateSuccessesMax = attemptCount - (state === 'TASK_STATE_COMPLETED' ? 1 : 0)
-    if (known !== undefined && Math.abs(version - known.version) > Math.max(0, lateSuccessesMax)) {
+    // A late success gives a dead letter a new version, so that a redrive with an older etag fails
+    // (`recordLateSuccess`). Each attempt can do that once. Other ended tasks keep their version.
+    const lateSuccessesMax = state === 'TASK_STATE_FAILED' ? attemptCount : 0
+    if (known !== undefined && Math.abs(version - known.version) > lateSuccessesMax) {
       this.violated(`${key} ended twice: at versions ${known.version} and ${version}`)
     }
     if (known === undefined) ends.set(redriveCount, { text, version })

@@ -190,6 +190,15 @@ describe('readings', () => {
     )
   })
 
+  test('only a dead letter gets new versions after its end, and one at most for each attempt', () => {
+    const readAgain = (state: string, version: string): string =>
+      readAll(['3', version].map((one) => [{ state, attemptCount: 2, version: one }, at(1)]))
+    assert.equal(readAgain('TASK_STATE_FAILED', '5'), '')
+    assert.match(readAgain('TASK_STATE_FAILED', '6'), /ended twice/)
+    assert.match(readAgain('TASK_STATE_COMPLETED', '4'), /ended twice/)
+    assert.match(readAgain('TASK_STATE_CANCELLED', '4'), /ended twice/)
+  })
+
   test('a version that is two things; a redrive that nobody asked for', () => {
     const other = { attemptCount: 2, state: 'TASK_STATE_RUNNING' }
     assert.match(

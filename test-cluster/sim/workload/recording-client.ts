@@ -27,6 +27,9 @@ export interface ClientContext {
   readonly directoryTerm?: () => number
 }
 
+/** The message of a call that timed out because the simulation lost it or its answer. */
+export const lostCallMessage = 'lost on the way'
+
 /** Tries of one write before its outcome counts as unknown. */
 const triesMax = 6
 /** Some clients give up after the first answer that is lost. */

@@ -7,7 +7,13 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskRecord } from '#machine'
 import { endStates } from '../checkers/endings.ts'
 import { type LeaseChecker, resultOf, type WorkLease } from '../checkers/leases.ts'
-import { RecordingClient } from './recording-client.ts'
+import {
+  checkWorkerSuccess,
+  type ExecutorFaults,
+  type ReportTry,
+  type WorkerSuccess,
+} from '../checkers/repeats.ts'
+import { lostCallMessage, RecordingClient } from './recording-client.ts'
 import { duration, timestamp, type WireTimestamp } from './wire.ts'
 
 const tasksMax = 40
@@ -41,6 +47,8 @@ export class Workers {
   /** When they are due, by key; acknowledged ones have to be done in the end. */
   private readonly dueMs = new Map<string, number>()
   private readonly acknowledged = new Set<string>()
+  /** The successes that the shard has answered, of the workers that set `acceptLate`. */
+  private readonly successes: WorkerSuccess[] = []
   private hasTime = (): boolean => true
   private serial = 0
 
@@ -74,8 +82,15 @@ export class Workers {
     return ''
   }
 
-  judge(): void {
+  judge(faults: ExecutorFaults): void {
     for (const key of this.acknowledged) this.sim.leases.judge(key, this.sim.recordOf(key))
+    const { history, violated } = this.api.sim
+    const context = {
+      recordOf: this.sim.recordOf,
+      faults,
+      saw: (what: string) => history.saw(what),
+    }
+    for (const success of this.successes) checkWorkerSuccess(success, context, violated)
   }
 
   private async create(): Promise<void> {
@@ -173,7 +188,16 @@ export class Workers {
 
   private async complete(lease: WorkLease, node?: NodeId): Promise<void> {
     const data = Buffer.from(resultOf(lease.key, lease.token))
-    await this.report('CompleteTask', lease, { completed: { data } }, node)
+    // The third worker stands for the released clients, whose late results are refused.
+    const acceptLate = lease.worker !== 'worker-3'
+    const tries = await this.report(
+      'CompleteTask',
+      lease,
+      { completed: { data, acceptLate } },
+      node,
+    )
+    if (tries === undefined || !acceptLate) return
+    this.successes.push({ ...lease, tries, answeredMs: this.api.nowMs })
   }
 
   private async work(lease: WorkLease): Promise<void> {
@@ -236,37 +260,42 @@ export class Workers {
     }
   }
 
-  /** Until there is an answer, as long as it may still count; `node` is asked first. */
+  /** Asks `node` first. Returns the tries until the shard answered, if it ever did. */
   private async report(
     method: string,
     lease: WorkLease,
     outcome: object,
     node?: NodeId,
-  ): Promise<void> {
+  ): Promise<ReportTry[] | undefined> {
     const { api, sim } = this
     const { history } = api.sim
     const request = { report: reportOf(lease), ...outcome }
-    for (let tries = 0; tries < 40; tries += 1) {
+    const tries: ReportTry[] = []
+    while (tries.length < 40) {
       const sentMs = api.nowMs
+      const isFirst = tries.length === 0
+      const target = node !== undefined && isFirst ? node : api.prng.pick(api.sim.nodes)
+      const made = { node: target, sentMs, isLost: false }
+      tries.push(made)
       try {
-        const name = `WorkerService/${method}`
-        if (node === undefined || tries > 0) await api.call(name, request)
-        else await api.callAt(node, name, request)
+        await api.callAt(target, `WorkerService/${method}`, request)
         if (method === 'CompleteTask') sim.leases.took(lease, sentMs)
         history.saw(`work ${method}`)
-        return
+        return tries
       } catch (error) {
         if (isStale(error)) {
           history.saw('late report refused')
           // Nodes ask each other again as well, and of what was put off or given back the shard
           // knows only the last (shard/work-results.ts).
           const mayBeForgotten = method !== 'CompleteTask' && sim.leases.wasGivenOn(lease)
-          sim.leases.lost(lease, api.nowMs, tries === 0 && !mayBeForgotten)
-          return
+          sim.leases.lost(lease, api.nowMs, isFirst && !mayBeForgotten)
+          return tries
         }
+        made.isLost = isUnreached(error)
         await api.sim.pause(api.prng.range(20, 400))
       }
     }
+    return undefined
   }
 }
 
@@ -274,6 +303,11 @@ const reportOf = ({ key, token }: WorkLease): object => ({
   taskId: key.slice('default/'.length),
   leaseToken: String(token),
 })
+
+function isUnreached(error: unknown): boolean {
+  if (error instanceof SchedulerError) return error.code === 'STOPPING'
+  return error instanceof Error && error.message === lostCallMessage
+}
 
 function isStale(error: unknown): boolean {
   return error instanceof SchedulerError && error.code === 'STALE_LEASE'
