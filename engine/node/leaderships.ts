@@ -128,8 +128,8 @@ export class Leaderships {
     this.isClockWrong = isWrong
     const { aheadMs } = this.options.clockHealth
     const message = isWrong
-      ? `this clock is ${formatOffset(aheadMs)} those of a majority of nodes: leaderships go to nodes ` +
-        'whose clocks agree; look at what sets the time here'
+      ? `this clock is ${formatOffset(aheadMs)} those of a majority of nodes: ` +
+        'leaderships go to nodes whose clocks agree; look at what sets the time here'
       : 'this clock agrees with the others again: leaderships are taken'
     this.options.warn(message, { isClockWrong: isWrong, aheadMs })
   }
