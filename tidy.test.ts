@@ -7,7 +7,7 @@ import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './scripts/tidy/addresses.ts'
 import { findCycles, findFolderCycles } from './scripts/tidy/cycle-rules.ts'
 import { checkNamedFiles } from './scripts/tidy/document-rules.ts'
-import { checkImports, findDeadFiles } from './scripts/tidy/import-rules.ts'
+import { checkImports } from './scripts/tidy/import-rules.ts'
 import * as shape from './scripts/tidy/shape-rules.ts'
 import { type Finding, readTextFiles, readTree, type SourceFile } from './scripts/tidy/tree.ts'
 import { checkJoinedNames, checkWords } from './scripts/tidy/word-rules.ts'
@@ -37,7 +37,6 @@ describe('imports', () => {
   })
   test('have no cycles', () => assertNone(findCycles(tree)))
   test('have no cycles among folders', () => assertNone(findFolderCycles(tree)))
-  test('reach every file', () => assertNone(findDeadFiles(tree)))
 })
 
 describe('words', () => {

@@ -10,27 +10,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
-import { orSkip } from '../test-cluster/servers/missing-tool.ts'
-import { startNginx } from '../test-cluster/servers/nginx.ts'
 import { microBenches, scenarios } from './catalog.ts'
 
 const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
-const names = [...scenarios, ...microBenches].map(({ name }) => name).concat('raft')
+const names = [...scenarios, ...microBenches].map(({ name }) => name)
 
 for (const name of names.filter((_, at) => at % partCount === part - 1)) {
   test(`the benchmark ${name} runs, and loses nothing`, { timeout: 240_000 }, async (t) => {
-    if (name === 'webhooks') {
-      const nginx = await orSkip(t, startNginx())
-      if (nginx === undefined) return
-      await nginx.stop()
-    }
     const [measured] = await measure(t, commandOf(name))
     assert.ok(measured !== undefined && measured.rows.length > 0, 'it has figures')
   })
 }
 
 function commandOf(name: string): string[] {
-  if (name === 'raft') return ['raft/main.ts', '--seconds=1', '--groups=1', '--bytes=16']
   // The answers that `queries` expects are right for whole thousands.
   const tasks = name === 'queries' ? 1_000 : 250
   return ['main.ts', name, `--tasks=${tasks}`, `--nodes=${name === 'failover' ? 3 : 1}`]

@@ -1,17 +1,13 @@
 // All that `npm run bench` can run.
 
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
-import { metricsBench } from './metrics.ts'
 import type { MicroBench } from './micro.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
-import { backlog } from './scenarios/backlog.ts'
 import { burst } from './scenarios/burst.ts'
 import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
-import { forecast } from './scenarios/forecast.ts'
 import { group } from './scenarios/group.ts'
-import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { jobs } from './scenarios/jobs.ts'
 import { midnight } from './scenarios/midnight.ts'
@@ -20,10 +16,8 @@ import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
 import { schedules } from './scenarios/schedules.ts'
 import { single } from './scenarios/single.ts'
-import { soak } from './scenarios/soak.ts'
 import { steady } from './scenarios/steady.ts'
 import { workers } from './scenarios/workers.ts'
-import { webhooksBench } from './webhooks.ts'
 
 export const scenarios: readonly Scenario[] = [
   ingest,
@@ -38,13 +32,9 @@ export const scenarios: readonly Scenario[] = [
   changes,
   cron,
   failover,
-  backlog,
   schedules,
-  soak,
   reads,
   queries,
-  forecast,
-  idle,
 ]
 
 /** Those that other schedulers can run too. */
@@ -58,10 +48,4 @@ export const compared: readonly ComparedScenario[] = [
   group,
 ]
 
-export const microBenches: readonly MicroBench[] = [
-  lifeBench,
-  metricsBench,
-  pendingBench,
-  scatteredBench,
-  webhooksBench,
-]
+export const microBenches: readonly MicroBench[] = [lifeBench, pendingBench, scatteredBench]

@@ -18,5 +18,5 @@ for (const stream of [process.stdout, process.stderr]) {
   })
 }
 
-const { runProgram } = await import('./commands/program.ts')
+const { runProgram } = await import('./program.ts')
 await runProgram()

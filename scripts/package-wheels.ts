@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { type Zippable, zipSync } from 'fflate'
 import {
   architectures,
   filesIn,
@@ -15,11 +16,16 @@ import {
   version,
   write,
 } from './package-files.ts'
-import { zip, type ZipEntry } from './package-zip.ts'
 import { root } from './steps.ts'
 
 /** A table of pyproject.toml. */
 type Table = Readonly<Record<string, string | readonly string[]>>
+
+interface ZipEntry {
+  readonly path: string
+  readonly data: Uint8Array
+  readonly isExecutable: boolean
+}
 
 interface Wheel {
   readonly name: string
@@ -131,6 +137,19 @@ function writeWheel(wheel: Wheel, folder: string, isQuick: boolean): string {
   const file = join(folder, `${stem}-${tag}.whl`)
   write(file, zip(entries, isQuick ? 1 : 6))
   return nameAndSize(file)
+}
+
+/** Builds a zip archive with Unix permissions. The same entries always give the same bytes. */
+function zip(entries: readonly ZipEntry[], level: 1 | 6): Uint8Array {
+  if (entries.length > 0xffff) throw new PackageFailure('a wheel can hold at most 65,535 files')
+  const unix = 3
+  const files: Zippable = {}
+  for (const { path, data, isExecutable } of entries) {
+    const mode = isExecutable ? 0o100755 : 0o100644
+    files[path] = [data, { os: unix, attrs: mode << 16 }]
+  }
+  // The format stores local time, and its dates begin in 1980.
+  return zipSync(files, { level, mtime: new Date(1980, 0, 1) })
 }
 
 function textEntry(path: string, text: string): ZipEntry {

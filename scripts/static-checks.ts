@@ -9,6 +9,7 @@ export function staticChecks(): Step[] {
     commandStep('types (tsc)', 'tsc', ['-p', '.', ...incremental('main')]),
     commandStep('types of the dashboard (tsc)', 'tsc', ['-p', 'web', ...incremental('web')]),
     commandStep('lint (oxlint)', 'oxlint', [], lintSummary),
+    commandStep('unused files and packages (knip)', 'knip', ['--no-config-hints']),
     commandStep('format (biome)', 'biome', ['format', '.']),
     commandStep('proto lint (buf)', 'buf', ['lint']),
     commandStep('proto compatibility (buf)', 'buf', ['breaking', '--against', baseline]),

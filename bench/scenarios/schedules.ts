@@ -1,12 +1,14 @@
 // A daily schedule for each of a million customers: how fast they are created, what they take on
 // disk and in memory, how long a restart lasts with them, and whether others are late for it.
 
+import { statSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { ScheduleInput } from '#sdk'
 import { delivered } from '../delivered.ts'
 import type { Lab } from '../lab.ts'
 import { payload, register } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
-import { bytesIn } from './backlog.ts'
 import { runSuffix } from './cron.ts'
 
 const schedulesDefault = 1_000_000
@@ -37,7 +39,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const costsAtRest = await meter.lap()
   meter.stop()
   const filledBytes = lab.ownMemoryBytes()
-  const diskBytes = (await bytesIn(lab.cluster.directory)) / lab.cluster.nodes.length
+  const diskBytes = (await measureDiskBytes(lab.cluster.directory)) / lab.cluster.nodes.length
 
   const startedMs = performance.now()
   await lab.cluster.killAll()
@@ -101,4 +103,13 @@ function create(lab: Lab, prefix: string, count: number, dueMs: (position: numbe
       )
     },
   })
+}
+
+/** Sums the sizes of all files. The state store may delete a file while they are being listed. */
+async function measureDiskBytes(directory: string): Promise<number> {
+  const files = await readdir(directory, { recursive: true, withFileTypes: true })
+  return files
+    .filter((file) => file.isFile())
+    .map((file) => statSync(join(file.parentPath, file.name), { throwIfNoEntry: false }))
+    .reduce((sum, found) => sum + (found?.size ?? 0), 0)
 }

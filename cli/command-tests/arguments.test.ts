@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import type { Command } from 'commander'
 import { compileCache } from '../testing/compile-cache.ts'
-import { createProgram } from '../commands/program.ts'
+import { createProgram } from '../program.ts'
 import { schedctlOfFile } from '../testing/schedctl-process.ts'
 
 const { home, node } = schedctlOfFile()
@@ -74,7 +74,7 @@ function runsOf(command: Command, path: readonly string[], runs: Run[] = []): Ru
 
 /** In one thread, since a process for each would take a minute. */
 async function runAll(runs: readonly Run[]): Promise<string> {
-  const program = JSON.stringify(import.meta.resolve('../commands/program.ts'))
+  const program = JSON.stringify(import.meta.resolve('../program.ts'))
   const code = `
     import { workerData } from 'node:worker_threads'
     const { createProgram } = await import(${program})

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
-import { createProgram } from '../commands/program.ts'
+import { createProgram } from '../program.ts'
 import { FakeNode } from '../testing/fake-node.ts'
 import { given, task } from '../testing/schedctl-process.ts'
 import { type Candidates, candidatesOf } from './candidates.ts'

@@ -1,7 +1,7 @@
 // The Tab key in real shells. If a test in here breaks, people get a wrong line, or an error in the
 // middle of the one they are writing.
 // Run: slow
-// Covers: cli/commands/
+// Covers: cli/commands/ cli/completion/completion-command.ts cli/program.ts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

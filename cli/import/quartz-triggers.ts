@@ -1,6 +1,7 @@
 // Reads Quartz's triggers, from its XML files or from rows of its tables, into one form: that of
 // the rows, with column names in lower case.
 
+import { CsvError, parse } from 'csv-parse/sync'
 import type { Json } from '../output/output.ts'
 import { isObject, itemsOf } from './documents.ts'
 import { refuse } from './draft.ts'
@@ -31,16 +32,7 @@ function rowsOfCsv(written: string): Json[] {
       'export the query in docs/guides/import-quartz.md as CSV or JSON',
     )
   }
-  const cell = `(?:"((?:[^"]|"")*)"|([^"${separator}\\r\\n]*))(${separator}|\\r\\n?|\\n|$)`
-  const rows: string[][] = [[]]
-  let readChars = 0
-  for (const [whole, quoted, bare = '', end] of text.matchAll(new RegExp(cell, 'gy'))) {
-    rows.at(-1)?.push(quoted?.replaceAll('""', '"') ?? bare.trim())
-    if (end !== separator) rows.push([])
-    readChars += whole.length
-  }
-  if (readChars < text.length)
-    refuse(`row ${rows.length} has a stray quote`, 'export it as CSV again')
+  const rows = parseCsv(text, separator)
   const [names = [], ...others] = rows.filter((row) => row.some((value) => value !== ''))
   return others.map((row, at) => {
     if (row.length !== names.length) {
@@ -51,6 +43,20 @@ function rowsOfCsv(written: string): Json[] {
     }
     return Object.fromEntries(names.map((name, column) => [name, row[column]]))
   })
+}
+
+function parseCsv(text: string, delimiter: string): string[][] {
+  try {
+    return parse(text, {
+      delimiter,
+      record_delimiter: ['\r\n', '\n', '\r'],
+      relax_column_count: true,
+      cast: (value, { quoting }) => (quoting ? value : value.trim()),
+    })
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+    refuse(`row ${Number(error['records']) + 1} has a stray quote`, 'export it as CSV again')
+  }
 }
 
 const childrenOf = (parents: readonly XmlElement[], name: string): XmlElement[] =>

@@ -3,7 +3,7 @@
 
 import { createPrivateKey, randomBytes } from 'node:crypto'
 import { parseConfig, setupTools } from '#engine'
-import type { InitOptions } from '../commands/setup.ts'
+import type { InitOptions } from './options.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { bringUp, storeContext } from './bring-up.ts'

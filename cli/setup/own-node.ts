@@ -7,7 +7,7 @@ import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { defined } from '#base/assert'
 import { type NodeConfig, setupTools } from '#engine'
-import type { InitOptions, MachineOptions } from '../commands/setup.ts'
+import type { InitOptions, MachineOptions } from './options.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
 const { hostAndPort } = setupTools

@@ -3,7 +3,7 @@
 // A command is over when its process would have ended, so one that leaves a handle open hangs.
 
 import { once } from 'node:events'
-import { runProgram } from '../commands/program.ts'
+import { runProgram } from '../program.ts'
 import type { Ran } from './schedctl-process.ts'
 
 let printed = { stdout: '', stderr: '' }

@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8'
 /** Call before starting a node. */
 export function tuneHeap(): void {
   // V8 starts a full collection per 32 MiB of new buffers: at 100 MB/s of replication, 15 a second
-  // and two thirds of the CPU. Counted with the heap, they cause one every few seconds (bench:raft,
+  // and two thirds of the CPU. Counted with the heap, they cause one every few seconds (Raft alone,
   // 1 KiB commands: 13 µs of CPU each instead of 28).
   setFlagsFromString('--external-memory-accounted-in-global-limit')
   // A scavenge (at most 16 MiB) ends before helper threads can contribute. Without them the main

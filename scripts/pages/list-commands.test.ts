@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createProgram } from '../../cli/commands/program.ts'
+import { createProgram } from '../../cli/program.ts'
 import { exampleOf, pathOf } from './command-examples.ts'
 import { leavesOf } from './list-commands.ts'
 

@@ -1,7 +1,7 @@
 // Generates docs/reference/schedctl.md: a written head, and the commands of the program.
 
 import type { Command } from 'commander'
-import { createProgram } from '../../cli/commands/program.ts'
+import { createProgram } from '../../cli/program.ts'
 import { exampleOf, pathOf } from './command-examples.ts'
 import { code, type GeneratedPage, table, writePage } from './generated-page.ts'
 import { schedctlText } from './schedctl-text.ts'

@@ -1,5 +1,5 @@
-// Import cycles among files and among folders.
-// In product code type imports count too: a cycle of types hides the order in which to read it.
+// Finds import cycles among files and among folders. Dynamic imports count. In product code type
+// imports count too, because a cycle of types leaves no order in which to read the files.
 
 import { basename, dirname } from 'node:path'
 import { resolveImport } from './import-rules.ts'
@@ -34,7 +34,7 @@ export function findFolderCycles(tree: Tree): Finding[] {
 
 function importsOf(file: SourceFile, { manifest }: Tree): string[] {
   return file.imports
-    .filter(({ dynamic, typeOnly }) => !dynamic && (!typeOnly || isProduct(file.path)))
+    .filter(({ typeOnly }) => !typeOnly || isProduct(file.path))
     .flatMap(({ specifier }) => resolveImport(file.path, specifier, manifest) ?? [])
 }
 

@@ -1,16 +1,8 @@
-// The imports that each folder may have, as a table; and no file that nobody reaches.
-// Owns: the table and the resolution of specifiers.  Does not: read files (tree.ts).
+// Checks each import against a table that says which folders and packages a folder may use.
 
 import { dirname, join, normalize } from 'node:path'
 import type { Import } from './imports.ts'
-import {
-  type Finding,
-  isProduct,
-  isTestSupport,
-  type Manifest,
-  type SourceFile,
-  type Tree,
-} from './tree.ts'
+import { type Finding, isProduct, isTestSupport, type Manifest, type SourceFile } from './tree.ts'
 
 interface FolderRule {
   /** Files, or folders with a `/` at the end, outside the folder itself. */
@@ -43,7 +35,6 @@ function engineRule(height: number): FolderRule {
     'raft/host/index.ts',
     'raft/host/ports.ts',
     'storage/index.ts',
-    'storage/dump.ts',
     'proto/index.ts',
     'proto/field-list.ts',
     'proto/limits.ts',
@@ -79,7 +70,6 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
       'proto/read/index.ts',
       'engine/index.ts',
       'engine/kernel/free-ports.ts',
-      'storage/dump.ts',
     ],
     outside: true,
   },
@@ -208,43 +198,4 @@ function judgeOutside(
   if (!isShipped || statement.dynamic || statement.typeOnly) return undefined
   if (manifest.dependencies[name] !== undefined) return undefined
   return `'${name}' is not a dependency in package.json (Node's own modules begin with node:)`
-}
-
-/** Files that no test, script or public face reaches, not even over others. */
-export function findDeadFiles(tree: Tree): Finding[] {
-  const byPath = new Map(tree.files.map((file) => [file.path, file]))
-  const reached = new Set<string>()
-  const queue = tree.files.filter((file) => isEntry(file, tree.manifest)).map((file) => file.path)
-  for (let path = queue.pop(); path !== undefined; path = queue.pop()) {
-    const file = byPath.get(path)
-    if (file === undefined || reached.has(path)) continue
-    reached.add(path)
-    queue.push(...mentionedFiles(file, tree.manifest))
-  }
-  return tree.files
-    .filter((file) => !reached.has(file.path))
-    .map(({ path }) => ({
-      path,
-      line: 1,
-      message: 'nobody imports this file: use it or delete it',
-    }))
-}
-
-// Started by their path: by npm scripts, by hand, as threads, by users of the package.
-const startedByPath =
-  /^(.*[/-]main|sdk\/index|proto\/generate|bench\/.*\.bench|(web|examples)\/.*)\.ts$/
-
-function isEntry(file: SourceFile, manifest: Manifest): boolean {
-  if (file.isTest || startedByPath.test(file.path)) return true
-  if (Object.values(manifest.scripts).some((script) => script.includes(file.path))) return true
-  return Object.values(manifest.imports).includes(`./${file.path}`)
-}
-
-/** Imports, and files named by a string: workers, reporters and processes are started that way. */
-function mentionedFiles(file: SourceFile, manifest: Manifest): string[] {
-  const imported = file.imports.map((s) => resolveImport(file.path, s.specifier, manifest))
-  const named = file.tokens
-    .filter((token) => token.kind === 'string' && /\.m?[tj]s$/.test(token.text))
-    .flatMap(({ text }) => [normalize(text), normalize(join(dirname(file.path), text))])
-  return [...imported, ...named].filter((path) => path !== undefined)
 }

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './addresses.ts'
 import { findCycles, findFolderCycles } from './cycle-rules.ts'
 import { checkNamedFiles } from './document-rules.ts'
-import { checkImports, findDeadFiles } from './import-rules.ts'
+import { checkImports } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
 import { type Finding, type Manifest, sourceFile, type Tree } from './tree.ts'
 import { checkJoinedNames, checkWords } from './word-rules.ts'
@@ -24,11 +24,9 @@ const manifest: Manifest = {
     '#proto': './proto/index.ts',
     '#sdk': './sdk/index.ts',
     '#storage': './storage/index.ts',
-    '#storage/dump': './storage/dump.ts',
     '#cli/local-cluster': './cli/local-cluster/index.ts',
   },
   dependencies: { pino: '1.0.0' },
-  scripts: { test: 'node scripts/check.ts' },
 }
 
 const treeOf = (texts: Readonly<Record<string, string>>): Tree => ({
@@ -90,7 +88,7 @@ describe('the import table', () => {
     ['engine/scheduler/a.ts', "import { x } from '#engine/shard/b'"],
     ['engine/shard/testing/a.ts', "import { x } from '#engine/api/b'"],
     ['sdk/a.ts', "import { x } from '../proto/index.ts'"],
-    ['cli/a.ts', "import { x } from '#sdk'\nimport { d } from '#storage/dump'"],
+    ['cli/a.ts', "import { x } from '#sdk'\nimport { d } from '#engine'"],
     ['test-cluster/sim/a.ts', "import { x } from '#engine'"],
     ['bench/a.ts', "import { x } from '../engine/machine/wheel.ts'"],
     ['raft/core/a.test.ts', "import test from 'node:test'\nimport { s } from '#cli/local-cluster'"],
@@ -130,16 +128,13 @@ describe('the graph', () => {
     assert.equal(findFolderCycles(cyclic).length, 1)
     assert.deepEqual(findFolderCycles(treeOf({ ...files, 'cli/main.ts': importer })), [])
   })
-  test('a file is dead if only dead files import it', () => {
+  test('a dynamic import and a type import can form a cycle', () => {
     const tree = treeOf({
-      'cli/main.ts': "import { a } from './a.ts'",
-      'cli/a.ts': "new Worker(new URL('./worker.ts', import.meta.url))",
-      'cli/worker.ts': '',
-      'cli/dead.ts': "import { b } from './deader.ts'",
-      'cli/deader.ts': '',
+      'cli/commands/a.ts': "await import('../setup/b.ts')",
+      'cli/setup/b.ts': "import type { A } from '../commands/a.ts'",
     })
-    const dead = findDeadFiles(tree).map((finding) => finding.path)
-    assert.deepEqual(dead, ['cli/dead.ts', 'cli/deader.ts'])
+    assert.equal(findCycles(tree).length, 1)
+    assert.equal(findFolderCycles(tree).length, 1)
   })
 })
 

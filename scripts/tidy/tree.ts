@@ -30,7 +30,6 @@ export interface Finding {
 export interface Manifest {
   readonly imports: Readonly<Record<string, string>>
   readonly dependencies: Readonly<Record<string, string>>
-  readonly scripts: Readonly<Record<string, string>>
 }
 
 export interface Tree {

@@ -6,7 +6,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import type { Page } from 'playwright-core'
-import { createProgram } from '../../cli/commands/program.ts'
+import { createProgram } from '../../cli/program.ts'
 
 /** The real parser, with commands that do nothing. */
 function parser(): Command {

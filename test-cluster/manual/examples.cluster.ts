@@ -2,6 +2,7 @@
 // than the page shows. README.md in this folder explains the markers.
 // Run: slow, alone
 // Covers: README.md docs/quickstart.md docs/operate/ docs/reference/ cli/commands/
+// Covers: cli/completion/completion-command.ts cli/program.ts
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

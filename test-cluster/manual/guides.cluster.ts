@@ -1,7 +1,7 @@
 // If this breaks, a reader who copies an example from a guide gets an error, or other output than
 // the page shows.
 // Run: slow, alone
-// Covers: docs/guides/ cli/commands/
+// Covers: docs/guides/ cli/commands/ cli/completion/completion-command.ts cli/program.ts
 
 import { isGuide, testPages } from './page-suite.ts'
 import { manualPages } from './page.ts'

@@ -19,14 +19,14 @@ export function registerCompletion(program: Command): void {
     .addArgument(new Argument('<shell>', 'the shell').choices(shells))
     .addHelpText('after', help)
     .action((shell: string) => {
-      const file = join(import.meta.dirname, '..', 'completion', `schedctl.${shell}`)
+      const file = join(import.meta.dirname, `schedctl.${shell}`)
       process.stdout.write(readFileSync(file))
     })
   program
     .command('__complete', { hidden: true })
     .argument('[words...]')
     .action(async (words: readonly string[]) => {
-      const { candidatesOf } = await import('../completion/candidates.ts')
+      const { candidatesOf } = await import('./candidates.ts')
       const found = await candidatesOf(program, words)
       const lines =
         found === 'files' ? [':files'] : found.map(({ text, about }) => `${text}\t${about}`)
