@@ -12,7 +12,7 @@ import {
   row,
   temporaryDirectory,
 } from '../../storage/testing/state-fixture.ts'
-import { MemoryStateStore, StateRows } from './memory-state.ts'
+import { FaultyStateStore, StateRows } from './memory-state.ts'
 
 const simulations = 12
 const steps = 40
@@ -52,7 +52,7 @@ async function look(store: StateStore, prng: Prng): Promise<string[]> {
 test('rows in memory and LevelDB give the same answers', async (t) => {
   for (let seed = 1; seed <= simulations; seed += 1) {
     const level = await openStateStore(temporaryDirectory(t))
-    const memory = new MemoryStateStore({ rows: new StateRows(), sync: async () => {} })
+    const memory = new FaultyStateStore({ rows: new StateRows(), sync: async () => {} })
     const both = [
       { store: level as StateStore, prng: createPrng(seed) },
       { store: memory as StateStore, prng: createPrng(seed) },
@@ -82,7 +82,7 @@ test('a crash leaves what was synced, and of the next write all or nothing', asy
     const rows = new StateRows()
     let syncs = 0
     const never = new Promise<void>(() => {})
-    const store = new MemoryStateStore({
+    const store = new FaultyStateStore({
       rows,
       sync: () => (++syncs > 1 ? never : Promise.resolve()),
     })
@@ -95,7 +95,7 @@ test('a crash leaves what was synced, and of the next write all or nothing', asy
     await new Promise((resolve) => setImmediate(resolve))
     assert.equal(store.get(row(2).key), undefined, 'not visible before it is durable')
     store.crash(keep)
-    const after = new MemoryStateStore({ rows, sync: async () => {} })
+    const after = new FaultyStateStore({ rows, sync: async () => {} })
     assert.equal((await readAll(after, everything)).length, keep ? 2 : 1)
     assert.equal(after.get(row(3).key), undefined)
   }
@@ -103,7 +103,7 @@ test('a crash leaves what was synced, and of the next write all or nothing', asy
 
 test('the first failure is the last write', async () => {
   const failure = new Error('EIO')
-  const store = new MemoryStateStore({ rows: new StateRows(), sync: () => Promise.reject(failure) })
+  const store = new FaultyStateStore({ rows: new StateRows(), sync: () => Promise.reject(failure) })
   await assert.rejects(store.write(store.batch()), failure)
   assert.throws(() => store.get(row(1).key), failure)
   assert.throws(() => store.batch(), failure)

@@ -1,98 +1,37 @@
-// The state store in memory, with LevelDB's meaning: atomic synced batches in their order, read
-// views, ordered scans. Rows outlive the process; a write in flight is there or not after a crash.
-// Owns: that meaning (STORAGE-1, STORAGE-5, STORAGE-6, STORAGE-8, STORAGE-23 of storage/), and what
-// damage comes to: a rotten value is noticed by its reader or by the next start, which names
-// its group.  Does not: choose delays or faults.
+// Adds the faults of a disk to the in-memory state store, so that it fails as the real store does
+// (STORAGE-1, STORAGE-5, STORAGE-6, STORAGE-8, STORAGE-23). Writes take time and finish in order.
+// After a crash, the write that was in flight is either complete or absent. A corrupt value is
+// detected when it is read, or at the next start. virtual-disk.ts chooses the delays and faults.
 
-import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import type { Prng } from '#base/prng'
 import type { DamagedRaftGroup } from '#raft/host/ports'
 import type { Row, StateBatch, StateStore } from '#storage'
-import { raftGroupRange, installKey, ownerOf, stagedRange } from '../../storage/keys.ts'
-import { stateLimits } from '../../storage/state-batch.ts'
+import { ownerOf } from '../../storage/keys.ts'
+import { MemoryStateStore, SortedRows } from '../../storage/memory-state-store.ts'
 import { StateDamageError } from '../../storage/state-errors.ts'
 
-type ReadView = ReturnType<StateStore['view']>
-type ScanRange = Parameters<StateStore['scan']>[0]
-
-interface Change {
-  readonly key: Uint8Array
-  /** Undefined: remove. */
-  readonly value: Uint8Array | undefined
-}
-
-class MemoryBatch implements StateBatch {
-  readonly changes: Change[] = []
-  bytes = 0
-
-  get size(): number {
-    return this.changes.length
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    assert(value.length <= stateLimits.valueBytesMax, 'a value stays within valueBytesMax')
-    this.add({ key: Buffer.from(key), value: Buffer.from(value) })
-  }
-
-  del(key: Uint8Array): void {
-    this.add({ key: Buffer.from(key), value: undefined })
-  }
-
-  private add(change: Change): void {
-    assert(change.key.length > 0, 'a key is not empty')
-    this.changes.push(change)
-    this.bytes += change.key.length + (change.value?.length ?? 0)
-    assert(this.bytes <= stateLimits.batchBytesMax, 'a batch stays within batchBytesMax')
-  }
-}
-
-/** The rows on a machine's disk: what every store that is opened on it begins with. */
-export class StateRows {
-  /** Ascending by key; a view holds the array, so it is copied before the next change. */
-  private rows: Row[] = []
-  private isShared = false
-  /** Rows that are not what was written; the rows of their keys' next values are sound. */
+/** The rows on a virtual machine's disk. They survive a restart of the node. */
+export class StateRows extends SortedRows {
+  /** The corrupt rows. Overwriting a key creates a new row, which is intact. */
   private readonly rotten = new Set<Row>()
   private readonly damaged = new Map<RaftGroupId, string>()
   private earlier: readonly Row[] = []
-  /** Damage was read: the next start looks at everything. */
+  /** A read has found damage, so the next start checks every row. */
   isSuspect = false
-  /** Rows that were written or removed so far. */
+  /** The number of rows that have been written or removed. */
   changeCount = 0
-  /** Rows that were asked for one by one so far. */
+  /** The number of single-row reads. */
   readCount = 0
 
-  get count(): number {
-    return this.rows.length
-  }
-
-  moment(): readonly Row[] {
-    this.isShared = true
-    return this.rows
-  }
-
-  get current(): readonly Row[] {
-    return this.rows
-  }
-
-  apply(changes: readonly Change[]): void {
-    if (this.isShared) this.rows = [...this.rows]
-    this.isShared = false
-    this.changeCount += changes.length
-    for (const { key, value } of changes) {
-      const at = placeOf(this.rows, key)
-      const found = this.rows[at]
-      const isThere = found !== undefined && compareBytes(found.key, key) === 0
-      if (value !== undefined) this.rows.splice(at, isThere ? 1 : 0, { key, value })
-      else if (isThere) this.rows.splice(at, 1)
-    }
+  override apply(batch: StateBatch): void {
+    this.changeCount += batch.size
+    super.apply(batch)
   }
 
   clear(): void {
-    this.rows = []
-    this.isShared = false
+    this.replace([])
     this.isSuspect = false
     this.rotten.clear()
     this.damaged.clear()
@@ -104,114 +43,93 @@ export class StateRows {
   }
 
   get hasRot(): boolean {
-    return this.rotten.size > 0 && this.rows.some((row) => this.rotten.has(row))
+    return this.rotten.size > 0 && this.current.some((row) => this.rotten.has(row))
   }
 
-  /** Named until they are erased, in ascending order. */
+  /** Lists, in ascending order, the damaged Raft groups that have not been erased yet. */
   get damagedRaftGroups(): readonly DamagedRaftGroup[] {
     return [...this.damaged]
       .map(([group, reason]) => ({ group, reason }))
       .sort((a, b) => a.group - b.group)
   }
 
-  erased(group: RaftGroupId): void {
-    this.damaged.delete(group)
+  forgetDamage(raftGroup: RaftGroupId): void {
+    this.damaged.delete(raftGroup)
   }
 
-  /** A value of some group rots. What the node knows of itself has two homes, and is not lost. */
+  /**
+   * Corrupts a random row of a Raft group and describes it. The node's own metadata is spared,
+   * because a real node has a second copy of it.
+   */
   rot(prng: Prng): string | undefined {
-    const rows = this.rows.filter(({ key }) => ownerOf(key) !== undefined)
+    const rows = this.current.filter(({ key }) => ownerOf(key) !== undefined)
     if (rows.length === 0) return undefined
     const row = prng.pick(rows)
     this.rotten.add(row)
     return `a value of group ${ownerOf(row.key)}`
   }
 
-  /** A start that looks at all values: rows of damaged groups go, the groups are named. */
+  /** Checks every row as a start does, and drops the Raft groups that have a corrupt one. */
   moveToQuarantine(): void {
-    for (const { key } of this.rows.filter((row) => this.rotten.has(row))) {
+    for (const { key } of this.current.filter((row) => this.rotten.has(row))) {
       this.damaged.set(ownerOf(key) as RaftGroupId, 'a value is not what was written')
     }
-    const isSound = ({ key }: Row): boolean => {
-      const group = ownerOf(key)
-      return group === undefined || !this.damaged.has(group)
+    const isIntact = ({ key }: Row): boolean => {
+      const raftGroup = ownerOf(key)
+      return raftGroup === undefined || !this.damaged.has(raftGroup)
     }
-    if (this.rotten.size > 0) this.rows = this.rows.filter(isSound)
-    this.isShared = false
+    if (this.rotten.size > 0) this.replace(this.current.filter(isIntact))
     this.rotten.clear()
     this.isSuspect = false
   }
 
-  /** From here on the state can be found as it is now. */
+  /** Saves the current rows for a later `fallBack`. */
   remember(): void {
-    this.earlier = this.moment()
+    this.earlier = [...this.current]
   }
 
-  /** The newest batches are gone; what the node knows of itself comes from its other home. */
+  /** Loses all writes since `remember`, except for those to the node's own metadata. */
   fallBack(): boolean {
     if (this.earlier.length === 0) return false
-    const own = this.rows.filter(({ key }) => ownerOf(key) === undefined)
+    const own = this.current.filter(({ key }) => ownerOf(key) === undefined)
     const old = this.earlier.filter(({ key }) => ownerOf(key) !== undefined)
-    this.rows = [...old, ...own].sort((a, b) => compareBytes(a.key, b.key))
-    this.isShared = false
+    this.replace([...old, ...own].sort((a, b) => compareBytes(a.key, b.key)))
     return true
   }
 }
 
-/** Where the key is, or would be. */
-function placeOf(rows: readonly Row[], key: Uint8Array): number {
-  let from = 0
-  let until = rows.length
-  while (from < until) {
-    const middle = (from + until) >> 1
-    if (compareBytes((rows[middle] as Row).key, key) < 0) from = middle + 1
-    else until = middle
-  }
-  return from
-}
-
-export interface MemoryStateOptions {
+export interface FaultyStateOptions {
   readonly rows: StateRows
-  /** Takes as long as a synced write does; rejects when the disk fails. */
+  /** Takes as long as a synced write, and rejects if the disk fails. */
   readonly sync: () => Promise<void>
 }
 
-export class MemoryStateStore implements StateStore {
-  /** As this opening found them. */
-  readonly damagedRaftGroups: readonly DamagedRaftGroup[]
-  failure: StateStore['failure']
-  private readonly rows: StateRows
+export class FaultyStateStore extends MemoryStateStore {
+  private readonly disk: StateRows
   private readonly sync: () => Promise<void>
   private lastWrite: Promise<void> = Promise.resolve()
-  private inFlight: MemoryBatch | undefined
-  private viewsOpen = 0
+  private inFlight: StateBatch | undefined
 
-  constructor(options: MemoryStateOptions) {
-    this.rows = options.rows
-    this.damagedRaftGroups = options.rows.damagedRaftGroups
-    this.sync = options.sync
+  constructor({ rows, sync }: FaultyStateOptions) {
+    super(rows)
+    this.disk = rows
+    this.damagedRaftGroups = rows.damagedRaftGroups
+    this.sync = sync
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    this.assertSound()
-    this.rows.readCount += 1
-    return this.valueAt(this.rows.current, key)
+  override get(key: Uint8Array): Uint8Array | undefined {
+    this.disk.readCount += 1
+    return super.get(key)
   }
 
-  batch(): StateBatch {
-    this.assertSound()
-    return new MemoryBatch()
-  }
-
-  write(batch: StateBatch): Promise<void> {
-    assert(batch instanceof MemoryBatch, 'a batch comes from this store')
+  override write(batch: StateBatch): Promise<void> {
     const result = this.lastWrite.then(() => this.writeNow(batch))
     this.lastWrite = result.catch(() => {})
     return result
   }
 
-  private async writeNow(batch: MemoryBatch): Promise<void> {
-    this.assertSound()
+  private async writeNow(batch: StateBatch): Promise<void> {
+    this.throwIfFailed()
     this.inFlight = batch
     try {
       await this.sync()
@@ -220,99 +138,28 @@ export class MemoryStateStore implements StateStore {
       throw error
     }
     this.inFlight = undefined
-    this.rows.apply(batch.changes)
+    this.disk.apply(batch)
   }
 
-  /** The process is gone. `keep`: the write that was under way reached the disk after all. */
+  /** Simulates a crash. If `keep` is true, the write in flight has reached the disk. */
   crash(keep: boolean): void {
-    if (keep && this.inFlight !== undefined) this.rows.apply(this.inFlight.changes)
+    if (keep && this.inFlight !== undefined) this.disk.apply(this.inFlight)
     this.inFlight = undefined
   }
 
-  scan(range: ScanRange, view?: ReadView): AsyncIterable<readonly Row[]> {
-    return view === undefined ? this.pages(range, this.rows.moment()) : view.scan(range)
-  }
-
-  view(): ReadView {
-    this.assertSound()
-    assert(this.viewsOpen < stateLimits.viewsOpenMax, 'views stay within viewsOpenMax')
-    this.viewsOpen += 1
-    const rows = this.rows.moment()
-    let isOpen = true
-    return {
-      get: (key) => this.valueAt(rows, key),
-      scan: (range) => this.pages(range, rows),
-      close: async () => {
-        if (isOpen) this.viewsOpen -= 1
-        isOpen = false
-      },
-    }
-  }
-
-  private async *pages(range: ScanRange, rows: readonly Row[]): AsyncGenerator<readonly Row[]> {
-    for (const page of this.pagesUnread(range, rows)) {
-      this.assertSound()
-      for (const row of page) this.look(row)
-      yield page
-    }
-  }
-
-  private *pagesUnread(range: ScanRange, rows: readonly Row[]): Generator<readonly Row[]> {
-    this.assertSound()
-    const inside = rows.slice(placeOf(rows, range.from), placeOf(rows, range.until))
-    if (range.reverse === true) inside.reverse()
-    const wanted = range.limitRows === undefined ? inside : inside.slice(0, range.limitRows)
-    for (let at = 0; at < wanted.length; at += stateLimits.pageRowsMax) {
-      yield wanted.slice(at, at + stateLimits.pageRowsMax)
-    }
-  }
-
-  private valueAt(rows: readonly Row[], key: Uint8Array): Uint8Array | undefined {
-    const found = rows[placeOf(rows, key)]
-    if (found === undefined || compareBytes(found.key, key) !== 0) return undefined
-    this.look(found)
-    return found.value
-  }
-
-  private look(row: Row): void {
-    if (!this.rows.isRotten(row)) return
-    this.rows.isSuspect = true
+  protected override checkRow(row: Row): void {
+    if (!this.disk.isRotten(row)) return
+    this.disk.isSuspect = true
     this.failure ??= new StateDamageError('a value is not what was written', { key: row.key })
     throw this.failure
   }
 
-  async sizeOf(range: { from: Uint8Array; until: Uint8Array }): Promise<number> {
-    const rows = [...this.pagesUnread(range, this.rows.moment())].flat()
-    return rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
+  override async eraseRaftGroup(raftGroup: RaftGroupId): Promise<void> {
+    await super.eraseRaftGroup(raftGroup)
+    this.disk.forgetDamage(raftGroup)
   }
 
-  async clear(range: { from: Uint8Array; until: Uint8Array }): Promise<void> {
-    // Keys alone: what is cleared need not be sound.
-    for (const page of this.pagesUnread(range, this.rows.moment())) {
-      const batch = this.batch()
-      for (const { key } of page) batch.del(key)
-      await this.write(batch)
-    }
-  }
-
-  async eraseRaftGroup(group: Parameters<StateStore['eraseRaftGroup']>[0]): Promise<void> {
-    const batch = this.batch()
-    batch.del(installKey(group))
-    await this.write(batch)
-    await this.clear(stagedRange(group))
-    await this.clear(raftGroupRange(group))
-    this.rows.erased(group)
-  }
-
-  async scrub(): ReturnType<StateStore['scrub']> {
-    throw new Error('rows in memory have no files that could be scrubbed')
-  }
-
-  async close(): Promise<void> {
+  override async close(): Promise<void> {
     await this.lastWrite
-  }
-
-  private assertSound(): void {
-    if (this.failure !== undefined) throw this.failure
   }
 }

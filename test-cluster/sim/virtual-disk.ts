@@ -21,7 +21,7 @@ import {
 } from '../../storage/testing/simulated-files.ts'
 import { endMarkerName } from '../../storage/wal-end-marker.ts'
 import { openWal } from '../../storage/wal.ts'
-import { MemoryStateStore, StateRows } from './memory-state.ts'
+import { FaultyStateStore, StateRows } from './memory-state.ts'
 
 export type DiskMood = 'well' | 'full' | 'failing'
 
@@ -74,7 +74,7 @@ export class VirtualDisk {
   private lie: Lie | undefined
   private unreadable: Rot['unreadable']
   private readonly moments: DiskImage[] = []
-  private store: MemoryStateStore | undefined
+  private store: FaultyStateStore | undefined
   private readonly prng: Prng
   private readonly speed: DiskSpeed
 
@@ -98,9 +98,9 @@ export class VirtualDisk {
     if (this.store !== undefined) this.store.failure ??= failure
   }
 
-  openState(process: DiskProcess): MemoryStateStore {
+  openState(process: DiskProcess): FaultyStateStore {
     if (this.rows.isSuspect || this.coin()) this.rows.moveToQuarantine()
-    this.store = new MemoryStateStore({
+    this.store = new FaultyStateStore({
       rows: this.rows,
       sync: async () => {
         await this.takeTime(process, this.speed.writeMs + this.speed.syncMs)

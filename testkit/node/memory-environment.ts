@@ -5,7 +5,7 @@ import { createPrng } from '#base/prng'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { NodeEnvironment } from '#engine/node/environment'
 import type { LogStore } from '#raft/host/ports'
-import { MemoryStore } from './memory-store.ts'
+import { MemoryStateStore } from '#storage'
 
 const seed = 1
 /** Jitter is fixed at the middle of its range, so a retry waits exactly as its policy says. */
@@ -67,7 +67,7 @@ export function memoryEnvironment(parts: {
       isNew: true,
       release: () => {},
     }),
-    openState: async () => new MemoryStore(),
+    openState: async () => new MemoryStateStore(),
     openLog: async () => log,
     measure: async () => ({ diskFreeBytes: 2 ** 40, diskUsedBytes: 0 }),
     connectPeers: () => noPeers,

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { raftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { keys, openStateStore, type ReadView, type StateStore } from '#storage'
-import { MemoryStore } from './memory-store.ts'
+import { keys, openStateStore, type ReadView, type StateStore } from './index.ts'
+import { MemoryStateStore } from './memory-state-store.ts'
 
 const seed = 43
 
@@ -16,7 +16,7 @@ it(`answers random reads, scans and views as LevelDB does (seed ${seed})`, async
   const directory = mkdtempSync(join(tmpdir(), 'schedd-testkit-'))
   const level = await openStateStore(directory)
   t.after(() => level.close().then(() => rmSync(directory, { recursive: true })))
-  assert.deepEqual(await readsOf(new MemoryStore()), await readsOf(level))
+  assert.deepEqual(await readsOf(new MemoryStateStore()), await readsOf(level))
 })
 
 async function readsOf(store: StateStore): Promise<string[]> {
