@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { Executor, WebhookLimits } from '#engine/delivery/attempt'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { VirtualCluster } from '../pairs/cluster.ts'
+import { VirtualCluster } from '../sim/virtual-cluster.ts'
 
 const taskCount = 16_000
 /** 200,000 in 30 seconds. */

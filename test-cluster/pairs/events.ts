@@ -3,7 +3,7 @@
 import { defined } from '#base/assert'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { VirtualMachine } from '../sim/virtual-machine.ts'
-import type { VirtualCluster } from './cluster.ts'
+import type { VirtualCluster } from '../sim/virtual-cluster.ts'
 import type { Application } from './conduct.ts'
 import type { Span } from './history.ts'
 import { type Case, timetable } from './options.ts'

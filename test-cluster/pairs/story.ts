@@ -4,7 +4,7 @@
 import { warningsOf } from '#engine/api/request/warnings'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
-import { VirtualCluster } from './cluster.ts'
+import { VirtualCluster } from '../sim/virtual-cluster.ts'
 import { Application } from './conduct.ts'
 import { happen } from './events.ts'
 import { bare, type History, type Run, secondsOf } from './history.ts'

@@ -2,7 +2,7 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
-import { isAway, type VirtualCluster } from './cluster.ts'
+import { isAway, type VirtualCluster } from '../sim/virtual-cluster.ts'
 import type { Application } from './conduct.ts'
 import { type Ending, secondsOf } from './history.ts'
 import { amounts } from './options.ts'

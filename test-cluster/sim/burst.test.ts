@@ -7,7 +7,7 @@ import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
 import { peakLimits } from '#engine/kernel/background/peak'
-import { type Settings, VirtualCluster } from '../pairs/cluster.ts'
+import { type Settings, VirtualCluster } from './virtual-cluster.ts'
 import { reportOf } from './receivers.ts'
 import { duration, timestamp } from './workload/wire.ts'
 

@@ -10,7 +10,7 @@ import { peakLimits } from '#engine/kernel/background/peak'
 import { SchedulerError } from '#engine/kernel/errors'
 import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
-import { VirtualCluster } from '../pairs/cluster.ts'
+import { VirtualCluster } from './virtual-cluster.ts'
 import { reportOf } from './receivers.ts'
 import { duration, timestamp } from './workload/wire.ts'
 

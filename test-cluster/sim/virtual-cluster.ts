@@ -1,27 +1,27 @@
-// Real nodes on the simulation's virtual machines, without its random faults and workloads.
-// Owns: virtual time, in seconds, and the way of a call.  Does not: know a case.
+// Runs real nodes on the simulation's virtual machines, disks and network, but without its random
+// faults and workloads. Tests and counting benchmarks script what happens, in virtual time.
 
 import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { parseConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
-import { EventQueue } from '../sim/event-queue.ts'
-import { MachineClock } from '../sim/machine-clock.ts'
-import { drawPlan } from '../sim/plan.ts'
-import { live } from '../sim/run.ts'
-import { onTheWire } from '../sim/simulation.ts'
-import { Trace } from '../sim/trace.ts'
-import { VirtualDisk } from '../sim/virtual-disk.ts'
-import { type MachineContext, VirtualMachine } from '../sim/virtual-machine.ts'
-import { VirtualNetwork } from '../sim/virtual-network.ts'
+import { EventQueue } from './event-queue.ts'
+import { MachineClock } from './machine-clock.ts'
+import { drawPlan } from './plan.ts'
+import { live } from './run.ts'
+import { onTheWire } from './simulation.ts'
+import { Trace } from './trace.ts'
+import { VirtualDisk } from './virtual-disk.ts'
+import { type MachineContext, VirtualMachine } from './virtual-machine.ts'
+import { VirtualNetwork } from './virtual-network.ts'
 
 type Method<Name> = Name extends `${infer Bare}Response` ? Bare : never
 type MethodName = Method<keyof MessageOutputs>
 export type Reply<M extends MethodName> = MessageOutputs[`${M}Response`]
 
 /** Fewer ticks than the default, because they are most of a case's cost. */
-const timing = { tickMs: 400, electionTicks: 4, heartbeatTicks: 1 }
+const slowTicks = { tickMs: 400, electionTicks: 4, heartbeatTicks: 1 }
 const callTimeoutMs = 5_000
 
 export interface Settings {
@@ -29,6 +29,11 @@ export interface Settings {
   readonly replicationFactor?: number
   /** That section of the nodes' configuration. */
   readonly webhook?: object
+  /** The `timing` section of the nodes' configuration. The default is `slowTicks`. */
+  readonly timing?: object
+  /** The nodes are spread over this many zones. By default they name no zone. */
+  readonly zones?: number
+  readonly disk?: { readonly writeMs: number; readonly syncMs: number }
 }
 
 export class VirtualCluster {
@@ -36,6 +41,8 @@ export class VirtualCluster {
   /** What went wrong in a node: the run ends at the first. */
   readonly violations: string[] = []
   readonly queue = new EventQueue()
+  private readonly prng = createPrng(0)
+  readonly network = new VirtualNetwork(this.queue, this.prng)
 
   constructor(
     nodeCount: number,
@@ -47,7 +54,7 @@ export class VirtualCluster {
     const context = this.contextOf(executor, shards, settings)
     for (let id = 1; id <= nodeCount; id += 1) {
       const prng = createPrng(id)
-      const disk = new VirtualDisk(prng, { writeMs: 0.1, syncMs: 1 })
+      const disk = new VirtualDisk(prng, settings.disk ?? { writeMs: 0.1, syncMs: 1 })
       const exact = { offsetMs: 0, rate: 1, monotonicZeroMs: 1_000_000 }
       const clock = new MachineClock(() => queue.nowMs, exact)
       this.machines.push(new VirtualMachine(context, { id: id as NodeId, disk, clock, prng }))
@@ -60,15 +67,21 @@ export class VirtualCluster {
 
   /** Starts the nodes, and lets time pass until the story has ended. */
   async live(story: () => Promise<void>): Promise<void> {
-    const { queue, violations } = this
-    const violated = (what: string): void => void violations.push(what)
     let isOver = false
     for (const machine of this.machines) machine.start()
     story().then(
       () => (isOver = true),
-      (error: unknown) => violated(error instanceof Error ? `${error.stack}` : String(error)),
+      (error: unknown) =>
+        this.violations.push(error instanceof Error ? `${error.stack}` : String(error)),
     )
-    await live({ queue, violations, violated, observe: () => {} }, () => isOver)
+    await this.runUntil(() => isOver)
+  }
+
+  /** Advances virtual time until the condition holds or a node reports a violation. */
+  async runUntil(isOver: () => boolean): Promise<void> {
+    const { queue, violations } = this
+    const violated = (what: string): void => void violations.push(what)
+    await live({ queue, violations, violated, observe: () => {} }, isOver)
   }
 
   until(seconds: number): Promise<void> {
@@ -117,10 +130,9 @@ export class VirtualCluster {
   private contextOf(
     executor: MachineContext['executor'],
     shards: number,
-    { replicationFactor, webhook = {} }: Settings,
+    { replicationFactor, webhook = {}, timing = slowTicks, zones }: Settings,
   ): MachineContext {
-    const { queue, machines, violations } = this
-    const prng = createPrng(0)
+    const { queue, machines, violations, network, prng } = this
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
     return {
       plan: { ...drawPlan(0), log },
@@ -128,7 +140,7 @@ export class VirtualCluster {
       executor,
       trace: new Trace(() => queue.nowMs),
       peers: {
-        network: new VirtualNetwork(queue, prng),
+        network,
         prng,
         listening: new Map(),
         isOn: (node) => machines[node - 1]?.isOff === false,
@@ -138,7 +150,8 @@ export class VirtualCluster {
       },
       configOf: (id) => {
         const nodes = machines.map(({ id: n }) => {
-          return { id: n, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
+          const zone = zones === undefined ? {} : { zone: `zone-${n % zones}` }
+          return { id: n, ...zone, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
         })
         const cluster = {
           name: 'pairs',
