@@ -12,65 +12,66 @@ import type { TimeInput } from '../wire-values.ts'
  */
 export interface Webhook {
   /**
-   * http or https, at most 2048 characters, no user info; a fragment is not sent. Private, loopback
-   * and link-local addresses are refused unless the operator allows them; the connected address is
-   * what counts.
+   * The http or https URL: at most 2048 characters, no user info. A fragment is not sent. Private,
+   * loopback and link-local addresses are refused unless the operator allows them. That check
+   * applies to the address that is actually connected to.
    */
   readonly url: string
-  /** Default POST. */
+  /** The HTTP method. The default is POST. */
   readonly method?: HttpMethod
   /**
-   * Sent as they are. At most 64; names at most 128 characters, values at most 4096. Names are not
-   * case sensitive. Refused: hop-by-hop headers, `host`, `content-length`, and those schedd sets
-   * itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`, `trigger-source`,
-   * `idempotency-key`, `user-agent`, and `content-type`, which is the task's `contentType`).
+   * Request headers, which are sent unchanged. At most 64; names at most 128 characters, values at
+   * most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`,
+   * and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`,
+   * `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the task's
+   * `contentType`).
    */
   readonly headers?: Readonly<Record<string, string>>
   /**
-   * Name of the webhook secret of the namespace that signs the request. Empty: the namespace's
-   * secret `default`, if there is one; otherwise the request is not signed.
+   * The name of the webhook secret of the namespace that signs the request. Empty means the
+   * namespace's secret `default`, if there is one; otherwise the request is not signed.
    */
   readonly signingSecret?: string
   /**
-   * Name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
-   * certificate. Empty: none.
+   * The name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
+   * certificate. Empty means none.
    */
   readonly credential?: string
   /**
-   * Replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the payload,
-   * which then has to be valid UTF-8. Default false.
+   * If true, replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the
+   * payload, which then must be valid UTF-8.
    */
   readonly templatePayload?: boolean
   /**
-   * How much of the response body is kept, in bytes. 0: the namespace's default (4 KiB). At most 64
-   * KiB; what is longer is truncated, not an error. -1: nothing is kept.
+   * How much of the response body is kept, in bytes. 0 means the namespace's default (4 KiB). At
+   * most 64 KiB; what is longer is truncated, not an error. -1 means that nothing is kept.
    */
   readonly responseBytesMax?: number
-  /** The sender does not sign, whatever secrets there are. Default false. */
+  /** If true, the request is not signed, even if the namespace has a secret. */
   readonly unsigned?: boolean
 }
 
 /** Where a message goes in RabbitMQ. A message that no queue takes is a failed attempt. */
 export interface RabbitmqDestinationInput {
-  /** Empty: the default exchange, and the routing key names a queue. */
+  /** The exchange. If empty, the default exchange is used, and the routing key names a queue. */
   readonly exchange?: string
-  /** At most 255 bytes. */
+  /** The routing key. At most 255 bytes. */
   readonly routingKey?: string
-  /** The broker need not write the message to disk. Default false. */
+  /** If true, the broker need not write the message to disk. */
   readonly transient?: boolean
 }
 
 /** Where a message goes in NATS JetStream. A subject without a stream is a failed attempt. */
 export interface NatsDestinationInput {
-  /** Without wildcards. */
+  /** The subject, which must not contain wildcards. */
   readonly subject: string
 }
 
 /** Where a message goes in Redis. */
 export interface RedisStreamDestinationInput {
-  /** The stream. */
+  /** The key of the stream. */
   readonly key: string
-  /** The stream is trimmed to about this many entries. 0: never. */
+  /** The stream is trimmed to about this many entries. 0 means never. */
   readonly maxLength?: number
 }
 
@@ -79,7 +80,8 @@ export interface KafkaDestinationInput {
   /** The topic. */
   readonly topic: string
   /**
-   * The record's key. Empty: the ordering key of the task if it has one, otherwise the task id.
+   * The record's key. Empty means the ordering key of the task if it has one, otherwise the task
+   * id.
    */
   readonly key?: string
 }
@@ -89,7 +91,8 @@ export interface SqsDestinationInput {
   /** The queue's address. */
   readonly queueUrl: string
   /**
-   * For FIFO queues. Empty: the ordering key of the task if it has one, otherwise the task id.
+   * The message group id, for FIFO queues. Empty means the ordering key of the task if it has one,
+   * otherwise the task id.
    */
   readonly messageGroupId?: string
 }
@@ -98,7 +101,7 @@ export interface SqsDestinationInput {
  * A message published to a broker, confirmed by it. The broker's deduplication id is the task id.
  */
 export interface MessageInput {
-  /** Name of a connection of the namespace, see ConnectionService. */
+  /** The name of a connection of the namespace, see ConnectionService. */
   readonly connection: string
   /** RabbitMQ. */
   readonly rabbitmq?: RabbitmqDestinationInput
@@ -108,7 +111,7 @@ export interface MessageInput {
   readonly redisStream?: RedisStreamDestinationInput
   /** Kafka. */
   readonly kafka?: KafkaDestinationInput
-  /** Amazon SQS or what speaks its protocol. */
+  /** Amazon SQS, or a compatible service. */
   readonly sqs?: SqsDestinationInput
   /**
    * Message headers or attributes. At most 64; names at most 128 characters, values at most 4096.
@@ -120,8 +123,9 @@ export interface MessageInput {
 /** A worker that leases tasks of the task's queue through WorkerService. */
 export interface WorkerInput {
   /**
-   * Which function of the worker runs the task; workers may ask for some only. 1 to 128 characters
-   * of `[A-Za-z0-9_.:~-]`. Empty: the worker's only one.
+   * The name of the worker's function that runs the task. A worker can ask for only certain
+   * handlers. 1 to 128 characters of `[A-Za-z0-9_.:~-]`. It may be empty if the worker has only
+   * one.
    */
   readonly handler?: string
 }
@@ -138,78 +142,85 @@ export interface TargetInput {
 
 /** What to do about one kind of outcome. */
 export interface RetryRule {
-  /** Any of these statuses, both ends included. */
+  /** Matches an HTTP status in any of these ranges. */
   readonly statuses?: readonly HttpStatuses[]
-  /** Any of these kinds of failure. */
+  /** Matches any of these kinds of failure. */
   readonly kinds?: readonly FailureKind[]
-  /** Any of these error types, as the worker names them. At most 16 of at most 128 characters. */
+  /**
+   * Matches any of these error types, as the worker names them. At most 16 of at most 128
+   * characters.
+   */
   readonly errorTypes?: readonly string[]
-  /** What to do when one of the above matches. */
+  /** What to do when a status, a kind of failure or an error type matches. */
   readonly action: RetryAction
-  /** Wait for this long instead of the computed backoff. Unset: the computed one. */
+  /** If set, the task waits this long instead of the computed backoff. */
   readonly backoffMs?: number
 }
 
 /**
- * What a failed attempt leads to. The first limit that is reached ends the task: `maxAttempts` OR
- * `maxAge`.
+ * When and how often a failed attempt is retried. The task fails as soon as it reaches either
+ * `maxAttempts` or `maxAge`.
  */
 export interface RetryInput {
   /**
-   * Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but `maxAgeMs`. 1: no
-   * retry. At most 1000. -1: no limit; `maxAgeMs` then has to be set.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
+   * the value is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit,
+   * and requires `maxAgeMs`.
    */
   readonly maxAttempts?: number
   /**
-   * No retry is planned for later than this after the due time; or after the first attempt, if that
-   * was held back for more than a tenth of it; or after the time that a worker or a receiver
-   * postponed the task to. Unset: inherited; by default no limit where `maxAttempts` is set,
-   * otherwise 3 days, or for a run of a schedule that holds up later ones until the next one is
-   * due, but at least 10 minutes. 1 second to 366 days.
+   * How long the task is retried, from 1 second to 366 days. It counts from the due time, with two
+   * exceptions. If the first attempt was delayed by more than a tenth of this age, it counts from
+   * that attempt. If a worker or receiver postponed the task, it counts from the new time. If
+   * unset, it is inherited. The default is no limit if `maxAttempts` is set, and otherwise 3 days.
+   * A schedule's run that holds up later runs is instead retried until the next one is due, but for
+   * at least 10 minutes.
    */
   readonly maxAgeMs?: number
   /**
-   * Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours.
+   * The wait before the second attempt. If unset, it is inherited, and is by default 1 second. The
+   * range is 100 ms to 24 hours.
    */
   readonly minBackoffMs?: number
   /**
-   * Upper bound of the wait. Unset: inherited, by default 10 minutes, or 1 hour where `maxAttempts`
-   * is set. `minBackoffMs` to 7 days.
+   * The longest wait between attempts, from `minBackoffMs` to 7 days. If unset, it is inherited,
+   * and is by default 10 minutes, or 1 hour if `maxAttempts` is set.
    */
   readonly maxBackoffMs?: number
   /**
-   * Each wait is the one before times this. 0: inherited, by default 2. 1.0 to 10.0; 1.0 is a
-   * constant wait. Kept in hundredths.
+   * The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with two
+   * decimal places. If 0, it is inherited, and is by default 2.
    */
   readonly backoffMultiplier?: number
   /**
-   * Part of the wait that is random: 0.2 means 80 % to 100 % of it. Unset: inherited, by default
-   * 0.2. 0 to 1, kept in hundredths.
+   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
+   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
+   * by default 0.2.
    */
   readonly jitter?: number
-  /** Ignores `Retry-After` and `task-snooze-until` in the response. Default false. */
+  /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */
   readonly ignoreRetryAfter?: boolean
   /**
-   * Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At most
-   * 7 days. Where it is set it also bounds for how long a response may postpone the task
-   * (`task-snooze-until`). Like the option before, it guards against receivers, which may be
-   * somebody else's: a worker's own `retryAfter` is always obeyed.
+   * The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and is
+   * by default 1 hour. If set, it also limits how long a response may postpone the task with
+   * `task-snooze-until`. Like `ignoreRetryAfter`, it protects against receivers that you do not
+   * control. A worker's own `retryAfter` is always obeyed.
    */
   readonly maxRetryAfterMs?: number
   /**
-   * Looked at in order, before the default rules; the first that matches decides. At most 32.
-   * Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and
-   * 451 FAIL, since the same request would be refused again; all else RETRY, of these 429, 502, 503
-   * and 504 also THROTTLE.
+   * Up to 32 rules that are tried in order before the default rules. The first match decides. By
+   * default, 2xx succeeds and 410 is DISABLE_TARGET. 400, 406, 411 to 417, 422, 426, 428, 431 and
+   * 451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are
+   * THROTTLE, and everything else is RETRY.
    */
   readonly rules?: readonly RetryRule[]
   /**
-   * The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
-   * days. Unless they are set beside it, `maxAttempts` is one more than the waits, and there is no
-   * `maxAgeMs` and no `jitter`. With more attempts the last wait repeats. Not with `minBackoffMs`,
-   * `maxBackoffMs` or `backoffMultiplier`. An update that sets the waits unsets those of these six
-   * that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
-   * backoff is set.
+   * An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100 ms
+   * to 366 days. Unless the same policy sets them, `maxAttempts` is the number of waits plus one,
+   * and there is no `maxAgeMs` and no `jitter`. If there are more attempts, the last wait repeats.
+   * It cannot be combined with `minBackoffMs`, `maxBackoffMs` or `backoffMultiplier`. An update
+   * that sets the waits clears each of these six fields that it does not name, and an update that
+   * sets a backoff removes the waits. If empty, the waits are inherited, unless a backoff is set.
    */
   readonly waitsMs?: readonly number[]
 }
@@ -217,32 +228,33 @@ export interface RetryInput {
 /** Keeps a second task with the same key from being created. */
 export interface DedupeInput {
   /**
-   * 1 to 200 bytes of UTF-8. The key is known per namespace and queue; with an ordering key, per
-   * ordering key. With a dedupe key `taskId` has to be empty: the server's id then routes to the
-   * key's shard.
+   * The key: 1 to 200 bytes of UTF-8. It is unique within a namespace and queue or, if the task has
+   * an ordering key, within that ordering key. `taskId` must be empty, because the server chooses
+   * an id that belongs to the key's shard.
    */
   readonly key: string
   /**
-   * How long the key is held, from the creation on. Unset: until the task is terminal. 1 second to
-   * 30 days.
+   * How long the key is held, from the creation on. Unset means until the task is terminal. The
+   * range is 1 second to 30 days.
    */
   readonly windowMs?: number
-  /** What happens to the second one. */
+  /** What happens when another task is created with the same key. */
   readonly onConflict?: DedupeConflict
   /**
-   * With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
-   * unlimited. 1 second to 30 days.
+   * With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset means
+   * unlimited. The range is 1 second to 30 days.
    */
   readonly maxWaitMs?: number
   /**
-   * With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
-   * time.
+   * With COLLECT, the number of events at which the digest becomes due immediately, from 1 to 1000.
+   * With 0 it waits for its due time.
    */
   readonly maxCount?: number
 }
 
 /**
- * How an occurrence or a task is moved within a window, to spread what is due at round times.
+ * A delay within a window, which spreads out tasks that would otherwise be due at the same
+ * moment.
  */
 export interface JitterInput {
   /** Length of the window. The time moves later only, by less than this. At most 24 hours. */
@@ -255,7 +267,7 @@ export interface JitterInput {
 export interface CallbackInput extends TargetInput {
   /** The events that trigger it. At least one. */
   readonly events: readonly CallbackEvent[]
-  /** The event contains the task's payload and result. Default false. */
+  /** If true, the event contains the task's payload and result. */
   readonly includePayload?: boolean
 }
 
@@ -265,7 +277,10 @@ export interface FairnessInput {
    * Keys get turns in proportion to their weights, however many tasks each has. At most 128 bytes.
    */
   readonly key: string
-  /** Share of this key, the newest task's counts. 0: 1. 1 to 100. */
+  /**
+   * This key's relative share, from 1 to 100. The weight of the key's newest task applies. The
+   * default is 1.
+   */
   readonly weight?: number
 }
 
@@ -274,78 +289,92 @@ export interface FairnessInput {
  * sends the context of the attempt's span instead, also in the task of a WorkerAssignment.
  */
 export interface TraceContextInput {
-  /** As the header of this name. At most 128 characters. */
+  /** The value of the `traceparent` header. At most 128 characters. */
   readonly traceparent: string
-  /** As the header of this name. At most 512 characters. */
+  /** The value of the `tracestate` header. At most 512 characters. */
   readonly tracestate?: string
 }
 
 /** The fields of {@link TaskInput} that an update can change. */
 export interface TaskChanges extends TargetInput {
   /**
-   * The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-   * `default`. A queue that does not exist is an error, unless the namespace creates queues on use.
+   * The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+   * The default is `default`. A queue that does not exist is an error, unless the namespace creates
+   * queues on use.
    */
   readonly queue?: string
   /**
-   * What is delivered. At most 256 KiB unless the operator allows more by `tasks.payloadBytesMax`,
-   * and never above 1 MiB. Not in BASIC.
+   * The data that is delivered. At most 256 KiB unless the operator allows more by
+   * `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this.
    */
   readonly payload?: Payload
   /** Default: by the form of `payload`. */
   readonly contentType?: string
   /**
-   * When it is due. Neither this nor `delayMs`: now. In the past: now. At most 10 years ahead. Kept
-   * in milliseconds; a finer part is rounded up, so that the task is never early.
+   * When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
+   * neither this nor `delayMs` is set. The time is rounded up to a millisecond, so that the task is
+   * never early.
    */
   readonly at?: TimeInput
-  /** Instead of `at`: this long after the server has taken the request. 0 to 10 years. */
+  /**
+   * Makes the task due this long after the server receives the request, instead of at `at`. 0 to 10
+   * years.
+   */
   readonly delayMs?: number
   /**
-   * 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-   * slowly, so that nothing starves.
+   * The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+   * urgent. It rises slowly while the task waits, so that no task starves.
    */
   readonly priority?: number
   /**
-   * To find tasks by. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`, values at most 255.
+   * Labels by which tasks can be found. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`,
+   * values at most 255.
    */
   readonly labels?: Readonly<Record<string, string>>
   /**
-   * Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-   * values at most 4096, 16 KiB in all. Not in BASIC.
+   * Data that is stored with the task and given to workers, but is not searchable. At most 64; keys
+   * at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
    */
   readonly metadata?: Readonly<Record<string, string>>
-  /** In answers of the FULL view: the policy in force, with what was inherited filled in. */
+  /**
+   * How failed attempts are retried. The FULL view shows the effective policy, with inherited
+   * values filled in.
+   */
   readonly retry?: RetryInput
   /**
-   * Not started this long after it was due: EXPIRED. Unset: the queue's, by default never. 1 second
-   * to 366 days.
+   * The task is EXPIRED if it has not started this long after it was due. If unset, it is the
+   * queue's, which is by default never. The range is 1 second to 366 days.
    */
   readonly startDeadlineMs?: number
   /**
-   * How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-   * minutes for webhooks and queues, to 24 hours for workers.
+   * How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds. It
+   * can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers.
    */
   readonly attemptTimeoutMs?: number
-  /** Default AT_LEAST_ONCE. */
+  /** Whether an attempt may be repeated. The default is AT_LEAST_ONCE. */
   readonly deliveryGuarantee?: DeliveryGuarantee
   /**
-   * Unset: the queue's. The offset in the window is chosen on create; `nextAttemptTime` shows it.
+   * Delays the task by an offset within a window. The default is the queue's jitter. The offset is
+   * chosen on creation, and `nextAttemptTime` includes it.
    */
   readonly jitter?: JitterInput
   /**
-   * How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-   * that is repeated after a lost response has to find the record of the first.
+   * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
+   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * still finds the task.
    */
   readonly retentionMs?: number
-  /** At most 8. */
+  /** Up to 8 messages to send about the task's outcome. */
   readonly callbacks?: readonly CallbackInput[]
   /**
    * Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-   * bytes. Empty: only the queue's limits.
+   * bytes. Empty means only the queue's limits.
    */
   readonly concurrencyKey?: string
-  /** Unset: the concurrency key is also the fairness key, with weight 1. */
+  /**
+   * The key and weight by which the task shares its queue's capacity with others. Unset means the
+   * concurrency key is also the fairness key, with weight 1.
+   */
   readonly fairness?: FairnessInput
 }
 
@@ -354,41 +383,42 @@ export interface TaskInput extends TaskChanges {
   /** Default: the client's. */
   readonly namespace?: string
   /**
-   * Unique in the namespace as long as the record is kept. 1 to 200 characters of
-   * `[A-Za-z0-9_.:~-]`. Empty on create: the server creates one, from `requestId` if there is one,
-   * so that a repeated request gets the same. Ids with `@` are the server's:
-   * `schedule_id@20271224T180000.000Z` for an occurrence.
+   * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
+   * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
+   * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
+   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence.
    */
   readonly taskId?: string
   /**
-   * Unset: `taskId` alone makes the task unique. The key stays that of the queue the task was
-   * created in.
+   * Prevents a second task with the same key. If unset, only `taskId` makes the task unique. The
+   * key stays in the queue in which the task was created, even if the task moves.
    */
   readonly dedupe?: DedupeInput
   /**
-   * Tasks with the same ordering key in a queue run one after the other, in the order of `at`, then
-   * of creation; one that retries holds up the rest, one that has ended does not. At most 128
-   * bytes. Empty: no order. With an ordering key `taskId` has to be empty (the server's id then
-   * routes to the key's shard), there is no jitter, and the queue can not be changed.
+   * An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at a
+   * time, in the order of `at` and then of creation. A task that is being retried holds up the
+   * later ones until it has ended. With an ordering key there is no jitter, and the queue cannot be
+   * changed. `taskId` must be empty, because the server chooses an id that belongs to the key's
+   * shard.
    */
   readonly orderingKey?: string
   /** What its attempts continue. Default: OpenTelemetry's active span. */
   readonly traceContext?: TraceContextInput
-  /** What a creation does if a task with this `taskId` exists. Default FAIL. */
+  /** What a creation does if a task with this `taskId` exists. The default is FAIL. */
   readonly ifExists?: IfExists
 }
 
 /**
- * Every so often. Whole days keep their hour on the wall clock of `timeZone`, from the first time
- * on; everything else counts by the second, and so do days in schedules that version 0.1.0
+ * A fixed interval. An interval of whole days keeps the local time of its first run in
+ * `timeZone`. Any other counts elapsed seconds, and so do days in schedules that version 0.1.0
  * defined.
  */
 export interface Interval {
-  /** 1 second to 366 days. */
+  /** The length of the interval. The range is 1 second to 366 days. */
   readonly everyMs: number
-  /** What is counted from. */
+  /** The time from which the intervals are counted. */
   readonly anchor?: IntervalAnchor
-  /** Added to every time. Less than `everyMs`. */
+  /** An offset that is added to every time. It must be less than `everyMs`. */
   readonly phaseMs?: number
 }
 
@@ -396,7 +426,7 @@ export interface Interval {
 export interface CalendarUse {
   /** The calendar's id. */
   readonly calendarId: string
-  /** What its days do. */
+  /** How the calendar's days affect the schedule. */
   readonly mode?: CalendarMode
 }
 
@@ -419,101 +449,123 @@ export interface ScheduleTimes {
   readonly rrules?: string | readonly string[]
   /** Single times. At most 1000. */
   readonly times?: readonly TimeInput[]
-  /** Cron expressions of times that do not count. At most 16. */
+  /** Cron expressions for times to exclude. At most 16. */
   readonly excludeCron?: string | readonly string[]
-  /** Single times that do not count. At most 1000. */
+  /** Single times to exclude. At most 1000. */
   readonly excludeTimes?: readonly TimeInput[]
-  /** Names of calendars of the namespace. At most 16. */
+  /** Calendars of the namespace that exclude, select or move days. At most 16. */
   readonly calendars?: readonly CalendarUse[]
-  /** First possible time. Unset: the creation. */
+  /** The earliest possible time. The default is the time of creation. */
   readonly startTime?: TimeInput
-  /** Last possible time, included. Unset: no end. */
+  /** Last possible time, included. Unset means no end. */
   readonly endTime?: TimeInput
   /**
-   * IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-   * known is refused.
+   * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+   * default is `UTC`. An unknown name is refused.
    */
   readonly timeZone?: string
-  /** For local times that do not exist. Default SHIFT_FORWARD. */
+  /**
+   * What happens to a local time that does not exist because the clocks go forward. The default is
+   * SHIFT_FORWARD.
+   */
   readonly dstGapPolicy?: DstGapPolicy
-  /** For local times that exist twice. Default FIRST. */
+  /**
+   * What happens to a local time that occurs twice because the clocks go back. The default is
+   * FIRST.
+   */
   readonly dstOverlapPolicy?: DstOverlapPolicy
   /**
-   * For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
-   * SKIP, with a warning.
+   * What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
+   * default is SKIP, with a warning.
    */
   readonly shortMonths?: ShortMonths
 }
 
-/** What the tasks of a schedule are like. Fields as in Task. */
+/** The definition of the tasks that a schedule creates. Its fields mean the same as in Task. */
 export interface TemplateInput extends TargetInput {
   /**
-   * The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-   * `default`. A queue that does not exist is an error, unless the namespace creates queues on use.
+   * The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+   * The default is `default`. A queue that does not exist is an error, unless the namespace creates
+   * queues on use.
    */
   readonly queue?: string
   /**
-   * What is delivered. At most 256 KiB unless the operator allows more by `tasks.payloadBytesMax`,
-   * and never above 1 MiB. Not in BASIC.
+   * The data that is delivered. At most 256 KiB unless the operator allows more by
+   * `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this.
    */
   readonly payload?: Payload
   /** Default: by the form of `payload`. */
   readonly contentType?: string
   /**
-   * 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-   * slowly, so that nothing starves.
+   * The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+   * urgent. It rises slowly while the task waits, so that no task starves.
    */
   readonly priority?: number
-  /** In addition to the schedule's; these win. */
+  /**
+   * Labels that the tasks get in addition to the schedule's. They override those with the same key.
+   */
   readonly labels?: Readonly<Record<string, string>>
   /**
-   * Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-   * values at most 4096, 16 KiB in all. Not in BASIC.
+   * Data that is stored with the task and given to workers, but is not searchable. At most 64; keys
+   * at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
    */
   readonly metadata?: Readonly<Record<string, string>>
-  /** In answers of the FULL view: the policy in force, with what was inherited filled in. */
+  /**
+   * How failed attempts are retried. The FULL view shows the effective policy, with inherited
+   * values filled in.
+   */
   readonly retry?: RetryInput
   /**
-   * As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
-   * buffered.
+   * The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
+   * that is caught up or buffered.
    */
   readonly startDeadlineMs?: number
   /**
-   * How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-   * minutes for webhooks and queues, to 24 hours for workers.
+   * How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds. It
+   * can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers.
    */
   readonly attemptTimeoutMs?: number
-  /** Default AT_LEAST_ONCE. */
+  /** Whether an attempt may be repeated. The default is AT_LEAST_ONCE. */
   readonly deliveryGuarantee?: DeliveryGuarantee
-  /** At most 8. */
+  /** Up to 8 messages to send about the task's outcome. */
   readonly callbacks?: readonly CallbackInput[]
   /**
    * Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-   * bytes. Empty: only the queue's limits.
+   * bytes. Empty means only the queue's limits.
    */
   readonly concurrencyKey?: string
-  /** Unset: the concurrency key is also the fairness key, with weight 1. */
+  /**
+   * The key and weight by which the task shares its queue's capacity with others. Unset means the
+   * concurrency key is also the fairness key, with weight 1.
+   */
   readonly fairness?: FairnessInput
 }
 
 /** What happens to occurrences that were missed. */
 export interface Catchup {
-  /** Which of them run. Default ONCE. */
+  /** Which of the missed occurrences run. The default is ONCE. */
   readonly mode?: CatchupMode
   /**
-   * Missed longer ago than this: SKIPPED. Unset: 1 day, or until the next time where that is
-   * longer, so that a monthly run survives an outage of two days; 1 day itself means the same. 10
-   * seconds to 366 days.
+   * Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
+   * days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
+   * occurrence, whichever is longer. A monthly run thus survives an outage of two days.
    */
   readonly windowMs?: number
-  /** With ALL: at most this many, the newest. 0: 100. At most 10,000. */
+  /**
+   * With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
+   * The default is 100. At most 10,000.
+   */
   readonly maxRuns?: number
-  /** Later than this is missed; up to it is only late. Unset: 60 seconds. 1 second to 1 hour. */
+  /**
+   * An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
+   * default is 60 seconds. The range is 1 second to 1 hour.
+   */
   readonly graceMs?: number
 }
 
 /**
- * How an occurrence or a task is moved within a window, to spread what is due at round times.
+ * A delay within a window, which spreads out tasks that would otherwise be due at the same
+ * moment.
  */
 export interface ScheduleJitterInput {
   /** Length of the window. The time moves later only, by less than this. At most 24 hours. */
@@ -524,15 +576,21 @@ export interface ScheduleJitterInput {
 
 /** When a schedule pauses by itself. */
 export interface PausePolicyInput {
-  /** After this many runs in a row that ended FAILED. 0: never. At most 1000. */
+  /** The schedule pauses after this many FAILED runs in a row. 0 means never. At most 1000. */
   readonly pauseAfterFailures?: number
-  /** Tries again after this long; the next failure pauses again. Unset: stays paused. */
+  /**
+   * The schedule resumes after this time, and pauses again at the next failure. If unset, it stays
+   * paused.
+   */
   readonly resumeAfterMs?: number
 }
 
 /** What happens to a schedule that has ended. */
 export interface CompletionPolicyInput {
-  /** Deleted with this delay after its last run is over. Unset: kept for ever. */
+  /**
+   * The schedule is deleted this long after its last run has finished. If unset, it is kept for
+   * ever.
+   */
   readonly deleteAfterMs?: number
 }
 
@@ -540,11 +598,17 @@ export interface CompletionPolicyInput {
  * How long finished tasks are retained. When any bound is reached, the oldest are deleted first.
  */
 export interface ScheduleRetentionInput {
-  /** Unset: inherited, by default 7 days. 0 seconds to 366 days. */
+  /**
+   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
+   * days. The range is 0 seconds to 366 days.
+   */
   readonly retentionMs?: number
-  /** Of one schedule or one queue. 0: no bound. At most 10,000,000. */
+  /**
+   * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
+   * most 10,000,000.
+   */
   readonly retentionMaxCount?: number
-  /** Other ages for some states. At most one per state. */
+  /** Overrides `retentionMs` for tasks in particular states. At most one per state. */
   readonly retentionMsByState?: Readonly<Partial<Record<TaskState, number>>>
 }
 
@@ -552,9 +616,12 @@ export interface ScheduleRetentionInput {
 export interface ScheduleCallbackInput extends TargetInput {
   /** The events that trigger it. At least one. */
   readonly events: readonly ScheduleCallbackEvent[]
-  /** For CONSECUTIVE_FAILURES: after how many. 2 to 1000. */
+  /**
+   * For CONSECUTIVE_FAILURES, the number of failed runs in a row that triggers the callback, from 2
+   * to 1000.
+   */
   readonly consecutiveFailures: number
-  /** The event contains the task's payload and result. Default false. */
+  /** If true, the event contains the task's payload and result. */
   readonly includePayload?: boolean
 }
 
@@ -565,19 +632,31 @@ export interface ScheduleSettings
     PausePolicyInput,
     CompletionPolicyInput,
     ScheduleRetentionInput {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
-  /** To find schedules by; its tasks get them too. Limits as in Task. */
+  /**
+   * Labels by which schedules can be found. The schedule's tasks get them too. The limits are the
+   * same as in Task.
+   */
   readonly labels?: Readonly<Record<string, string>>
-  /** Kept with the schedule, not searchable. Limits as in Task. */
+  /**
+   * Data that is stored with the schedule, but is not searchable. The limits are the same as in
+   * Task.
+   */
   readonly metadata?: Readonly<Record<string, string>>
-  /** What. */
+  /** The task that each run creates. */
   readonly task?: TemplateInput & Pick<TaskChanges, 'jitter'>
-  /** What happens at an occurrence while runs are not over. Default SKIP. */
+  /** What happens to an occurrence while earlier runs are unfinished. The default is SKIP. */
   readonly overlap?: OverlapPolicy
-  /** Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000. */
+  /**
+   * How many runs may be unfinished at the same time before the overlap policy applies. The default
+   * is 1. At most 1000.
+   */
   readonly maxConcurrentRuns?: number
-  /** Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000. */
+  /**
+   * The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+   * 10,000.
+   */
   readonly bufferLimit?: number
   /**
    * How occurrences are handled that were missed through downtime or overload (not through a
@@ -585,28 +664,31 @@ export interface ScheduleSettings
    */
   readonly catchup?: Catchup
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0: no
-   * bound.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
+   * means no bound.
    */
   readonly maxRuns?: number
-  /** For events of the schedule itself. At most 8. Its tasks' are in the template. */
+  /**
+   * Up to 8 callbacks for events of the schedule itself. Callbacks for its tasks belong in the
+   * template.
+   */
   readonly callbacks?: readonly ScheduleCallbackInput[]
 }
 
 /**
- * A recurring definition. Each of its times is an occurrence: one task, named for the schedule
- * and its nominal time in UTC (`report@20271224T180000.000Z`), made once, whatever fails over
- * meanwhile.
+ * A recurring definition that creates tasks. Each of its times is an occurrence, and becomes
+ * exactly one task, even across failovers. The task's id consists of the schedule's id and the
+ * nominal time in UTC, which is the time before jitter (`report@20271224T180000.000Z`).
  */
 export interface ScheduleInput extends ScheduleSettings {
   /** Default: the client's. */
   readonly namespace?: string
   /**
-   * Unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. Empty on create: the server
-   * creates one.
+   * The id, which is unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. If it is
+   * empty on creation, the server generates one.
    */
   readonly scheduleId?: string
-  /** What. */
+  /** The task that each run creates. */
   readonly task: TemplateInput & Pick<TaskChanges, 'jitter'>
   /** Creates it PAUSED, with this reason. */
   readonly pausedFor?: string
@@ -615,16 +697,16 @@ export interface ScheduleInput extends ScheduleSettings {
 /** How fast the tasks of a queue or of a key may start, in the whole cluster. */
 export interface Limit {
   /**
-   * Token bucket: tokens per second. 0: no limit. Up to 1,000,000; fractions are meaningful (0.5 is
-   * one every two seconds). Kept in thousandths.
+   * How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are stored
+   * with three decimal places, so 0.5 starts one attempt every two seconds.
    */
   readonly perSecond?: number
   /**
-   * Size of the bucket. 0: the tokens of one second, at least 1. It always holds those of a tenth
-   * of a second.
+   * How many attempts may start at once after an idle time: the size of the token bucket. 0 means
+   * one second's worth, but at least 1. It is never less than a tenth of a second's worth.
    */
   readonly burst?: number
-  /** Attempts in flight at the same time. 0: no limit. */
+  /** The maximum number of attempts in flight at the same time. 0 means no limit. */
   readonly concurrency?: number
 }
 
@@ -632,66 +714,76 @@ export interface Limit {
  * How long finished tasks are retained. When any bound is reached, the oldest are deleted first.
  */
 export interface Retention {
-  /** Unset: inherited, by default 7 days. 0 seconds to 366 days. */
+  /**
+   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
+   * days. The range is 0 seconds to 366 days.
+   */
   readonly maxAgeMs?: number
-  /** Of one schedule or one queue. 0: no bound. At most 10,000,000. */
+  /**
+   * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
+   * most 10,000,000.
+   */
   readonly maxCount?: number
-  /** Other ages for some states. At most one per state. */
+  /** Overrides `maxAgeMs` for tasks in particular states. At most one per state. */
   readonly maxAgeMsByState?: Readonly<Partial<Record<TaskState, number>>>
 }
 
 /** How a queue keeps its FAILED tasks. */
 export interface DeadLetterSettings {
-  /** Unset: as the retention of the queue says. 0 seconds to 366 days. */
+  /**
+   * How long dead letters are kept. By default the queue's retention applies. The range is 0
+   * seconds to 366 days.
+   */
   readonly retentionMs?: number
-  /** 0: 100,000. At most 10,000,000. */
+  /** The maximum number of dead letters. The default is 100,000. At most 10,000,000. */
   readonly maxCount?: number
-  /** What happens when there are `maxCount`. */
+  /** What happens when the queue has `maxCount` dead letters. */
   readonly onFull?: DeadLetterOverflow
-  /** FAILED tasks are not kept, only counted. Default false. */
+  /** If true, FAILED tasks are not kept, only counted. */
   readonly disabled?: boolean
 }
 
 /** The fields of {@link QueueInput} that an update can change. */
 export interface QueueSettings {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
-  /** To find queues by. Limits as in Task. */
+  /** Labels by which queues can be found. The limits are the same as in Task. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Of the queue as a whole. */
+  /** The rate and concurrency limits of the queue as a whole. */
   readonly limit?: Limit
-  /** Of each concurrency key that has no limit of its own (SetKeyLimit). */
+  /** The limits of each concurrency key that has none of its own (see SetKeyLimit). */
   readonly keyLimit?: Limit
-  /** Defaults for the tasks of the queue. */
+  /** The default retry policy of the queue's tasks. */
   readonly retry?: RetryInput
-  /** Defaults for the tasks of the queue. */
+  /** The default attempt timeout of the queue's tasks. */
   readonly attemptTimeoutMs?: number
-  /** Defaults for the tasks of the queue. */
+  /** The default start deadline of the queue's tasks. */
   readonly startDeadlineMs?: number
-  /** Defaults for the tasks of the queue. */
+  /** The default jitter of the queue's tasks. */
   readonly jitter?: JitterInput
-  /** Of its finished tasks. */
+  /** How long the queue keeps its finished tasks. */
   readonly retention?: Retention
-  /** Of its FAILED tasks. */
+  /** How the queue keeps its FAILED tasks, the dead letters. */
   readonly deadLetters?: DeadLetterSettings
   /**
-   * Fills the rate slowly after a pause or idle time: from a tenth to all of it over this time.
-   * Unset: 10 seconds. 0 to 1 hour.
+   * After a pause or an idle time, the rate rises from a tenth of the limit to the full limit over
+   * this time. The default is 10 seconds. The range is 0 to 1 hour.
    */
   readonly slowStartMs?: number
   /**
-   * Tasks that may be PENDING, READY or RETRYING; more are refused with RESOURCE_EXHAUSTED. 0: the
-   * namespace's bound.
+   * The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
+   * RESOURCE_EXHAUSTED. 0 means the namespace's bound.
    */
   readonly maxTasks?: number
   /**
-   * How long a READY task waits until its priority counts one higher. Unset: 60 seconds. 1 second
-   * to 24 hours.
+   * How long a READY task waits until its priority counts one higher. The default is 60 seconds.
+   * The range is 1 second to 24 hours.
    */
   readonly priorityAgingMs?: number
   /**
-   * A task that has been due for longer, for any reason, raises TASK_OVERDUE, once until no task is
-   * overdue. Unset: never. 1 second to 366 days.
+   * A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
+   * The event is not repeated until the queue has had no overdue task in between. Unset means
+   * never. The range is 1 second to 366 days.
    */
   readonly overdueAfterMs?: number
 }
@@ -700,65 +792,67 @@ export interface QueueSettings {
 export interface QueueInput extends QueueSettings {
   /** Default: the client's. */
   readonly namespace?: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly queueId: string
 }
 
 /** A range of time, half open. */
 export interface TimeRange {
-  /** From this time on, included. Unset: no bound. */
+  /** From this time on, included. Unset means no bound. */
   readonly from?: TimeInput
-  /** Up to this time, excluded. Unset: no bound. */
+  /** Up to this time, excluded. Unset means no bound. */
   readonly until?: TimeInput
 }
 
 /**
- * Which tasks are meant. Fields are joined by AND, the values of a repeated field by OR. Empty:
- * all.
+ * A filter that selects tasks. Fields are joined by AND, the values of a repeated field by OR. An
+ * empty filter matches all.
  */
 export interface TaskFilterOptions {
-  /** Any of these states. */
+  /** Matches any of these states. */
   readonly states?: readonly TaskState[]
-  /** Any of these queues. At most 100. */
+  /** Matches any of these queues. At most 100. */
   readonly queues?: readonly string[]
   /**
-   * `key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key`, `!key`, joined by commas.
-   * At most 4096 characters.
+   * A selector on labels: a comma-separated list of `key=value`, `key!=value`, `key in (a,b)`, `key
+   * notin (a,b)`, `key` or `!key`. At most 4096 characters.
    */
   readonly labelSelector?: string
   /** The occurrences of this schedule. */
   readonly scheduleId?: string
-  /** `taskId` begins with this. */
+  /** Matches if `taskId` begins with this text. */
   readonly taskIdPrefix?: string
-  /** Any of these sources. */
+  /** Matches any of these sources. */
   readonly triggerSources?: readonly TriggerSource[]
-  /** `scheduleTime` in the range. */
+  /** Matches if `scheduleTime` is in this range. */
   readonly scheduleTime?: TimeRange
-  /** `createTime` in the range. */
+  /** Matches if `createTime` is in this range. */
   readonly createTime?: TimeRange
-  /** `endTime` in the range. */
+  /** Matches if `endTime` is in this range. */
   readonly endTime?: TimeRange
-  /** `nominalTime` in the range. */
+  /** Matches if `nominalTime` is in this range. */
   readonly nominalTime?: TimeRange
-  /** `nextAttemptTime` in the range. */
+  /** Matches if `nextAttemptTime` is in this range. */
   readonly nextAttemptTime?: TimeRange
   /**
-   * The webhook's host, or the connection of a queue target, or a worker's handler. A name with a
-   * dot or a port is a handler's only if no task has it as its host, or `targetKinds` has `worker`.
+   * Matches a webhook's host, a broker connection or a worker's handler. A name with a dot or a
+   * port matches a handler only if no task has it as its host, or if `targetKinds` includes
+   * `worker`.
    */
   readonly target?: string
   /**
-   * Part of the last error's message or type, case ignored; for callers who may read results, also
-   * of the response or the stack. At most 256 characters.
+   * Matches tasks whose last error contains this text in its message or type, ignoring case. For
+   * callers who may read results, the response and the stack trace are searched too. At most 256
+   * characters.
    */
   readonly errorContains?: string
   /** The kind of the last failure is any of these. */
   readonly failureKinds?: readonly FailureKind[]
   /** The last HTTP status is any of these. */
   readonly httpStatuses?: readonly HttpStatuses[]
-  /** Any of these dead letter reasons. */
+  /** Matches any of these dead letter reasons. */
   readonly deadLetterReasons?: readonly DeadLetterReason[]
-  /** Any of these reasons to be skipped. */
+  /** Matches any of these reasons to be skipped. */
   readonly skipReasons?: readonly SkipReason[]
   /** The concurrency key. */
   readonly concurrencyKey?: string
@@ -768,98 +862,104 @@ export interface TaskFilterOptions {
   readonly targetKinds?: readonly TargetKind[]
   /** At least this many attempts. */
   readonly attemptCountMin?: number
-  /** Due for longer than this and not terminal. */
+  /** Matches unfinished tasks that have been due for longer than this. */
   readonly overdueByMs?: number
   /** The `causeId` of a FailureGroup. */
   readonly causeId?: string
   /** The children of this task. */
   readonly parentId?: string
-  /** With `parentId`: their children too, at every depth. Not for events. Default false. */
+  /** If true, `parentId` matches descendants at every depth. It is not supported for events. */
   readonly includeDescendants?: boolean
 }
 
 /**
- * Which schedules are meant. Fields are joined by AND, the values of a repeated field by OR.
- * Empty: all.
+ * A filter that selects schedules. Fields are joined by AND, the values of a repeated field by
+ * OR. An empty filter matches all.
  */
 export interface ScheduleFilterOptions {
-  /** Any of these states. */
+  /** Matches any of these states. */
   readonly states?: readonly ScheduleState[]
-  /** As in TaskFilter. */
+  /** A selector on labels, such as `key=value`. TaskFilter describes the syntax. */
   readonly labelSelector?: string
-  /** `scheduleId` begins with this. */
+  /** Matches if `scheduleId` begins with this text. */
   readonly scheduleIdPrefix?: string
-  /** The queue of the template. */
+  /** Matches schedules whose template has any of these queues. */
   readonly queues?: readonly string[]
-  /** As in TaskFilter. */
+  /**
+   * Matches the webhook's host, the broker connection or the worker's handler, as in TaskFilter.
+   */
   readonly target?: string
-  /** `nextRunTime` in the range given by these two. Unset: no bound. */
+  /** If set, matches schedules whose `nextRunTime` is at or after this time. */
   readonly nextRunFrom?: TimeInput
-  /** The end of the range, excluded. */
+  /** If set, matches schedules whose `nextRunTime` is before this time. */
   readonly nextRunUntil?: TimeInput
   /** At least this many failures in a row. */
   readonly minConsecutiveFailures?: number
-  /** The next run should have been longer ago than this. */
+  /** Matches schedules whose next run is overdue by more than this. */
   readonly overdueByMs?: number
-  /** Any part of `scheduleId`, case ignored. */
+  /** Matches schedules whose `scheduleId` contains this text, ignoring case. */
   readonly scheduleIdContains?: string
 }
 
-/** What a namespace may use, in the whole cluster. 0: the operator's default. */
+/**
+ * The limits of a namespace across the whole cluster. A limit of 0 means the operator's default.
+ */
 export interface Quotas {
-  /** Tasks that are not terminal. */
+  /** The maximum number of unfinished tasks. */
   readonly maxLiveTasks?: number
-  /** Schedules. */
+  /** The maximum number of schedules. */
   readonly maxSchedules?: number
-  /** Queues. */
+  /** The maximum number of queues. */
   readonly maxQueues?: number
   /**
-   * Tasks created, changed, cancelled or deleted by calls, per second; schedules and bulk
-   * operations are exempt. Each node enforces an equal share, with a burst of one second.
+   * The maximum number of tasks that calls may create, change, cancel or delete per second.
+   * Schedules and bulk operations are exempt. Each node enforces an equal share, with a burst of
+   * one second.
    */
   readonly maxWritesPerSecond?: number
-  /** Attempts per second. */
+  /** The maximum number of attempts started per second. */
   readonly maxDispatchesPerSecond?: number
-  /** Attempts in flight. */
+  /** The maximum number of attempts in flight. */
   readonly maxConcurrentDispatches?: number
   /**
-   * Bytes of stored payloads, including finished tasks. Writes of the last few seconds may exceed
-   * it.
+   * The maximum size of all stored payloads in bytes, including those of finished tasks. Writes of
+   * the last few seconds may exceed it.
    */
   readonly maxPayloadBytes?: number
 }
 
 /** The fields of {@link NamespaceInput} that an update can change. */
 export interface NamespaceSettings {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
-  /** To find namespaces by. Limits as in Task. */
+  /** Labels by which namespaces can be found. The limits are the same as in Task. */
   readonly labels?: Readonly<Record<string, string>>
-  /** What it may use. */
+  /** The limits on what the namespace may use. */
   readonly quotas?: Quotas
-  /** The default for queues without a retention of their own. */
+  /** The retention of finished tasks in queues that do not set their own. */
   readonly retention?: Retention
-  /** A task for a queue that does not exist makes it. Default false. */
+  /** If true, creating a task in a queue that does not exist creates the queue. */
   readonly createQueuesOnUse?: boolean
   /**
-   * Hosts that webhooks may go to; `*.example.com` is allowed. Empty: any that the operator allows.
+   * Hosts that webhooks may go to; `*.example.com` is allowed. Empty means any that the operator
+   * allows.
    */
   readonly allowedHosts?: readonly string[]
-  /** No task of it starts; tasks are accepted and wait. Default false. */
+  /** If true, no task of the namespace starts. New tasks are accepted and wait. */
   readonly paused?: boolean
 }
 
 /** A tenant. */
 export interface NamespaceInput extends NamespaceSettings {
-  /** Unique. 1 to 63 characters of `[a-z0-9-]`. */
+  /** The unique name of the namespace. 1 to 63 characters of `[a-z0-9-]`. */
   readonly namespace: string
 }
 
 /** One day. */
 export interface CalendarDay {
-  /** `YYYY-MM-DD`. */
+  /** The date, written as `YYYY-MM-DD`. */
   readonly date: string
-  /** Human-readable. At most 128 characters. */
+  /** A human-readable name. At most 128 characters. */
   readonly name?: string
   /** The day was imported from `icsUrl`, and is removed with it. */
   readonly fromIcsUrl?: boolean
@@ -867,31 +967,36 @@ export interface CalendarDay {
 
 /** The fields of {@link CalendarInput} that an update can change. */
 export interface CalendarSettings {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
   /** Single days. At most 3660. */
   readonly days?: readonly (CalendarDay | string)[]
-  /** Days of every year, `MM-DD`. At most 366. */
+  /** Days that recur every year, written as `MM-DD`. At most 366. */
   readonly annualDays?: readonly string[]
   /** Days of every week: 1 is Monday, 7 is Sunday. */
   readonly weekdays?: readonly number[]
   /**
-   * An iCalendar text whose all-day events are added to the days that are given beside it. An
-   * update with it replaces days and annual days. At most 1 MiB; answers do not have it.
+   * The text of an iCalendar file, at most 1 MiB. Its all-day events are added to the other days of
+   * the request. An update that sets it replaces the stored days and annual days. Responses do not
+   * include it.
    */
   readonly ics?: string
   /**
-   * Where an iCalendar file is, by `http:`, `https:` or `webcal:`. The cluster reads it after every
-   * change of the calendar, and every day: its all-day events are days of the calendar, beside
-   * those that are given. Empty: nowhere.
+   * The optional `http:`, `https:` or `webcal:` URL of an iCalendar file. The cluster reads the
+   * file every day, and after every change of the calendar. Its all-day events count as days of the
+   * calendar, in addition to those given directly.
    */
   readonly icsUrl?: string
   /**
    * Takes only the events of `ics` and `icsUrl` whose name, description or categories contain one
-   * of these texts, case ignored. Empty: all. At most 16. Kept for as long as there is an `icsUrl`.
+   * of these texts, case ignored. Empty means all. At most 16. Kept for as long as there is an
+   * `icsUrl`.
    */
   readonly icsOnly?: readonly string[]
-  /** Leaves out the events that contain one of these texts. Otherwise as `icsOnly`. */
+  /**
+   * Leaves out the events that contain one of these texts. Matching and limits are the same as for
+   * `icsOnly`.
+   */
   readonly icsExcept?: readonly string[]
 }
 
@@ -899,47 +1004,50 @@ export interface CalendarSettings {
 export interface CalendarInput extends CalendarSettings {
   /** Default: the client's. */
   readonly namespace?: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly calendarId: string
 }
 
 /** The fields of {@link ConnectionInput} that an update can change. */
 export interface ConnectionSettings {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
-  /** `host:port`, or addresses with a scheme. At most 16. */
+  /** The broker's addresses, as `host:port` or with a scheme. At most 16. */
   readonly addresses?: readonly string[]
-  /** Name of a credential. Empty: none. */
+  /** The name of a credential. Empty means none. */
   readonly credential?: string
-  /** TLS is used. Default false. */
+  /** If true, the connection uses TLS. */
   readonly tls?: boolean
-  /** What the driver allows besides, such as `vhost` or `acks`. At most 64. */
+  /** Further options for this kind of broker, such as `vhost` or `acks`. At most 64. */
   readonly options?: Readonly<Record<string, string>>
 }
 
-/** A broker. */
+/** A connection to a message broker. */
 export interface ConnectionInput extends ConnectionSettings {
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly connectionId: string
-  /** Which protocol. */
+  /** The broker's protocol. */
   readonly kind: BrokerKind
-  /** `host:port`, or addresses with a scheme. At most 16. */
+  /** The broker's addresses, as `host:port` or with a scheme. At most 16. */
   readonly addresses: readonly string[]
 }
 
 /** Posts each message as JSON, signed like the webhook of a task. */
 export interface WebhookChannelInput {
-  /** http or https. It is treated as a secret, since such URLs often hold a token. */
+  /**
+   * The http or https URL to post to. It is treated as a secret, since such URLs often hold a
+   * token.
+   */
   readonly url: string
-  /** Name of a webhook secret. Empty: `default`, if there is one. */
+  /** The name of a webhook secret. The default is `default`, if there is one. */
   readonly signingSecret?: string
-  /** Name of a bearer, basic or header credential. Empty: none. */
+  /** The name of a bearer, basic or header credential. Empty means none. */
   readonly credential?: string
 }
 
 /** Posts each message in the format of Slack's incoming webhooks. */
 export interface SlackChannelInput {
-  /** http or https. */
+  /** The http or https URL of the incoming webhook. */
   readonly url: string
 }
 
@@ -947,19 +1055,19 @@ export interface SlackChannelInput {
 export interface EmailSettings {
   /** The SMTP relay, as `host:port`. An update that changes it has to give the password again. */
   readonly relay: string
-  /** Default STARTTLS. */
+  /** How the connection is encrypted. The default is STARTTLS. */
   readonly security?: SmtpSecurity
   /** The sender's address, without a display name. */
   readonly from: string
   /** The recipients' addresses. 1 to 20. */
   readonly to: readonly string[]
-  /** Empty: no authentication. */
+  /** The user name for the relay. Empty means no authentication. */
   readonly username?: string
-  /** Required with a user name. */
+  /** The password for the relay. It is required with a user name. */
   readonly password?: string
   /**
-   * The CAs to trust, PEM. Empty: the system's. An update that changes it has to give the password
-   * again.
+   * The CAs to trust, PEM. The default is the system's. An update that changes it has to give the
+   * password again.
    */
   readonly caPem?: string
 }
@@ -969,17 +1077,17 @@ export interface PagerDutyChannelInput {
   /** The integration key of a service. */
   readonly routingKey: string
   /**
-   * Empty: `https://events.pagerduty.com/v2/enqueue`. An update that changes it has to give the key
-   * again.
+   * The URL of the Events API. The default is `https://events.pagerduty.com/v2/enqueue`. An update
+   * that changes it has to give the key again.
    */
   readonly url?: string
 }
 
 /** The fields of {@link ChannelInput} that an update can change. */
 export interface ChannelSettings {
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description?: string
-  /** JSON to a URL of yours. */
+  /** Posts JSON to your own URL. */
   readonly webhook?: WebhookChannelInput
   /** An incoming webhook of Slack. */
   readonly slack?: SlackChannelInput
@@ -991,35 +1099,38 @@ export interface ChannelSettings {
 
 /** A destination for notifications. Its secrets are stored encrypted and never returned. */
 export interface ChannelInput extends ChannelSettings {
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly channelId: string
 }
 
 /** A queue holds dead letters. */
 export interface DeadLettersConditionInput {
-  /** At least this many in one queue. 0: 1. */
+  /** The number of dead letters in one queue from which the condition holds. The default is 1. */
   readonly minCount?: number
 }
 
 /** The attempts of a queue fail, or its tasks wait for a host whose circuit breaker is open. */
 export interface FailingReceiversConditionInput {
-  /** At least this many attempts failed in the last minute. 0: 5. */
+  /** The minimum number of failed attempts in the last minute. The default is 5. */
   readonly minFailures?: number
   /**
-   * They are at least this percentage of the queue's attempts in that minute. 0: 50. At most 100.
+   * The minimum percentage of the queue's attempts in the last minute that failed. The default is
+   * 50. At most 100.
    */
   readonly minPercent?: number
 }
 
 /** A task is due and has not started, for any reason. */
 export interface LateTasksConditionInput {
-  /** For longer than this. Unset: 5 minutes. 1 second to 30 days. */
+  /**
+   * How long a task must have been due. The default is 5 minutes. The range is 1 second to 30 days.
+   */
   readonly lateAfterMs?: number | undefined
 }
 
 /** A schedule has paused itself after failed runs. */
 export interface PausedSchedulesConditionInput {
-  /** Schedules that a user paused count too. Default false. */
+  /** If true, schedules that a user paused count too. */
   readonly includeManual?: boolean
 }
 
@@ -1028,7 +1139,7 @@ export interface PausedSchedulesConditionInput {
  * for a quota.
  */
 export interface MissedRunsConditionInput {
-  /** Runs that were skipped because earlier ones had not finished do not count. Default false. */
+  /** If true, runs that were skipped because earlier ones had not finished do not count. */
   readonly ignoreOverlap?: boolean
 }
 
@@ -1036,41 +1147,45 @@ export interface MissedRunsConditionInput {
 export interface RuleSettings {
   /** Part of every message, for example a link to a runbook. At most 1024 characters. */
   readonly description?: string
-  /** To export and prune rules by. Limits as in Task. */
+  /** Labels by which rules can be exported and pruned. The limits are the same as in Task. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Empty: every queue of the namespace. */
+  /** The queue to watch. Empty means every queue of the namespace. */
   readonly queue?: string
-  /** Names of channels of the namespace. 1 to 5. */
+  /** The names of 1 to 5 channels of the namespace, to which the messages go. */
   readonly channels?: readonly string[]
-  /** Unset: not watched. At least one of the five conditions is required. */
+  /** If set, the rule alerts on dead letters. At least one of the five conditions is required. */
   readonly deadLetters?: DeadLettersConditionInput | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on receivers that fail. */
   readonly failingReceivers?: FailingReceiversConditionInput | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on tasks that start late. */
   readonly lateTasks?: LateTasksConditionInput | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on schedules that are paused. */
   readonly pausedSchedules?: PausedSchedulesConditionInput | null
-  /** An alert fires when its condition has held this long. Unset: 1 minute. 0 to 24 hours. */
+  /**
+   * An alert fires when its condition has held this long. The default is 1 minute. The range is 0
+   * to 24 hours.
+   */
   readonly fireAfterMs?: number | undefined
   /**
-   * An alert is resolved when its condition has been absent this long. Unset: 5 minutes. 0 to 24
-   * hours.
+   * An alert is resolved when its condition has been absent this long. The default is 5 minutes.
+   * The range is 0 to 24 hours.
    */
   readonly resolveAfterMs?: number | undefined
   /**
-   * The least time between two messages about an alert that grows. Unset: 5 minutes. 0 to 24 hours.
+   * The minimum time between two messages about an alert that gets worse. The default is 5 minutes.
+   * The range is 0 to 24 hours.
    */
   readonly groupIntervalMs?: number | undefined
   /**
-   * A reminder is sent this long after the last message of an open alert. Unset or 0: never. 1
-   * minute to 30 days.
+   * A reminder is sent this long after the last message of an open alert. Unset or 0 means never.
+   * The range is 1 minute to 30 days.
    */
   readonly repeatIntervalMs?: number | undefined
-  /** Default ERROR. */
+  /** The severity of the rule's alerts. The default is ERROR. */
   readonly severity?: AlertSeverity
-  /** Nothing is watched, and open alerts are closed. Default false. */
+  /** If true, nothing is watched, and open alerts are closed. */
   readonly disabled?: boolean
-  /** Unset: not watched. */
+  /** If set, the rule alerts on tasks and runs that expired or were skipped. */
   readonly missedRuns?: MissedRunsConditionInput | null
 }
 
@@ -1079,24 +1194,27 @@ export interface RuleSettings {
  * all queues or schedules that meet it.
  */
 export interface RuleInput extends RuleSettings {
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly ruleId: string
-  /** Names of channels of the namespace. 1 to 5. */
+  /** The names of 1 to 5 channels of the namespace, to which the messages go. */
   readonly channels: readonly string[]
 }
 
 /** See ClusterService.GetHistory. */
 export interface HistoryQuery {
-  /** Rounded down to a step, and at most 8 days back. Unset: 24 hours before the end. */
+  /**
+   * The start of the period, at most 8 days back. It is rounded down to a step. The default is 24
+   * hours before the end.
+   */
   readonly startTime?: TimeInput
-  /** Rounded up to a step, and at most now. Unset: now. */
+  /** The end of the period, at most now. It is rounded up to a step. The default is now. */
   readonly endTime?: TimeInput
   /**
-   * Unset: 1 minute for a start in the last 2 hours, 10 minutes in the last 36, or else 1 hour. Or
-   * a multiple of that.
+   * The length of a step. The default is 1 minute if the period starts in the last 2 hours, 10
+   * minutes in the last 36 hours, and otherwise 1 hour. Any multiple of that default is allowed.
    */
   readonly stepMs?: number
-  /** The steps count only this queue. Empty: all. */
+  /** The steps count only this queue. Empty means all. */
   readonly queue?: string
   /**
    * The steps count only the attempts to this receiver, such as `https://example.com` or
@@ -1110,41 +1228,50 @@ export interface HistoryQuery {
  * all.
  */
 export interface WhatIf {
-  /** Any of these schedules. At most 1000. */
+  /** Matches any of these schedules. At most 1000. */
   readonly scheduleIds?: readonly string[]
-  /** Schedules with these times, as ForecastSource gives them. */
+  /** Selects the schedules whose `times` in ForecastSource equals this text. */
   readonly times?: string
-  /** Schedules of this queue. */
+  /** Selects the schedules of this queue. */
   readonly queue?: string
-  /** Replaces their jitter. Unset: it stays. */
+  /** If set, replaces the jitter of the selected schedules. */
   readonly jitterMs?: number
-  /** Replaces their cron expressions; schedules without one are left out. Empty: they stay. */
+  /**
+   * If set, replaces the cron expressions of the selected schedules. Schedules without one are left
+   * out.
+   */
   readonly cron?: string
   /** Schedules in this time zone, as ForecastSource gives it. */
   readonly timeZone?: string
-  /** Schedules whose jitter window is this long now; 0: those without one. */
+  /**
+   * Selects the schedules whose jitter window has this length now. 0 selects those without jitter.
+   */
   readonly currentJitterMs?: number
 }
 
 /** See ScheduleService.GetForecast. */
 export interface ForecastQuery {
-  /** Only this queue. Empty: all. */
+  /** If set, only this queue is forecast. */
   readonly queue?: string
-  /** How far ahead. Unset: 24 hours. 1 minute to 7 days. */
+  /** How far ahead to forecast. The default is 24 hours. The range is 1 minute to 7 days. */
   readonly horizonMs?: number
-  /** The length of a step, in whole minutes. Unset: 1 minute. At most 24 hours. */
+  /** The length of a step, in whole minutes. The default is 1 minute. At most 24 hours. */
   readonly stepMs?: number
   /**
-   * A longer delay is late. Unset: the queue's `overdueAfter`, or 1 minute. 10 seconds to 7 days.
+   * The delay above which a task counts as late. Unset means the queue's `overdueAfter`, or 1
+   * minute. The range is 10 seconds to 7 days.
    */
   readonly lateAfterMs?: number
-  /** `peak` describes the step that contains this time. Unset: see Forecast. */
+  /**
+   * If set, the forecast's `peak` describes the step that contains this time, instead of the
+   * busiest minute.
+   */
   readonly peakAt?: TimeInput
   /** Forecasts as if schedules had been changed. Nothing is changed. */
   readonly whatIf?: WhatIf
-  /** With `peakAt`: `peak` describes this much time, in whole steps. Unset: one step. */
+  /** With `peakAt`: `peak` describes this much time, in whole steps. Unset means one step. */
   readonly peakLengthMs?: number
-  /** How many queues `lanes` has at most. 0 to 12. */
+  /** The maximum number of queues that get a forecast of their own in `lanes`, from 0 to 12. */
   readonly maxLanes?: number
 }
 
@@ -1156,65 +1283,66 @@ export interface ForecastQuery {
  */
 export interface WebhookOfTask {
   /**
-   * http or https, at most 2048 characters, no user info; a fragment is not sent. Private, loopback
-   * and link-local addresses are refused unless the operator allows them; the connected address is
-   * what counts.
+   * The http or https URL: at most 2048 characters, no user info. A fragment is not sent. Private,
+   * loopback and link-local addresses are refused unless the operator allows them. That check
+   * applies to the address that is actually connected to.
    */
   readonly url: string
-  /** Default POST. */
+  /** The HTTP method. The default is POST. */
   readonly method: HttpMethod
   /**
-   * Sent as they are. At most 64; names at most 128 characters, values at most 4096. Names are not
-   * case sensitive. Refused: hop-by-hop headers, `host`, `content-length`, and those schedd sets
-   * itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`, `trigger-source`,
-   * `idempotency-key`, `user-agent`, and `content-type`, which is the task's `contentType`).
+   * Request headers, which are sent unchanged. At most 64; names at most 128 characters, values at
+   * most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`,
+   * and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`,
+   * `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the task's
+   * `contentType`).
    */
   readonly headers: Readonly<Record<string, string>>
   /**
-   * Name of the webhook secret of the namespace that signs the request. Empty: the namespace's
-   * secret `default`, if there is one; otherwise the request is not signed.
+   * The name of the webhook secret of the namespace that signs the request. Empty means the
+   * namespace's secret `default`, if there is one; otherwise the request is not signed.
    */
   readonly signingSecret: string
   /**
-   * Name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
-   * certificate. Empty: none.
+   * The name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
+   * certificate. Empty means none.
    */
   readonly credential: string
   /**
-   * Replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the payload,
-   * which then has to be valid UTF-8. Default false.
+   * If true, replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the
+   * payload, which then must be valid UTF-8.
    */
   readonly templatePayload: boolean
   /**
-   * How much of the response body is kept, in bytes. 0: the namespace's default (4 KiB). At most 64
-   * KiB; what is longer is truncated, not an error. -1: nothing is kept.
+   * How much of the response body is kept, in bytes. 0 means the namespace's default (4 KiB). At
+   * most 64 KiB; what is longer is truncated, not an error. -1 means that nothing is kept.
    */
   readonly responseBytesMax: number
-  /** The sender does not sign, whatever secrets there are. Default false. */
+  /** If true, the request is not signed, even if the namespace has a secret. */
   readonly unsigned: boolean
 }
 
 /** Where a message goes in RabbitMQ. A message that no queue takes is a failed attempt. */
 export interface RabbitmqDestination {
-  /** Empty: the default exchange, and the routing key names a queue. */
+  /** The exchange. If empty, the default exchange is used, and the routing key names a queue. */
   readonly exchange: string
-  /** At most 255 bytes. */
+  /** The routing key. At most 255 bytes. */
   readonly routingKey: string
-  /** The broker need not write the message to disk. Default false. */
+  /** If true, the broker need not write the message to disk. */
   readonly transient: boolean
 }
 
 /** Where a message goes in NATS JetStream. A subject without a stream is a failed attempt. */
 export interface NatsDestination {
-  /** Without wildcards. */
+  /** The subject, which must not contain wildcards. */
   readonly subject: string
 }
 
 /** Where a message goes in Redis. */
 export interface RedisStreamDestination {
-  /** The stream. */
+  /** The key of the stream. */
   readonly key: string
-  /** The stream is trimmed to about this many entries. 0: never. */
+  /** The stream is trimmed to about this many entries. 0 means never. */
   readonly maxLength: number
 }
 
@@ -1223,7 +1351,8 @@ export interface KafkaDestination {
   /** The topic. */
   readonly topic: string
   /**
-   * The record's key. Empty: the ordering key of the task if it has one, otherwise the task id.
+   * The record's key. Empty means the ordering key of the task if it has one, otherwise the task
+   * id.
    */
   readonly key: string
 }
@@ -1233,7 +1362,8 @@ export interface SqsDestination {
   /** The queue's address. */
   readonly queueUrl: string
   /**
-   * For FIFO queues. Empty: the ordering key of the task if it has one, otherwise the task id.
+   * The message group id, for FIFO queues. Empty means the ordering key of the task if it has one,
+   * otherwise the task id.
    */
   readonly messageGroupId: string
 }
@@ -1242,7 +1372,7 @@ export interface SqsDestination {
  * A message published to a broker, confirmed by it. The broker's deduplication id is the task id.
  */
 export interface MessageOfTask {
-  /** Name of a connection of the namespace, see ConnectionService. */
+  /** The name of a connection of the namespace, see ConnectionService. */
   readonly connection: string
   /** RabbitMQ. */
   readonly rabbitmq?: RabbitmqDestination
@@ -1252,7 +1382,7 @@ export interface MessageOfTask {
   readonly redisStream?: RedisStreamDestination
   /** Kafka. */
   readonly kafka?: KafkaDestination
-  /** Amazon SQS or what speaks its protocol. */
+  /** Amazon SQS, or a compatible service. */
   readonly sqs?: SqsDestination
   /**
    * Message headers or attributes. At most 64; names at most 128 characters, values at most 4096.
@@ -1264,8 +1394,9 @@ export interface MessageOfTask {
 /** A worker that leases tasks of the task's queue through WorkerService. */
 export interface WorkerTarget {
   /**
-   * Which function of the worker runs the task; workers may ask for some only. 1 to 128 characters
-   * of `[A-Za-z0-9_.:~-]`. Empty: the worker's only one.
+   * The name of the worker's function that runs the task. A worker can ask for only certain
+   * handlers. 1 to 128 characters of `[A-Za-z0-9_.:~-]`. It may be empty if the worker has only
+   * one.
    */
   readonly handler: string
 }
@@ -1281,65 +1412,69 @@ export interface Target {
 }
 
 /**
- * What a failed attempt leads to. The first limit that is reached ends the task: `maxAttempts` OR
- * `maxAge`.
+ * When and how often a failed attempt is retried. The task fails as soon as it reaches either
+ * `maxAttempts` or `maxAge`.
  */
 export interface RetryPolicyOfTask {
   /**
-   * Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but `maxAgeMs`. 1: no
-   * retry. At most 1000. -1: no limit; `maxAgeMs` then has to be set.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
+   * the value is inherited, and by default only `maxAgeMs` limits the attempts. -1 means no limit,
+   * and requires `maxAgeMs`.
    */
   readonly maxAttempts: number
   /**
-   * No retry is planned for later than this after the due time; or after the first attempt, if that
-   * was held back for more than a tenth of it; or after the time that a worker or a receiver
-   * postponed the task to. Unset: inherited; by default no limit where `maxAttempts` is set,
-   * otherwise 3 days, or for a run of a schedule that holds up later ones until the next one is
-   * due, but at least 10 minutes. 1 second to 366 days.
+   * How long the task is retried, from 1 second to 366 days. It counts from the due time, with two
+   * exceptions. If the first attempt was delayed by more than a tenth of this age, it counts from
+   * that attempt. If a worker or receiver postponed the task, it counts from the new time. If
+   * unset, it is inherited. The default is no limit if `maxAttempts` is set, and otherwise 3 days.
+   * A schedule's run that holds up later runs is instead retried until the next one is due, but for
+   * at least 10 minutes.
    */
   readonly maxAgeMs: number | undefined
   /**
-   * Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours.
+   * The wait before the second attempt. If unset, it is inherited, and is by default 1 second. The
+   * range is 100 ms to 24 hours.
    */
   readonly minBackoffMs: number | undefined
   /**
-   * Upper bound of the wait. Unset: inherited, by default 10 minutes, or 1 hour where `maxAttempts`
-   * is set. `minBackoffMs` to 7 days.
+   * The longest wait between attempts, from `minBackoffMs` to 7 days. If unset, it is inherited,
+   * and is by default 10 minutes, or 1 hour if `maxAttempts` is set.
    */
   readonly maxBackoffMs: number | undefined
   /**
-   * Each wait is the one before times this. 0: inherited, by default 2. 1.0 to 10.0; 1.0 is a
-   * constant wait. Kept in hundredths.
+   * The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with two
+   * decimal places. If 0, it is inherited, and is by default 2.
    */
   readonly backoffMultiplier: number
   /**
-   * Part of the wait that is random: 0.2 means 80 % to 100 % of it. Unset: inherited, by default
-   * 0.2. 0 to 1, kept in hundredths.
+   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
+   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
+   * by default 0.2.
    */
   readonly jitter: number | undefined
-  /** Ignores `Retry-After` and `task-snooze-until` in the response. Default false. */
+  /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */
   readonly ignoreRetryAfter: boolean
   /**
-   * Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At most
-   * 7 days. Where it is set it also bounds for how long a response may postpone the task
-   * (`task-snooze-until`). Like the option before, it guards against receivers, which may be
-   * somebody else's: a worker's own `retryAfter` is always obeyed.
+   * The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and is
+   * by default 1 hour. If set, it also limits how long a response may postpone the task with
+   * `task-snooze-until`. Like `ignoreRetryAfter`, it protects against receivers that you do not
+   * control. A worker's own `retryAfter` is always obeyed.
    */
   readonly maxRetryAfterMs: number | undefined
   /**
-   * Looked at in order, before the default rules; the first that matches decides. At most 32.
-   * Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and
-   * 451 FAIL, since the same request would be refused again; all else RETRY, of these 429, 502, 503
-   * and 504 also THROTTLE.
+   * Up to 32 rules that are tried in order before the default rules. The first match decides. By
+   * default, 2xx succeeds and 410 is DISABLE_TARGET. 400, 406, 411 to 417, 422, 426, 428, 431 and
+   * 451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are
+   * THROTTLE, and everything else is RETRY.
    */
   readonly rules: readonly RetryRule[]
   /**
-   * The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
-   * days. Unless they are set beside it, `maxAttempts` is one more than the waits, and there is no
-   * `maxAgeMs` and no `jitter`. With more attempts the last wait repeats. Not with `minBackoffMs`,
-   * `maxBackoffMs` or `backoffMultiplier`. An update that sets the waits unsets those of these six
-   * that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
-   * backoff is set.
+   * An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100 ms
+   * to 366 days. Unless the same policy sets them, `maxAttempts` is the number of waits plus one,
+   * and there is no `maxAgeMs` and no `jitter`. If there are more attempts, the last wait repeats.
+   * It cannot be combined with `minBackoffMs`, `maxBackoffMs` or `backoffMultiplier`. An update
+   * that sets the waits clears each of these six fields that it does not name, and an update that
+   * sets a backoff removes the waits. If empty, the waits are inherited, unless a backoff is set.
    */
   readonly waitsMs: readonly number[]
 }
@@ -1347,26 +1482,26 @@ export interface RetryPolicyOfTask {
 /** Keeps a second task with the same key from being created. */
 export interface Dedupe {
   /**
-   * 1 to 200 bytes of UTF-8. The key is known per namespace and queue; with an ordering key, per
-   * ordering key. With a dedupe key `taskId` has to be empty: the server's id then routes to the
-   * key's shard.
+   * The key: 1 to 200 bytes of UTF-8. It is unique within a namespace and queue or, if the task has
+   * an ordering key, within that ordering key. `taskId` must be empty, because the server chooses
+   * an id that belongs to the key's shard.
    */
   readonly key: string
   /**
-   * How long the key is held, from the creation on. Unset: until the task is terminal. 1 second to
-   * 30 days.
+   * How long the key is held, from the creation on. Unset means until the task is terminal. The
+   * range is 1 second to 30 days.
    */
   readonly windowMs: number | undefined
-  /** What happens to the second one. */
+  /** What happens when another task is created with the same key. */
   readonly onConflict: DedupeConflict
   /**
-   * With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
-   * unlimited. 1 second to 30 days.
+   * With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset means
+   * unlimited. The range is 1 second to 30 days.
    */
   readonly maxWaitMs: number | undefined
   /**
-   * With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
-   * time.
+   * With COLLECT, the number of events at which the digest becomes due immediately, from 1 to 1000.
+   * With 0 it waits for its due time.
    */
   readonly maxCount: number
 }
@@ -1375,7 +1510,7 @@ export interface Dedupe {
 export interface Callback extends Target {
   /** The events that trigger it. At least one. */
   readonly events: readonly CallbackEvent[]
-  /** The event contains the task's payload and result. Default false. */
+  /** If true, the event contains the task's payload and result. */
   readonly includePayload: boolean
 }
 
@@ -1385,7 +1520,10 @@ export interface Fairness {
    * Keys get turns in proportion to their weights, however many tasks each has. At most 128 bytes.
    */
   readonly key: string
-  /** Share of this key, the newest task's counts. 0: 1. 1 to 100. */
+  /**
+   * This key's relative share, from 1 to 100. The weight of the key's newest task applies. The
+   * default is 1.
+   */
   readonly weight: number
 }
 
@@ -1394,17 +1532,20 @@ export interface Fairness {
  * sends the context of the attempt's span instead, also in the task of a WorkerAssignment.
  */
 export interface TraceContext {
-  /** As the header of this name. At most 128 characters. */
+  /** The value of the `traceparent` header. At most 128 characters. */
   readonly traceparent: string
-  /** As the header of this name. At most 512 characters. */
+  /** The value of the `tracestate` header. At most 512 characters. */
   readonly tracestate: string
 }
 
 /** The attempt that an executor holds a lease for. */
 export interface InFlightAttempt {
-  /** 1 for the first. */
+  /** The number of the attempt, counted from 1. */
   readonly attemptNumber: number
-  /** `node/<node id>` for webhooks and queues, `worker/<worker id>` for workers. */
+  /**
+   * The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker id>`
+   * for workers.
+   */
   readonly executor: string
   /** The executor's session with the shard. */
   readonly sessionId: string
@@ -1428,9 +1569,9 @@ export interface InFlightAttempt {
   readonly cancelRequested: boolean
   /** The worker's latest progress report. At most 1 KiB. */
   readonly progress: string
-  /** How much of its work it has done, in the worker's own unit. */
+  /** How much of the work is done, in a unit that the worker chooses. */
   readonly done: number
-  /** How much there is in all. 0: not known. */
+  /** How much work there is in total, or 0 if that is not known. */
   readonly total: number
 }
 
@@ -1438,15 +1579,15 @@ export interface InFlightAttempt {
 export interface AttemptError {
   /** What kind of failure it was. */
   readonly kind: string
-  /** Human-readable. At most 4096 characters; truncated, not refused. */
+  /** A human-readable message. At most 4096 characters; anything longer is truncated. */
   readonly message: string
   /** The HTTP status, if there was a response. */
   readonly httpStatus: number
   /** The type of the error, as the worker names it. At most 128 characters. */
   readonly errorType: string
-  /** Which attempt. */
+  /** The number of the attempt that failed. */
   readonly attemptNumber: number
-  /** When. */
+  /** When the attempt failed. */
   readonly time: Date | undefined
   /** The worker's stack trace. At most 8 KiB. Only for listed attempts, in FULL. */
   readonly stack: string
@@ -1460,45 +1601,48 @@ export interface TaskResult {
   readonly contentType: string
   /** The HTTP status; 0 for queues and workers. */
   readonly httpStatus: number
-  /** The data was longer and is cut. */
+  /** True if the data was longer and has been truncated. */
   readonly truncated: boolean
   /** Not reported: always empty. A broker's receipt is in `data`, as JSON. */
   readonly receipt: string
-  /** The attempt that gave it. */
+  /** The number of the attempt that returned this result. */
   readonly attemptNumber: number
-  /** When. */
+  /** When the result was returned. */
   readonly time: Date | undefined
 }
 
 /** A child's place in its group. */
 export interface ParentLink {
-  /** The parent. */
+  /** The id of the parent. */
   readonly taskId: string
   /** The child's name among its siblings. */
   readonly name: string
   /** The siblings that it runs after. */
   readonly after: readonly string[]
   /**
-   * An attempt of the parent started it: it counts in the parent's `started`, not in `awaited`.
+   * True if an attempt of the parent started this child. It then counts in the parent's `started`,
+   * and not in `awaited`.
    */
   readonly startedByParent: boolean
 }
 
-/** How far the tasks are that another one waits for. The counts change without a new `etag`. */
+/**
+ * The progress of the tasks that another task waits for. The counts change without a new `etag`.
+ */
 export interface GroupProgress {
-  /** All of them. */
+  /** The total number of tasks. */
   readonly totalCount: number
-  /** Those that are not terminal. */
+  /** The number of unfinished tasks. */
   readonly unfinishedCount: number
-  /** Those that are COMPLETED. */
+  /** The number of COMPLETED tasks. */
   readonly completedCount: number
-  /** Those that are FAILED. */
+  /** The number of FAILED tasks. */
   readonly failedCount: number
-  /** Those that are CANCELLED or EXPIRED. */
+  /** The number of CANCELLED or EXPIRED tasks. */
   readonly cancelledCount: number
-  /** No more can be added. */
+  /** True if no more tasks can be added. */
   readonly sealed: boolean
-  /** As in GroupPolicy. */
+  /** How many of the tasks may fail, expire or be cancelled. -1 means any number. */
   readonly toleratedFailures: number
   /**
    * When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
@@ -1509,112 +1653,126 @@ export interface GroupProgress {
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
 export interface Task extends Target {
-  /** The tenant. 1 to 63 characters of `[a-z0-9-]`. Empty: `default`; in a batch, the batch's. */
+  /**
+   * The namespace. 1 to 63 characters of `[a-z0-9-]`. The default is `default` or, in a batch, the
+   * batch's namespace.
+   */
   readonly namespace: string
   /**
-   * Unique in the namespace as long as the record is kept. 1 to 200 characters of
-   * `[A-Za-z0-9_.:~-]`. Empty on create: the server creates one, from `requestId` if there is one,
-   * so that a repeated request gets the same. Ids with `@` are the server's:
-   * `schedule_id@20271224T180000.000Z` for an occurrence.
+   * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
+   * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
+   * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
+   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence.
    */
   readonly taskId: string
   /**
-   * The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-   * `default`. A queue that does not exist is an error, unless the namespace creates queues on use.
+   * The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+   * The default is `default`. A queue that does not exist is an error, unless the namespace creates
+   * queues on use.
    */
   readonly queue: string
   /**
-   * What is delivered. At most 256 KiB unless the operator allows more by `tasks.payloadBytesMax`,
-   * and never above 1 MiB. Not in BASIC.
+   * The data that is delivered. At most 256 KiB unless the operator allows more by
+   * `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this.
    */
   readonly payload: Uint8Array
   /**
-   * Media type of the payload. Empty: `application/json` if the payload is JSON. At most 255
-   * characters.
+   * Media type of the payload. The default is `application/json` if the payload is JSON. At most
+   * 255 characters.
    */
   readonly contentType: string
   /**
-   * When it is due. Neither this nor `delay`: now. In the past: now. At most 10 years ahead. Kept
-   * in milliseconds; a finer part is rounded up, so that the task is never early.
+   * When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
+   * neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
+   * never early.
    */
   readonly scheduleTime: Date | undefined
   /**
-   * 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-   * slowly, so that nothing starves.
+   * The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+   * urgent. It rises slowly while the task waits, so that no task starves.
    */
   readonly priority: number
   /**
-   * To find tasks by. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`, values at most 255.
+   * Labels by which tasks can be found. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`,
+   * values at most 255.
    */
   readonly labels: Readonly<Record<string, string>>
   /**
-   * Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-   * values at most 4096, 16 KiB in all. Not in BASIC.
+   * Data that is stored with the task and given to workers, but is not searchable. At most 64; keys
+   * at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
    */
   readonly metadata: Readonly<Record<string, string>>
-  /** In answers of the FULL view: the policy in force, with what was inherited filled in. */
+  /**
+   * How failed attempts are retried. The FULL view shows the effective policy, with inherited
+   * values filled in.
+   */
   readonly retry: RetryPolicyOfTask | undefined
   /**
-   * Not started this long after it was due: EXPIRED. Unset: the queue's, by default never. 1 second
-   * to 366 days.
+   * The task is EXPIRED if it has not started this long after it was due. If unset, it is the
+   * queue's, which is by default never. The range is 1 second to 366 days.
    */
   readonly startDeadlineMs: number | undefined
   /**
-   * How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-   * minutes for webhooks and queues, to 24 hours for workers.
+   * How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds. It
+   * can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers.
    */
   readonly attemptTimeoutMs: number | undefined
-  /** Default AT_LEAST_ONCE. */
+  /** Whether an attempt may be repeated. The default is AT_LEAST_ONCE. */
   readonly deliveryGuarantee: DeliveryGuarantee
   /**
-   * Unset: `taskId` alone makes the task unique. The key stays that of the queue the task was
-   * created in.
+   * Prevents a second task with the same key. If unset, only `taskId` makes the task unique. The
+   * key stays in the queue in which the task was created, even if the task moves.
    */
   readonly dedupe: Dedupe | undefined
   /**
-   * Unset: the queue's. The offset in the window is chosen on create; `nextAttemptTime` shows it.
+   * Delays the task by an offset within a window. The default is the queue's jitter. The offset is
+   * chosen on creation, and `nextAttemptTime` includes it.
    */
   readonly jitter: JitterInput | undefined
   /**
-   * How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-   * that is repeated after a lost response has to find the record of the first.
+   * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
+   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * still finds the task.
    */
   readonly retentionMs: number | undefined
-  /** At most 8. */
+  /** Up to 8 messages to send about the task's outcome. */
   readonly callbacks: readonly Callback[]
   /**
-   * Tasks with the same ordering key in a queue run one after the other, in the order of
-   * `scheduleTime`, then of creation; one that retries holds up the rest, one that has ended does
-   * not. At most 128 bytes. Empty: no order. With an ordering key `taskId` has to be empty (the
-   * server's id then routes to the key's shard), there is no jitter, and the queue can not be
-   * changed.
+   * An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at a
+   * time, in the order of `scheduleTime` and then of creation. A task that is being retried holds
+   * up the later ones until it has ended. With an ordering key there is no jitter, and the queue
+   * cannot be changed. `taskId` must be empty, because the server chooses an id that belongs to the
+   * key's shard.
    */
   readonly orderingKey: string
   /**
    * Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-   * bytes. Empty: only the queue's limits.
+   * bytes. Empty means only the queue's limits.
    */
   readonly concurrencyKey: string
-  /** Unset: the concurrency key is also the fairness key, with weight 1. */
+  /**
+   * The key and weight by which the task shares its queue's capacity with others. Unset means the
+   * concurrency key is also the fairness key, with weight 1.
+   */
   readonly fairness: Fairness | undefined
-  /** Kept and sent with every attempt. */
+  /** The caller's trace context, which is sent with every attempt. */
   readonly traceContext: TraceContext | undefined
   /** The lifecycle state of the task. */
   readonly state: TaskState
   /**
-   * Changes with every change of the task. To be sent back to change it only if it is still the
-   * same.
+   * A token that changes with every change of the task. Send it with a write to make that fail if
+   * the task has changed since.
    */
   readonly etag: string
-  /** Grows with every change of the task; starts at 1. */
+  /** A number that starts at 1, and grows with every change of the task. */
   readonly version: number
   /** When the creation was committed. */
   readonly createTime: Date | undefined
   /** When it last changed. */
   readonly updateTime: Date | undefined
   /**
-   * PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has been
-   * due. Unset while it waits for other tasks.
+   * When the next attempt of a PENDING or RETRYING task is due, including jitter, or when a READY
+   * task became due. It is unset while the task waits for other tasks.
    */
   readonly nextAttemptTime: Date | undefined
   /**
@@ -1622,11 +1780,11 @@ export interface Task extends Target {
    * counted.
    */
   readonly attemptCount: number
-  /** CLAIMED, RUNNING: the attempt in flight. */
+  /** The attempt in flight, if the task is CLAIMED or RUNNING. */
   readonly inFlightAttempt: InFlightAttempt | undefined
   /**
-   * The error of the last failed attempt, or the wait for its host if the task ended during that
-   * wait.
+   * The error of the last failed attempt. If the task ended while it was waiting for its host, this
+   * describes that wait.
    */
   readonly lastError: AttemptError | undefined
   /** When the first attempt was sent. */
@@ -1637,21 +1795,25 @@ export interface Task extends Target {
   readonly endReason: string | undefined
   /** The schedule it is an occurrence of. */
   readonly scheduleId: string | undefined
-  /** The scheduled time that it stands for, regardless of jitter and dispatch delay. */
+  /** The scheduled time that this run represents, without jitter and dispatch delay. */
   readonly nominalTime: Date | undefined
   /** The origin of the task. */
   readonly triggerSource: string
-  /** SKIPPED: why. */
+  /** The reason why the task is SKIPPED. */
   readonly skipReason: string | undefined
-  /** FAILED: why. */
+  /** The reason why the task is FAILED. */
   readonly deadLetterReason: string | undefined
-  /** Occurrences missed before this one that it stands for (catch-up policy ONCE). */
+  /**
+   * The number of earlier missed occurrences that this run replaces, under the catch-up mode ONCE.
+   */
   readonly missedCount: number
-  /** The first of them. */
+  /** The time of the first of the missed occurrences that this run replaces. */
   readonly firstMissedTime: Date | undefined
-  /** READY: the reason it is waiting. Set for single reads, not in lists. */
+  /**
+   * The reasons why a READY task is waiting. They are set when one task is read, but not in lists.
+   */
   readonly blockedBy: readonly BlockReason[]
-  /** COMPLETED: what the last attempt returned. Only in FULL. */
+  /** What the last attempt of a COMPLETED task returned. Only the FULL view includes this. */
   readonly result: TaskResult | undefined
   /** When the record will be deleted. */
   readonly expireTime: Date | undefined
@@ -1662,30 +1824,38 @@ export interface Task extends Target {
   /** How often it was redriven from the dead letters. */
   readonly redriveCount: number
   /**
-   * When the last attempt that has ended was sent. Unset if that is the first: see `startTime`.
+   * When the latest finished attempt was sent. It is unset if that was the first attempt, whose
+   * time is `startTime`.
    */
   readonly lastStartTime: Date | undefined
-  /** Of a child: its place in its group. */
+  /** The task's place in its group, if it is a child. */
   readonly parent: ParentLink | undefined
   /**
-   * The tasks that come before its run: its predecessors if it has any, otherwise its children.
+   * The progress of the tasks that must finish before this one runs: its predecessors if it has
+   * any, and otherwise its children.
    */
   readonly awaited: GroupProgress | undefined
-  /** The children that its own attempts have started, and that come before its end. */
+  /**
+   * The progress of the children that this task's own attempts have started, which must finish
+   * before the task ends.
+   */
   readonly started: GroupProgress | undefined
-  /** Of a digest: how many events its payload lists. */
+  /** The number of events in the payload, if the task is a digest. */
   readonly eventCount: number
 }
 
-/** One try to deliver, as it is kept. */
+/** The record of one try to run a task. */
 export interface Attempt {
-  /** The tenant. */
+  /** The namespace. */
   readonly namespace: string
-  /** The task. */
+  /** The id of the task. */
   readonly taskId: string
-  /** 1 for the first. */
+  /** The number of the attempt, counted from 1. */
   readonly attemptNumber: number
-  /** As in InFlightAttempt. */
+  /**
+   * The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker id>`
+   * for workers.
+   */
   readonly executor: string
   /** Its fencing token. */
   readonly leaseToken: string
@@ -1701,7 +1871,9 @@ export interface Attempt {
   readonly outcome: string | undefined
   /** Why it failed. */
   readonly error: AttemptError | undefined
-  /** What came back, success or not. Only in FULL. */
+  /**
+   * The response or result, whether or not the attempt succeeded. Only the FULL view includes this.
+   */
   readonly result: TaskResult | undefined
   /** The wait that the target asked for. */
   readonly retryAfterMs: number | undefined
@@ -1709,13 +1881,13 @@ export interface Attempt {
   readonly nextAttemptTime: Date | undefined
   /** The worker's last progress report, as in InFlightAttempt. */
   readonly progress: string
-  /** As in InFlightAttempt. */
+  /** How much of the work is done, in a unit that the worker chooses. */
   readonly done: number
-  /** As in InFlightAttempt. */
+  /** How much work there is in total, or 0 if that is not known. */
   readonly total: number
   /**
-   * When its success was reported, if the attempt had been given up by then. `outcome` is SUCCEEDED
-   * only if that could still complete the task.
+   * When the attempt's success was reported, if that happened after its lease had ended. `outcome`
+   * is SUCCEEDED only if the late success could still complete the task.
    */
   readonly lateSuccessTime: Date | undefined
 }
@@ -1728,14 +1900,14 @@ export interface Attempt {
 export interface LogLine {
   /**
    * Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice is
-   * kept once; a gap shows where lines were dropped. 0: the next number.
+   * kept once; a gap shows where lines were dropped. 0 means the next number.
    */
   readonly lineNumber: number
-  /** When it was written, by the worker's clock. Unset: when it arrived. */
+  /** When it was written, by the worker's clock. Unset means when it arrived. */
   readonly time: Date | undefined
-  /** Default INFO. */
+  /** The severity of the line. The default is INFO. */
   readonly level: LogLevel
-  /** At most 2,048 characters; truncated, not refused. */
+  /** The text of the line. At most 2,048 characters; anything longer is truncated. */
   readonly message: string
   /** The attempt that wrote it. */
   readonly attemptNumber: number
@@ -1745,11 +1917,11 @@ export interface LogLine {
 export interface DeadLetter {
   /** The task, in the view asked for. */
   readonly task: Task
-  /** Why it is here. */
+  /** Why the task became a dead letter. */
   readonly reason: string
-  /** Since when. */
+  /** When the task became a dead letter. */
   readonly since: Date | undefined
-  /** The last attempts, at most 10, the newest first. Only in FULL. */
+  /** The last attempts, at most 10, the newest first. Only the FULL view includes this. */
   readonly attempts: readonly Attempt[]
   /** When it will be deleted. */
   readonly expireTime: Date | undefined
@@ -1761,20 +1933,20 @@ export interface AwaitedTask {
   readonly name: string
   /** Its id. */
   readonly taskId: string
-  /** Terminal, unless the wait was ended by RunTask, or it was redriven since. */
+  /**
+   * The task's state. It is terminal, unless RunTask ended the wait early or the task has been
+   * redriven since.
+   */
   readonly state: TaskState
   /** Why it is terminal. */
   readonly endReason: string | undefined
-  /** COMPLETED: what it returned. */
+  /** The task's result, if it is COMPLETED. */
   readonly result: TaskResult | undefined
-  /**
-   * The error of the last failed attempt, or the wait for its host if the task ended during that
-   * wait.
-   */
+  /** The error of the task's last failed attempt. */
   readonly lastError: AttemptError | undefined
   /** Its worker's handler; empty for other targets. */
   readonly handler: string
-  /** Its payload. Not for callers with a `reportToken`. */
+  /** The task's payload. It is omitted for callers that use a `reportToken`. */
   readonly payload: Uint8Array
   /** Media type of the payload. */
   readonly contentType: string
@@ -1782,25 +1954,25 @@ export interface AwaitedTask {
 
 /** One sentence of an explanation. */
 export interface Explanation {
-  /** UPPER_SNAKE, for programs, such as `QUEUE_RATE` or `RETRY_BACKOFF`. */
+  /** A machine-readable code, such as `QUEUE_RATE` or `RETRY_BACKOFF`. */
   readonly code: string
-  /** Human-readable. */
+  /** A human-readable message. */
   readonly message: string
   /** When it happened or will happen; unset if that is not known. */
   readonly time: Date | undefined
 }
 
 /**
- * Every so often. Whole days keep their hour on the wall clock of `timeZone`, from the first time
- * on; everything else counts by the second, and so do days in schedules that version 0.1.0
+ * A fixed interval. An interval of whole days keeps the local time of its first run in
+ * `timeZone`. Any other counts elapsed seconds, and so do days in schedules that version 0.1.0
  * defined.
  */
 export interface IntervalSpec {
-  /** 1 second to 366 days. */
+  /** The length of the interval. The range is 1 second to 366 days. */
   readonly everyMs: number
-  /** What is counted from. */
+  /** The time from which the intervals are counted. */
   readonly anchor: IntervalAnchor
-  /** Added to every time. Less than `everyMs`. */
+  /** An offset that is added to every time. It must be less than `everyMs`. */
   readonly phaseMs: number
 }
 
@@ -1808,7 +1980,7 @@ export interface IntervalSpec {
 export interface CalendarOfSchedule {
   /** The calendar's id. */
   readonly calendarId: string
-  /** What its days do. */
+  /** How the calendar's days affect the schedule. */
   readonly mode: CalendarMode
 }
 
@@ -1831,104 +2003,126 @@ export interface ScheduleSpec {
   readonly rrules: readonly string[]
   /** Single times. At most 1000. */
   readonly times: readonly Date[]
-  /** Cron expressions of times that do not count. At most 16. */
+  /** Cron expressions for times to exclude. At most 16. */
   readonly excludeCron: readonly string[]
-  /** Single times that do not count. At most 1000. */
+  /** Single times to exclude. At most 1000. */
   readonly excludeTimes: readonly Date[]
-  /** Names of calendars of the namespace. At most 16. */
+  /** Calendars of the namespace that exclude, select or move days. At most 16. */
   readonly calendars: readonly CalendarOfSchedule[]
-  /** First possible time. Unset: the creation. */
+  /** The earliest possible time. The default is the time of creation. */
   readonly startTime: Date | undefined
-  /** Last possible time, included. Unset: no end. */
+  /** Last possible time, included. Unset means no end. */
   readonly endTime: Date | undefined
   /**
-   * IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-   * known is refused.
+   * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+   * default is `UTC`. An unknown name is refused.
    */
   readonly timeZone: string
-  /** For local times that do not exist. Default SHIFT_FORWARD. */
+  /**
+   * What happens to a local time that does not exist because the clocks go forward. The default is
+   * SHIFT_FORWARD.
+   */
   readonly dstGapPolicy: DstGapPolicy
-  /** For local times that exist twice. Default FIRST. */
+  /**
+   * What happens to a local time that occurs twice because the clocks go back. The default is
+   * FIRST.
+   */
   readonly dstOverlapPolicy: DstOverlapPolicy
   /**
-   * For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
-   * SKIP, with a warning.
+   * What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
+   * default is SKIP, with a warning.
    */
   readonly shortMonths: ShortMonths | undefined
 }
 
-/** What the tasks of a schedule are like. Fields as in Task. */
+/** The definition of the tasks that a schedule creates. Its fields mean the same as in Task. */
 export interface TemplateOfSchedule extends Target {
   /**
-   * The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-   * `default`. A queue that does not exist is an error, unless the namespace creates queues on use.
+   * The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+   * The default is `default`. A queue that does not exist is an error, unless the namespace creates
+   * queues on use.
    */
   readonly queue: string
   /**
-   * What is delivered. At most 256 KiB unless the operator allows more by `tasks.payloadBytesMax`,
-   * and never above 1 MiB. Not in BASIC.
+   * The data that is delivered. At most 256 KiB unless the operator allows more by
+   * `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this.
    */
   readonly payload: Uint8Array
   /**
-   * Media type of the payload. Empty: `application/json` if the payload is JSON. At most 255
-   * characters.
+   * Media type of the payload. The default is `application/json` if the payload is JSON. At most
+   * 255 characters.
    */
   readonly contentType: string
   /**
-   * 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-   * slowly, so that nothing starves.
+   * The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+   * urgent. It rises slowly while the task waits, so that no task starves.
    */
   readonly priority: number
-  /** In addition to the schedule's; these win. */
+  /**
+   * Labels that the tasks get in addition to the schedule's. They override those with the same key.
+   */
   readonly labels: Readonly<Record<string, string>>
   /**
-   * Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-   * values at most 4096, 16 KiB in all. Not in BASIC.
+   * Data that is stored with the task and given to workers, but is not searchable. At most 64; keys
+   * at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
    */
   readonly metadata: Readonly<Record<string, string>>
-  /** In answers of the FULL view: the policy in force, with what was inherited filled in. */
+  /**
+   * How failed attempts are retried. The FULL view shows the effective policy, with inherited
+   * values filled in.
+   */
   readonly retry: RetryPolicyOfTask | undefined
   /**
-   * As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
-   * buffered.
+   * The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
+   * that is caught up or buffered.
    */
   readonly startDeadlineMs: number | undefined
   /**
-   * How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-   * minutes for webhooks and queues, to 24 hours for workers.
+   * How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds. It
+   * can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers.
    */
   readonly attemptTimeoutMs: number | undefined
-  /** Default AT_LEAST_ONCE. */
+  /** Whether an attempt may be repeated. The default is AT_LEAST_ONCE. */
   readonly deliveryGuarantee: DeliveryGuarantee
-  /** At most 8. */
+  /** Up to 8 messages to send about the task's outcome. */
   readonly callbacks: readonly Callback[]
   /**
    * Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-   * bytes. Empty: only the queue's limits.
+   * bytes. Empty means only the queue's limits.
    */
   readonly concurrencyKey: string
-  /** Unset: the concurrency key is also the fairness key, with weight 1. */
+  /**
+   * The key and weight by which the task shares its queue's capacity with others. Unset means the
+   * concurrency key is also the fairness key, with weight 1.
+   */
   readonly fairness: Fairness | undefined
 }
 
 /** What happens to occurrences that were missed. */
 export interface CatchupPolicy {
-  /** Which of them run. Default ONCE. */
+  /** Which of the missed occurrences run. The default is ONCE. */
   readonly mode: CatchupMode
   /**
-   * Missed longer ago than this: SKIPPED. Unset: 1 day, or until the next time where that is
-   * longer, so that a monthly run survives an outage of two days; 1 day itself means the same. 10
-   * seconds to 366 days.
+   * Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
+   * days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
+   * occurrence, whichever is longer. A monthly run thus survives an outage of two days.
    */
   readonly windowMs: number
-  /** With ALL: at most this many, the newest. 0: 100. At most 10,000. */
+  /**
+   * With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
+   * The default is 100. At most 10,000.
+   */
   readonly maxRuns: number
-  /** Later than this is missed; up to it is only late. Unset: 60 seconds. 1 second to 1 hour. */
+  /**
+   * An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
+   * default is 60 seconds. The range is 1 second to 1 hour.
+   */
   readonly graceMs: number
 }
 
 /**
- * How an occurrence or a task is moved within a window, to spread what is due at round times.
+ * A delay within a window, which spreads out tasks that would otherwise be due at the same
+ * moment.
  */
 export interface ScheduleJitter {
   /** Length of the window. The time moves later only, by less than this. At most 24 hours. */
@@ -1939,15 +2133,21 @@ export interface ScheduleJitter {
 
 /** When a schedule pauses by itself. */
 export interface PausePolicy {
-  /** After this many runs in a row that ended FAILED. 0: never. At most 1000. */
+  /** The schedule pauses after this many FAILED runs in a row. 0 means never. At most 1000. */
   readonly pauseAfterFailures: number
-  /** Tries again after this long; the next failure pauses again. Unset: stays paused. */
+  /**
+   * The schedule resumes after this time, and pauses again at the next failure. If unset, it stays
+   * paused.
+   */
   readonly resumeAfterMs: number | undefined
 }
 
 /** What happens to a schedule that has ended. */
 export interface CompletionPolicy {
-  /** Deleted with this delay after its last run is over. Unset: kept for ever. */
+  /**
+   * The schedule is deleted this long after its last run has finished. If unset, it is kept for
+   * ever.
+   */
   readonly deleteAfterMs: number | undefined
 }
 
@@ -1955,11 +2155,17 @@ export interface CompletionPolicy {
  * How long finished tasks are retained. When any bound is reached, the oldest are deleted first.
  */
 export interface ScheduleRetention {
-  /** Unset: inherited, by default 7 days. 0 seconds to 366 days. */
+  /**
+   * How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
+   * days. The range is 0 seconds to 366 days.
+   */
   readonly retentionMs: number | undefined
-  /** Of one schedule or one queue. 0: no bound. At most 10,000,000. */
+  /**
+   * The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
+   * most 10,000,000.
+   */
   readonly retentionMaxCount: number
-  /** Other ages for some states. At most one per state. */
+  /** Overrides `retentionMs` for tasks in particular states. At most one per state. */
   readonly retentionMsByState: Readonly<Partial<Record<TaskState, number>>>
 }
 
@@ -1967,27 +2173,30 @@ export interface ScheduleRetention {
 export interface CallbackOfSchedule extends Target {
   /** The events that trigger it. At least one. */
   readonly events: readonly ScheduleCallbackEvent[]
-  /** For CONSECUTIVE_FAILURES: after how many. 2 to 1000. */
+  /**
+   * For CONSECUTIVE_FAILURES, the number of failed runs in a row that triggers the callback, from 2
+   * to 1000.
+   */
   readonly consecutiveFailures: number
-  /** The event contains the task's payload and result. Default false. */
+  /** If true, the event contains the task's payload and result. */
   readonly includePayload: boolean
 }
 
 /** Why and how something is paused. */
 export interface SchedulePause {
-  /** As given, or made for an automatic pause. */
+  /** The reason that the caller gave, or a generated one for an automatic pause. */
   readonly reason: string
   /** The caller: `key/<key id>`, `user/<subject>`, or `auto`. */
   readonly by: string
-  /** Since when. */
+  /** When the pause began. */
   readonly since: Date | undefined
-  /** Resumes automatically at this time. Unset: never. */
+  /** If set, the pause ends automatically at this time. */
   readonly until: Date | undefined
 }
 
 /** Counters of a schedule since its creation. */
 export interface ScheduleStats {
-  /** Runs started, of any source. */
+  /** Runs that started, whatever triggered them. */
   readonly runCount: number
   /** Runs COMPLETED. */
   readonly completedCount: number
@@ -2001,16 +2210,16 @@ export interface ScheduleStats {
   readonly missedCount: number
   /** Runs FAILED in a row up to now. */
   readonly consecutiveFailures: number
-  /** Occurrences that wait, by the overlap policy. */
+  /** Occurrences that the overlap policy keeps waiting. */
   readonly bufferedCount: number
-  /** Runs not over. */
+  /** Runs that have not finished. */
   readonly runningCount: number
 }
 
 /**
- * A recurring definition. Each of its times is an occurrence: one task, named for the schedule
- * and its nominal time in UTC (`report@20271224T180000.000Z`), made once, whatever fails over
- * meanwhile.
+ * A recurring definition that creates tasks. Each of its times is an occurrence, and becomes
+ * exactly one task, even across failovers. The task's id consists of the schedule's id and the
+ * nominal time in UTC, which is the time before jitter (`report@20271224T180000.000Z`).
  */
 export interface ScheduleFields
   extends ScheduleSpec,
@@ -2018,26 +2227,38 @@ export interface ScheduleFields
     PausePolicy,
     CompletionPolicy,
     ScheduleRetention {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
   /**
-   * Unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. Empty on create: the server
-   * creates one.
+   * The id, which is unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. If it is
+   * empty on creation, the server generates one.
    */
   readonly scheduleId: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** To find schedules by; its tasks get them too. Limits as in Task. */
+  /**
+   * Labels by which schedules can be found. The schedule's tasks get them too. The limits are the
+   * same as in Task.
+   */
   readonly labels: Readonly<Record<string, string>>
-  /** Kept with the schedule, not searchable. Limits as in Task. */
+  /**
+   * Data that is stored with the schedule, but is not searchable. The limits are the same as in
+   * Task.
+   */
   readonly metadata: Readonly<Record<string, string>>
-  /** What. */
+  /** The task that each run creates. */
   readonly task: TemplateOfSchedule
-  /** What happens at an occurrence while runs are not over. Default SKIP. */
+  /** What happens to an occurrence while earlier runs are unfinished. The default is SKIP. */
   readonly overlap: OverlapPolicy
-  /** Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000. */
+  /**
+   * How many runs may be unfinished at the same time before the overlap policy applies. The default
+   * is 1. At most 1000.
+   */
   readonly maxConcurrentRuns: number
-  /** Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000. */
+  /**
+   * The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+   * 10,000.
+   */
   readonly bufferLimit: number
   /**
    * How occurrences are handled that were missed through downtime or overload (not through a
@@ -2045,25 +2266,31 @@ export interface ScheduleFields
    */
   readonly catchup: CatchupPolicy
   /**
-   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0: no
-   * bound.
+   * Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
+   * means no bound.
    */
   readonly maxRuns: number
-  /** For events of the schedule itself. At most 8. Its tasks' are in the template. */
+  /**
+   * Up to 8 callbacks for events of the schedule itself. Callbacks for its tasks belong in the
+   * template.
+   */
   readonly callbacks: readonly CallbackOfSchedule[]
   /** Its lifecycle state. */
   readonly state: ScheduleState
-  /** Changes with every change of the definition or the pause, not with every run. */
+  /**
+   * A token for optimistic locking that changes with every change of the definition or the pause,
+   * not with every run.
+   */
   readonly etag: string
-  /** Grows with the etag; starts at 1. */
+  /** A number that starts at 1, and grows whenever the etag changes. */
   readonly version: number
   /** When the creation was committed. */
   readonly createTime: Date | undefined
   /** When the definition or the pause last changed. */
   readonly updateTime: Date | undefined
-  /** PAUSED: why, by whom, until when. */
+  /** If the state is PAUSED: why, by whom and until when. */
   readonly pause: SchedulePause | undefined
-  /** The next nominal times, at most 10; one in BASIC. Jitter not included. */
+  /** The next nominal times, without jitter: at most 10, or one in the BASIC view. */
   readonly nextTimes: readonly Date[]
   /** When the next run is due, jitter included. */
   readonly nextRunTime: Date | undefined
@@ -2071,11 +2298,11 @@ export interface ScheduleFields
   readonly lastNominalTime: Date | undefined
   /** The newest occurrence's task. */
   readonly lastTaskId: string | undefined
-  /** The state of that task. */
+  /** The state of the newest occurrence's task. */
   readonly lastTaskState: TaskState | undefined
   /** Runs left until `maxRuns`; 0 without a bound. */
   readonly remainingRuns: number
-  /** Tasks not terminal yet, at most 100. Only in FULL. */
+  /** Tasks not terminal yet, at most 100. Only the FULL view includes this. */
   readonly runningTaskIds: readonly string[]
   /** Counters since creation. */
   readonly stats: ScheduleStats
@@ -2091,21 +2318,25 @@ export interface ScheduleFields
 
 /** One time of a schedule. */
 export interface MatchingTime {
-  /** The time. */
+  /** The scheduled time, before jitter. */
   readonly nominalTime: Date
-  /** The same in the schedule's zone, such as `2027-03-28T03:00:00+02:00[Europe/Berlin]`. */
+  /**
+   * The nominal time in the schedule's zone, such as `2027-03-28T03:00:00+02:00[Europe/Berlin]`.
+   */
   readonly localTime: string
-  /** With jitter; unset without. */
+  /** The time after jitter is applied. It is unset if there is no jitter. */
   readonly runTime: Date | undefined
-  /** It does not run for this reason (calendar, DST gap); unspecified: it does. */
+  /**
+   * Why this time is skipped, such as a calendar or a DST gap. It is unspecified if the time runs.
+   */
   readonly skipReason: SkipReason | undefined
-  /** Something to know, such as `moved out of the DST gap`. */
+  /** A human-readable remark, such as `moved out of the DST gap`. */
   readonly note: string
 }
 
 /** A description of a schedule in sentences. */
 export interface ScheduleExplanation {
-  /** One line for people, such as `every day at 02:00, Europe/Berlin`. */
+  /** A human-readable summary, such as `every day at 02:00, Europe/Berlin`. */
   readonly summary: string
   /** The details. */
   readonly explanations: readonly Explanation[]
@@ -2115,85 +2346,94 @@ export interface ScheduleExplanation {
 
 /** A queue. Its limits hold for the whole cluster. */
 export interface Queue {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly queueId: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** To find queues by. Limits as in Task. */
+  /** Labels by which queues can be found. The limits are the same as in Task. */
   readonly labels: Readonly<Record<string, string>>
-  /** Of the queue as a whole. */
+  /** The rate and concurrency limits of the queue as a whole. */
   readonly limit: Limit | undefined
-  /** Of each concurrency key that has no limit of its own (SetKeyLimit). */
+  /** The limits of each concurrency key that has none of its own (see SetKeyLimit). */
   readonly keyLimit: Limit | undefined
-  /** Defaults for the tasks of the queue. */
+  /** The default retry policy of the queue's tasks. */
   readonly retry: RetryPolicyOfTask | undefined
-  /** Defaults for the tasks of the queue. */
+  /** The default attempt timeout of the queue's tasks. */
   readonly attemptTimeoutMs: number | undefined
-  /** Defaults for the tasks of the queue. */
+  /** The default start deadline of the queue's tasks. */
   readonly startDeadlineMs: number | undefined
-  /** Defaults for the tasks of the queue. */
+  /** The default jitter of the queue's tasks. */
   readonly jitter: JitterInput | undefined
-  /** Of its finished tasks. */
+  /** How long the queue keeps its finished tasks. */
   readonly retention: Retention | undefined
-  /** Of its FAILED tasks. */
+  /** How the queue keeps its FAILED tasks, the dead letters. */
   readonly deadLetters: DeadLetterSettings | undefined
   /**
-   * Fills the rate slowly after a pause or idle time: from a tenth to all of it over this time.
-   * Unset: 10 seconds. 0 to 1 hour.
+   * After a pause or an idle time, the rate rises from a tenth of the limit to the full limit over
+   * this time. The default is 10 seconds. The range is 0 to 1 hour.
    */
   readonly slowStartMs: number | undefined
   /**
-   * Tasks that may be PENDING, READY or RETRYING; more are refused with RESOURCE_EXHAUSTED. 0: the
-   * namespace's bound.
+   * The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
+   * RESOURCE_EXHAUSTED. 0 means the namespace's bound.
    */
   readonly maxTasks: number
   /**
-   * How long a READY task waits until its priority counts one higher. Unset: 60 seconds. 1 second
-   * to 24 hours.
+   * How long a READY task waits until its priority counts one higher. The default is 60 seconds.
+   * The range is 1 second to 24 hours.
    */
   readonly priorityAgingMs: number | undefined
   /**
-   * A task that has been due for longer, for any reason, raises TASK_OVERDUE, once until no task is
-   * overdue. Unset: never. 1 second to 366 days.
+   * A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
+   * The event is not repeated until the queue has had no overdue task in between. Unset means
+   * never. The range is 1 second to 366 days.
    */
   readonly overdueAfterMs: number | undefined
-  /** Where it is. */
+  /** Whether the queue is running, paused or draining. */
   readonly state: QueueState
-  /** Changes with every change of the definition or the pause. */
+  /**
+   * A token for optimistic locking that changes with every change of the definition or the pause.
+   */
   readonly etag: string
-  /** Grows with the etag; starts at 1. */
+  /** A number that starts at 1, and grows whenever the etag changes. */
   readonly version: number
   /** When the creation was committed. */
   readonly createTime: Date | undefined
   /** When the definition or the pause last changed. */
   readonly updateTime: Date | undefined
-  /** PAUSED: why, by whom, until when. */
+  /** If the state is PAUSED: why, by whom and until when. */
   readonly pause: SchedulePause | undefined
   /**
-   * It takes no new tasks (DrainQueue): why and since when. Also set while it is PAUSED as well.
+   * Why and since when the queue refuses new tasks (see DrainQueue). It stays set if the queue is
+   * also PAUSED.
    */
   readonly drain: SchedulePause | undefined
 }
 
-/** A host that has no room for tasks that are due, at the nodes that lead them. */
+/** A host for which due tasks are held back, as seen by the leaders of their shards. */
 export interface HostDelay {
-  /** Scheme, name and port, or `connection` and the name of one. */
+  /**
+   * The host's scheme, name and port, or the word `connection` and the name of a broker connection.
+   */
   readonly host: string
-  /** CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY. */
+  /** Why the tasks wait: CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY. */
   readonly reason: BlockReason | undefined
-  /** When the next probe is sent; unset: as soon as another attempt there ends. */
+  /** When the next probe is sent; unset means as soon as another attempt there ends. */
   readonly nextTryTime: Date | undefined
   /** Tasks that wait for it. */
   readonly readyCount: number
-  /** CIRCUIT_OPEN, HOST_THROTTLED: since when it has answered nothing, or signalled overload. */
+  /**
+   * Since when the host has not answered (CIRCUIT_OPEN), or has signalled overload
+   * (HOST_THROTTLED).
+   */
   readonly sinceTime: Date | undefined
 }
 
 /** What a queue is doing. Counts may be some seconds behind. */
 export interface QueueStats {
-  /** Tasks not due. */
+  /** Tasks that are not due yet. */
   readonly pendingCount: number
   /** Tasks due and waiting. */
   readonly readyCount: number
@@ -2209,17 +2449,23 @@ export interface QueueStats {
   readonly dispatchRate: number
   /** Attempts that failed per second, over the last minute. */
   readonly failureRate: number
-  /** From due to sent, the median over the last minute. */
+  /** The median delay from an attempt's due time until it was sent, over the last minute. */
   readonly latencyMsP50: number | undefined
-  /** From due to sent, the 99th percentile over the last minute. */
+  /**
+   * The 99th percentile of the delay from an attempt's due time until it was sent, over the last
+   * minute.
+   */
   readonly latencyMsP99: number | undefined
   /** What READY tasks wait for. */
   readonly blockedBy: readonly string[]
   /** Workers that take tasks of the queue. */
   readonly workerCount: number
-  /** Credits of these workers not used. */
+  /** How many more tasks the queue's workers are ready to accept. */
   readonly workerCredits: number
-  /** The rate now: the limit, or less in slow start or by throttling. 0: no limit. */
+  /**
+   * The rate limit in effect, which is below the configured one during slow start or throttling. 0
+   * means no limit.
+   */
   readonly currentRateLimit: number
   /** Hosts that READY tasks wait for, those with the most tasks first. At most 20. */
   readonly hostDelays: readonly HostDelay[]
@@ -2227,17 +2473,17 @@ export interface QueueStats {
 
 /** A concurrency key of a queue. */
 export interface QueueKey {
-  /** The tenant. */
+  /** The namespace. */
   readonly namespace: string
-  /** The queue. */
+  /** The id of the queue. */
   readonly queueId: string
   /** The key. */
   readonly key: string
-  /** Its own limit; unset: the queue's default. */
+  /** Its own limit; unset means the queue's default. */
   readonly limit: Limit | undefined
-  /** Its share in fairness. 0: the tasks' own. */
+  /** The key's weight in fair queuing. With 0, the weight that its tasks give applies. */
   readonly weight: number
-  /** Set while it is paused. */
+  /** The details of the pause, if the key is paused. */
   readonly pause: SchedulePause | undefined
   /** Tasks due and waiting. */
   readonly readyCount: number
@@ -2246,57 +2492,61 @@ export interface QueueKey {
   /** Tasks not due or between attempts. */
   readonly pendingCount: number
   /**
-   * Its targets signalled overload again and again: nothing starts until then. Unset: something
-   * may, though its share may be lowered.
+   * If set, no task with this key starts before this time, because its targets repeatedly signalled
+   * overload. If unset, tasks may start, though the key's share may be reduced.
    */
   readonly throttledUntil: Date | undefined
 }
 
-/** What a namespace may use, in the whole cluster. 0: the operator's default. */
+/**
+ * The limits of a namespace across the whole cluster. A limit of 0 means the operator's default.
+ */
 export interface NamespaceQuotas {
-  /** Tasks that are not terminal. */
+  /** The maximum number of unfinished tasks. */
   readonly maxLiveTasks: number
-  /** Schedules. */
+  /** The maximum number of schedules. */
   readonly maxSchedules: number
-  /** Queues. */
+  /** The maximum number of queues. */
   readonly maxQueues: number
   /**
-   * Tasks created, changed, cancelled or deleted by calls, per second; schedules and bulk
-   * operations are exempt. Each node enforces an equal share, with a burst of one second.
+   * The maximum number of tasks that calls may create, change, cancel or delete per second.
+   * Schedules and bulk operations are exempt. Each node enforces an equal share, with a burst of
+   * one second.
    */
   readonly maxWritesPerSecond: number
-  /** Attempts per second. */
+  /** The maximum number of attempts started per second. */
   readonly maxDispatchesPerSecond: number
-  /** Attempts in flight. */
+  /** The maximum number of attempts in flight. */
   readonly maxConcurrentDispatches: number
   /**
-   * Bytes of stored payloads, including finished tasks. Writes of the last few seconds may exceed
-   * it.
+   * The maximum size of all stored payloads in bytes, including those of finished tasks. Writes of
+   * the last few seconds may exceed it.
    */
   readonly maxPayloadBytes: number
 }
 
 /** A tenant. */
 export interface Namespace {
-  /** Unique. 1 to 63 characters of `[a-z0-9-]`. */
+  /** The unique name of the namespace. 1 to 63 characters of `[a-z0-9-]`. */
   readonly namespace: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** To find namespaces by. Limits as in Task. */
+  /** Labels by which namespaces can be found. The limits are the same as in Task. */
   readonly labels: Readonly<Record<string, string>>
-  /** What it may use. */
+  /** The limits on what the namespace may use. */
   readonly quotas: NamespaceQuotas
-  /** The default for queues without a retention of their own. */
+  /** The retention of finished tasks in queues that do not set their own. */
   readonly retention: Retention | undefined
-  /** A task for a queue that does not exist makes it. Default false. */
+  /** If true, creating a task in a queue that does not exist creates the queue. */
   readonly createQueuesOnUse: boolean
   /**
-   * Hosts that webhooks may go to; `*.example.com` is allowed. Empty: any that the operator allows.
+   * Hosts that webhooks may go to; `*.example.com` is allowed. Empty means any that the operator
+   * allows.
    */
   readonly allowedHosts: readonly string[]
-  /** No task of it starts; tasks are accepted and wait. Default false. */
+  /** If true, no task of the namespace starts. New tasks are accepted and wait. */
   readonly paused: boolean
-  /** Changes with every change. */
+  /** A token that changes with every update, for optimistic locking. */
   readonly etag: string
   /** When it was created. */
   readonly createTime: Date | undefined
@@ -2304,13 +2554,13 @@ export interface Namespace {
   readonly updateTime: Date | undefined
 }
 
-/** What a namespace uses. May be some seconds behind. */
+/** The current usage of a namespace. It may be a few seconds out of date. */
 export interface NamespaceUsage {
-  /** Tasks that are not terminal. */
+  /** The number of unfinished tasks. */
   readonly liveTasks: number
-  /** Schedules. */
+  /** The number of schedules. */
   readonly schedules: number
-  /** Queues. */
+  /** The number of queues. */
   readonly queues: number
   /** Writes per second, over the last minute. */
   readonly writesPerSecond: number
@@ -2318,65 +2568,65 @@ export interface NamespaceUsage {
   readonly dispatchesPerSecond: number
   /** Attempts in flight. */
   readonly concurrentDispatches: number
-  /** Bytes of payloads kept. */
+  /** The size of all stored payloads in bytes. */
   readonly payloadBytes: number
 }
 
 /** One day. */
 export interface DayOfCalendar {
-  /** `YYYY-MM-DD`. */
+  /** The date, written as `YYYY-MM-DD`. */
   readonly date: string
-  /** Human-readable. At most 128 characters. */
+  /** A human-readable name. At most 128 characters. */
   readonly name: string
   /** The day was imported from `icsUrl`, and is removed with it. */
   readonly fromIcsUrl?: boolean
 }
 
 /**
- * Something that a call left out or reinterpreted, or that is unlikely to be meant. The call
- * succeeded all the same. A response carries them in a field `warnings`, which clients show
- * without knowing the method.
+ * Something that a successful call ignored or reinterpreted, or that is probably unintended. A
+ * response carries them in a field `warnings`, which clients show without knowing the method.
  */
 export interface ReadWarning {
-  /** UPPER_SNAKE, for programs, such as `SHORT_MONTHS`. */
+  /** A machine-readable code, such as `SHORT_MONTHS`. */
   readonly code: string
   /** The path of the field that it is about, as in a field violation. */
   readonly field: string
   /**
-   * Human-readable: what happens, and how to change it. It reads as the continuation of `field`.
+   * A human-readable description of what happens and how to change it. It is worded to follow the
+   * name in `field`.
    */
   readonly message: string
 }
 
 /** A named set of days, in the time zone of the schedule that uses it. */
 export interface Calendar {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly calendarId: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
   /** Single days. At most 3660. */
   readonly days: readonly DayOfCalendar[]
-  /** Days of every year, `MM-DD`. At most 366. */
+  /** Days that recur every year, written as `MM-DD`. At most 366. */
   readonly annualDays: readonly string[]
   /** Days of every week: 1 is Monday, 7 is Sunday. */
   readonly weekdays: readonly number[]
-  /** Changes with every change. */
+  /** A token that changes with every update, for optimistic locking. */
   readonly etag: string
   /** When it was created. */
   readonly createTime: Date | undefined
   /** When it last changed. */
   readonly updateTime: Date | undefined
-  /** How many schedules use it. In lists 0. */
+  /** How many schedules use the calendar. It is always 0 in lists. */
   readonly scheduleCount: number
   /**
-   * Where an iCalendar file is, by `http:`, `https:` or `webcal:`. The cluster reads it after every
-   * change of the calendar, and every day: its all-day events are days of the calendar, beside
-   * those that are given. Empty: nowhere.
+   * The optional `http:`, `https:` or `webcal:` URL of an iCalendar file. The cluster reads the
+   * file every day, and after every change of the calendar. Its all-day events count as days of the
+   * calendar, in addition to those given directly.
    */
   readonly icsUrl: string
-  /** When the file was read last. */
+  /** When `icsUrl` was last read. */
   readonly lastReadTime: Date | undefined
   /**
    * Why the latest read failed; empty if it succeeded. The imported days stay, and the read is
@@ -2387,34 +2637,38 @@ export interface Calendar {
   readonly readPending: boolean
   /**
    * Takes only the events of `ics` and `icsUrl` whose name, description or categories contain one
-   * of these texts, case ignored. Empty: all. At most 16. Kept for as long as there is an `icsUrl`.
+   * of these texts, case ignored. Empty means all. At most 16. Kept for as long as there is an
+   * `icsUrl`.
    */
   readonly icsOnly: readonly string[]
-  /** Leaves out the events that contain one of these texts. Otherwise as `icsOnly`. */
+  /**
+   * Leaves out the events that contain one of these texts. Matching and limits are the same as for
+   * `icsOnly`.
+   */
   readonly icsExcept: readonly string[]
   /** What the last successful read of `icsUrl` left out or reinterpreted. */
   readonly readWarnings: readonly ReadWarning[]
 }
 
-/** A broker. */
+/** A connection to a message broker. */
 export interface BrokerConnection {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly connectionId: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** Which protocol. */
+  /** The broker's protocol. */
   readonly kind: BrokerKind
-  /** `host:port`, or addresses with a scheme. At most 16. */
+  /** The broker's addresses, as `host:port` or with a scheme. At most 16. */
   readonly addresses: readonly string[]
-  /** Name of a credential. Empty: none. */
+  /** The name of a credential. Empty means none. */
   readonly credential: string
-  /** TLS is used. Default false. */
+  /** If true, the connection uses TLS. */
   readonly tls: boolean
-  /** What the driver allows besides, such as `vhost` or `acks`. At most 64. */
+  /** Further options for this kind of broker, such as `vhost` or `acks`. At most 64. */
   readonly options: Readonly<Record<string, string>>
-  /** Changes with every change. */
+  /** A token that changes with every update, for optimistic locking. */
   readonly etag: string
   /** When it was created. */
   readonly createTime: Date | undefined
@@ -2424,9 +2678,9 @@ export interface BrokerConnection {
 
 /** Posts each message as JSON, signed like the webhook of a task. */
 export interface WebhookChannel {
-  /** Name of a webhook secret. Empty: `default`, if there is one. */
+  /** The name of a webhook secret. The default is `default`, if there is one. */
   readonly signingSecret: string
-  /** Name of a bearer, basic or header credential. Empty: none. */
+  /** The name of a bearer, basic or header credential. Empty means none. */
   readonly credential: string
 }
 
@@ -2434,17 +2688,17 @@ export interface WebhookChannel {
 export interface EmailChannel {
   /** The SMTP relay, as `host:port`. An update that changes it has to give the password again. */
   readonly relay: string
-  /** Default STARTTLS. */
+  /** How the connection is encrypted. The default is STARTTLS. */
   readonly security: SmtpSecurity
   /** The sender's address, without a display name. */
   readonly from: string
   /** The recipients' addresses. 1 to 20. */
   readonly to: readonly string[]
-  /** Empty: no authentication. */
+  /** The user name for the relay. Empty means no authentication. */
   readonly username: string
   /**
-   * The CAs to trust, PEM. Empty: the system's. An update that changes it has to give the password
-   * again.
+   * The CAs to trust, PEM. The default is the system's. An update that changes it has to give the
+   * password again.
    */
   readonly caPem: string
 }
@@ -2452,21 +2706,21 @@ export interface EmailChannel {
 /** Triggers and resolves PagerDuty alerts. */
 export interface PagerDutyChannel {
   /**
-   * Empty: `https://events.pagerduty.com/v2/enqueue`. An update that changes it has to give the key
-   * again.
+   * The URL of the Events API. The default is `https://events.pagerduty.com/v2/enqueue`. An update
+   * that changes it has to give the key again.
    */
   readonly url: string
 }
 
 /** A destination for notifications. Its secrets are stored encrypted and never returned. */
 export interface ChannelFields {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly channelId: string
-  /** Human-readable. At most 1024 characters. */
+  /** A human-readable description. At most 1024 characters. */
   readonly description: string
-  /** JSON to a URL of yours. */
+  /** Posts JSON to your own URL. */
   readonly webhook?: WebhookChannel
   /** Mail through an SMTP relay. */
   readonly email?: EmailChannel
@@ -2474,7 +2728,7 @@ export interface ChannelFields {
   readonly pagerduty?: PagerDutyChannel
   /** The host and port that messages go to. */
   readonly destination: string
-  /** Changes with every change. */
+  /** A token that changes with every update, for optimistic locking. */
   readonly etag: string
   /** When it was created. */
   readonly createTime: Date
@@ -2484,29 +2738,32 @@ export interface ChannelFields {
 
 /** A queue holds dead letters. */
 export interface DeadLettersCondition {
-  /** At least this many in one queue. 0: 1. */
+  /** The number of dead letters in one queue from which the condition holds. The default is 1. */
   readonly minCount: number
 }
 
 /** The attempts of a queue fail, or its tasks wait for a host whose circuit breaker is open. */
 export interface FailingReceiversCondition {
-  /** At least this many attempts failed in the last minute. 0: 5. */
+  /** The minimum number of failed attempts in the last minute. The default is 5. */
   readonly minFailures: number
   /**
-   * They are at least this percentage of the queue's attempts in that minute. 0: 50. At most 100.
+   * The minimum percentage of the queue's attempts in the last minute that failed. The default is
+   * 50. At most 100.
    */
   readonly minPercent: number
 }
 
 /** A task is due and has not started, for any reason. */
 export interface LateTasksCondition {
-  /** For longer than this. Unset: 5 minutes. 1 second to 30 days. */
+  /**
+   * How long a task must have been due. The default is 5 minutes. The range is 1 second to 30 days.
+   */
   readonly lateAfterMs: number | undefined
 }
 
 /** A schedule has paused itself after failed runs. */
 export interface PausedSchedulesCondition {
-  /** Schedules that a user paused count too. Default false. */
+  /** If true, schedules that a user paused count too. */
   readonly includeManual: boolean
 }
 
@@ -2515,7 +2772,7 @@ export interface PausedSchedulesCondition {
  * for a quota.
  */
 export interface MissedRunsCondition {
-  /** Runs that were skipped because earlier ones had not finished do not count. Default false. */
+  /** If true, runs that were skipped because earlier ones had not finished do not count. */
   readonly ignoreOverlap: boolean
 }
 
@@ -2523,7 +2780,7 @@ export interface MissedRunsCondition {
 export interface AlertSubject {
   /** Its id. */
   readonly id: string
-  /** Human-readable, such as `12 dead letters`. */
+  /** A human-readable summary, such as `12 dead letters`. */
   readonly detail: string
   /**
    * `queue` or `schedule`, for missed runs. Empty for the other conditions, which have one kind
@@ -2538,7 +2795,7 @@ export interface AlertDelivery {
   readonly channel: string
   /** The destination has accepted it. */
   readonly delivered: boolean
-  /** Why the last try failed; empty: it did not. Tries continue until one succeeds. */
+  /** Why the last try failed; empty means that it did not. Tries continue until one succeeds. */
   readonly lastError: string | undefined
   /** When tries began to fail. */
   readonly failingSince: Date | undefined
@@ -2546,17 +2803,17 @@ export interface AlertDelivery {
 
 /** One condition of a rule that fires or has just ended, as of its latest message. */
 export interface Alert {
-  /** Which one. */
+  /** The condition that the alert is about. */
   readonly condition: AlertCondition
   /** When it fired. */
   readonly startTime: Date | undefined
-  /** When it ended; unset: it is open. */
+  /** When it ended; unset means that it is open. */
   readonly endTime: Date | undefined
-  /** Queues or schedules that meet the condition. */
+  /** The number of queues or schedules that meet the condition. */
   readonly subjectCount: number
-  /** The worst of them. At most 10. */
+  /** The most affected queues or schedules, at most 10. */
   readonly subjects: readonly AlertSubject[]
-  /** One per channel. */
+  /** The delivery status for each channel. */
   readonly deliveries: readonly AlertDelivery[]
 }
 
@@ -2565,49 +2822,53 @@ export interface Alert {
  * all queues or schedules that meet it.
  */
 export interface NotificationRule {
-  /** The tenant. Empty: `default`. */
+  /** The namespace. The default is `default`. */
   readonly namespace: string
-  /** Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
+  /** The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`. */
   readonly ruleId: string
   /** Part of every message, for example a link to a runbook. At most 1024 characters. */
   readonly description: string
-  /** To export and prune rules by. Limits as in Task. */
+  /** Labels by which rules can be exported and pruned. The limits are the same as in Task. */
   readonly labels: Readonly<Record<string, string>>
-  /** Empty: every queue of the namespace. */
+  /** The queue to watch. Empty means every queue of the namespace. */
   readonly queue: string
-  /** Names of channels of the namespace. 1 to 5. */
+  /** The names of 1 to 5 channels of the namespace, to which the messages go. */
   readonly channels: readonly string[]
-  /** Unset: not watched. At least one of the five conditions is required. */
+  /** If set, the rule alerts on dead letters. At least one of the five conditions is required. */
   readonly deadLetters: DeadLettersCondition | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on receivers that fail. */
   readonly failingReceivers: FailingReceiversCondition | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on tasks that start late. */
   readonly lateTasks: LateTasksCondition | null
-  /** Unset: not watched. */
+  /** If set, the rule alerts on schedules that are paused. */
   readonly pausedSchedules: PausedSchedulesCondition | null
-  /** An alert fires when its condition has held this long. Unset: 1 minute. 0 to 24 hours. */
+  /**
+   * An alert fires when its condition has held this long. The default is 1 minute. The range is 0
+   * to 24 hours.
+   */
   readonly fireAfterMs: number | undefined
   /**
-   * An alert is resolved when its condition has been absent this long. Unset: 5 minutes. 0 to 24
-   * hours.
+   * An alert is resolved when its condition has been absent this long. The default is 5 minutes.
+   * The range is 0 to 24 hours.
    */
   readonly resolveAfterMs: number | undefined
   /**
-   * The least time between two messages about an alert that grows. Unset: 5 minutes. 0 to 24 hours.
+   * The minimum time between two messages about an alert that gets worse. The default is 5 minutes.
+   * The range is 0 to 24 hours.
    */
   readonly groupIntervalMs: number | undefined
   /**
-   * A reminder is sent this long after the last message of an open alert. Unset or 0: never. 1
-   * minute to 30 days.
+   * A reminder is sent this long after the last message of an open alert. Unset or 0 means never.
+   * The range is 1 minute to 30 days.
    */
   readonly repeatIntervalMs: number | undefined
-  /** Default ERROR. */
+  /** The severity of the rule's alerts. The default is ERROR. */
   readonly severity: AlertSeverity
-  /** Nothing is watched, and open alerts are closed. Default false. */
+  /** If true, nothing is watched, and open alerts are closed. */
   readonly disabled: boolean
-  /** Unset: not watched. */
+  /** If set, the rule alerts on tasks and runs that expired or were skipped. */
   readonly missedRuns: MissedRunsCondition | null
-  /** Changes with every change of the definition. */
+  /** A token for optimistic locking that changes with every change of the definition. */
   readonly etag: string
   /** When it was created. */
   readonly createTime: Date | undefined
@@ -2626,31 +2887,31 @@ export interface NotificationRule {
 export interface OperationFailure {
   /** Its id. */
   readonly resourceId: string
-  /** Why. */
+  /** Why the resource could not be changed. */
   readonly error: string | undefined
 }
 
 /** A long-running operation. It survives failovers and continues from where it was. */
 export interface BegunOperation {
-  /** The tenant; empty for operations of the cluster. */
+  /** The namespace; empty for operations of the cluster. */
   readonly namespace: string
-  /** Created by the server. */
+  /** The id, which the server generates. */
   readonly operationId: string
-  /** What it does. */
+  /** What the operation does. */
   readonly kind: OperationKind
-  /** Where it is. */
+  /** The state of the operation. */
   readonly state: OperationState
-  /** How many resources it is about, as far as is known. */
+  /** How many resources the operation covers, as far as is known. */
   readonly totalCount: number
   /**
-   * How many were changed (with dry run: would be). A redrive counts the tasks that it queued
-   * again, whatever becomes of them. If the node that ran a backfill died, the runs of its last
-   * half second may count as unchanged.
+   * How many resources were changed or, in a dry run, would be. A redrive counts the tasks that it
+   * queued again, whether or not they then succeed. If the node that ran a backfill died, the runs
+   * of its last half second may count as unchanged.
    */
   readonly succeededCount: number
-  /** How many could not be. */
+  /** How many resources could not be changed. */
   readonly failedCount: number
-  /** How many needed no change. */
+  /** How many resources needed no change. */
   readonly unchangedCount: number
   /** When it was accepted. */
   readonly createTime: Date | undefined
@@ -2658,9 +2919,9 @@ export interface BegunOperation {
   readonly updateTime: Date | undefined
   /** When it ended. */
   readonly endTime: Date | undefined
-  /** FAILED: why. */
+  /** The reason why the operation is FAILED. */
   readonly error: string | undefined
-  /** It only counts. */
+  /** True if the operation only counts, and changes nothing. */
   readonly dryRun: boolean
   /** The caller that started it: `key/<key id>` or `user/<subject>`. */
   readonly createdBy: string
@@ -2670,11 +2931,14 @@ export interface BegunOperation {
   readonly failures: readonly OperationFailure[]
   /** When the record will be deleted: 7 days after its end. */
   readonly expireTime: Date | undefined
-  /** RUNNING: it was cancelled, and ends when the page under way is counted. */
+  /**
+   * True if a RUNNING operation was cancelled. It ends when its current batch of resources is
+   * finished and counted.
+   */
   readonly stopping: boolean
   /**
-   * Its filter in words, such as `queues mail; target example.com`. Empty if it has none, or means
-   * all.
+   * The operation's filter in words, such as `queues mail; target example.com`. It is empty if
+   * there is no filter, or if the filter matches everything.
    */
   readonly selection: string
 }
@@ -2683,7 +2947,10 @@ export interface BegunOperation {
  * How many webhooks each node sends to a host at the same time, each on a connection of its own.
  */
 export interface ConnectionLimit {
-  /** 1 to 1000. With `adaptive` it is the ceiling, and 0 means 1000. */
+  /**
+   * The number of connections per node, from 1 to 1000. With `adaptive` it is the ceiling, and 0
+   * means 1000.
+   */
   readonly maxPerNode: number
   /**
    * Each node starts at its default, adds connections while responses stay fast, and takes some
@@ -2692,19 +2959,22 @@ export interface ConnectionLimit {
   readonly adaptive: boolean
 }
 
-/** A host or a broker connection, and how attempts to it fare. */
+/** A host or a broker connection, with the results of recent attempts to it. */
 export interface ReceiverHealth {
-  /** The tenant. */
+  /** The namespace. */
   readonly namespace: string
-  /** As in HostLimit. */
+  /**
+   * The scheme, name and port, such as `https://api.example.com`, or the word `connection` and the
+   * name of a broker connection.
+   */
   readonly host: string
-  /** Its name for `target` of a TaskFilter. */
+  /** The value for `target` in a TaskFilter that selects this receiver's tasks. */
   readonly target: string
-  /** The gravest state that applies. */
+  /** The most severe state that applies. */
   readonly state: ReceiverState
   /** Attempts that ended within the window. */
   readonly attemptCount: number
-  /** Those of them that failed. */
+  /** Attempts that failed within the window. */
   readonly failureCount: number
   /** Due tasks that wait until it answers again or has room. */
   readonly waitingCount: number
@@ -2712,7 +2982,7 @@ export interface ReceiverHealth {
   readonly lastSuccessTime: Date | undefined
   /** When an attempt last failed. */
   readonly lastFailureTime: Date | undefined
-  /** Why it failed. */
+  /** The error of the last failed attempt. */
   readonly lastError: string
   /** Since when its circuit breaker is open; unset while it is closed. */
   readonly openTime: Date | undefined
@@ -2720,30 +2990,31 @@ export interface ReceiverHealth {
   readonly nextProbeTime: Date | undefined
   /** How many of its URLs are disabled. */
   readonly disabledCount: number
-  /** As in HostLimit; unset: none. */
+  /** The host's rate and concurrency limits, if it has any. */
   readonly limit: Limit | undefined
-  /** As in HostLimit; unset: the default of each node. */
+  /** The host's connection limit. If unset, each node's default applies. */
   readonly connections: ConnectionLimit | undefined
   /**
-   * The connections that a node allows it now, the highest among the nodes. 0: no recent webhooks.
+   * The connections that a node allows it now, the highest among the nodes. 0 means no recent
+   * webhooks.
    */
   readonly allowedConnections: number
 }
 
 /**
- * Somebody knows of a problem. It ends at its time, when the problem gets worse, and when the
- * problem ends.
+ * A record that someone knows about a problem. It ends at `until`, or earlier if the problem gets
+ * worse or disappears.
  */
 export interface Acknowledgement {
-  /** Who, as in the audit log. */
+  /** The caller that acknowledged the problem, named as in the audit log. */
   readonly actor: string
-  /** Why, or what is being done. */
+  /** A note on why the problem is acknowledged, or what is being done. */
   readonly note: string
   /** When it was given. */
   readonly createTime: Date | undefined
   /** When it ends at the latest. */
   readonly until: Date | undefined
-  /** It ends when the problem's count reaches this. 0: no count ends it. */
+  /** It ends when the problem's count reaches this. 0 means no count ends it. */
   readonly endCount: number
 }
 
@@ -2752,31 +3023,39 @@ export interface Acknowledgement {
  * another problem, such as the late tasks of a paused queue, is not listed again.
  */
 export interface Problem {
-  /** Empty: it concerns the whole cluster, and cannot be acknowledged. */
+  /**
+   * The namespace. It is empty for a problem of the whole cluster, which cannot be acknowledged.
+   */
   readonly namespace: string
   /**
-   * Made of kind and subject, such as `dead-letters/billing`. Unique in the namespace, and the same
-   * in every answer.
+   * The problem's id, which consists of its kind and subject, such as `dead-letters/billing`. It is
+   * unique in the namespace, and the same in every response.
    */
   readonly problemId: string
   /** What is wrong. */
   readonly kind: ProblemKind
   /**
-   * CRITICAL: nothing starts, or nobody can tell. ERROR: work is lost or has stopped. WARNING: the
-   * rest.
+   * CRITICAL means that no task starts, or that the state is unknown. ERROR means that work is lost
+   * or has stopped. Everything else is a WARNING.
    */
   readonly severity: AlertSeverity
-  /** `queue`, `schedule`, `receiver`, `worker`, `rule`, `namespace` or `cluster`. */
+  /**
+   * What the problem is about: a `queue`, `schedule`, `receiver`, `worker`, `rule`, `namespace` or
+   * `cluster`.
+   */
   readonly subjectKind: string
-  /** Its id; of a receiver, the host and port or the connection. Empty for the cluster. */
+  /**
+   * The id of what the problem is about. For a receiver it is the host and port, or the connection.
+   * It is empty for the cluster.
+   */
   readonly subject: string
-  /** The queue that is affected. Empty: none in particular. */
+  /** The queue that is affected. Empty means none in particular. */
   readonly queue: string
   /** How many tasks, runs, schedules, handlers or nodes; see ProblemKind. */
   readonly count: number
-  /** A clause for people, such as `12 dead letters in queue billing`. */
+  /** A short human-readable summary, such as `12 dead letters in queue billing`. */
   readonly title: string
-  /** Further sentences. May be empty. */
+  /** A longer explanation, which may be empty. */
   readonly detail: string
   /**
    * The latest error as it was recorded; for editors, with the start of the response. At most 300
@@ -2784,15 +3063,15 @@ export interface Problem {
    */
   readonly error: string
   /**
-   * The earliest time at which it is known to have held; of a forecast, when it will begin. Unset:
-   * unknown.
+   * The earliest time at which the problem is known to have existed or, for a forecast, when it
+   * will begin. It is unset if that is unknown.
    */
   readonly sinceTime: Date | undefined
   /** What to do, as a sentence. */
   readonly remedy: string
-  /** The schedctl command that does it, or tells more. */
+  /** The schedctl command that applies the remedy or shows more details. */
   readonly command: string
-  /** Unset: it is not acknowledged. */
+  /** The acknowledgement, if someone has acknowledged the problem. */
   readonly acknowledgement: Acknowledgement | undefined
 }
 
@@ -2809,17 +3088,17 @@ export interface HistoryCounts {
   readonly succeededCount: number
   /** Attempts that failed, retried or not. */
   readonly failedAttemptCount: number
-  /** Tasks that failed for good. */
+  /** Tasks that failed permanently. */
   readonly deadLetterCount: number
   /** Tasks that expired. */
   readonly expiredCount: number
   /** Runs of schedules that were skipped. */
   readonly skippedCount: number
-  /** From being due to starting; unset if nothing started. */
+  /** The mean delay from an attempt's due time to its start. It is unset if nothing started. */
   readonly meanDelayMs: number | undefined
-  /** The longest such delay. */
+  /** The longest delay from an attempt's due time to its start. */
   readonly maxDelayMs: number | undefined
-  /** Of the attempts that ended; unset if none did. */
+  /** The mean duration of the attempts that ended. It is unset if none did. */
   readonly meanDurationMs: number | undefined
 }
 
@@ -2830,42 +3109,45 @@ export interface HistoryStep {
   /** What was counted. */
   readonly counts: HistoryCounts
   /**
-   * Some or all of the step was not counted, or its nodes did not answer. More may have happened: 0
-   * is not "nothing".
+   * True if some or all of the step was not counted, or its nodes did not answer. The real counts
+   * may be higher, even where they show 0.
    */
   readonly incomplete: boolean
 }
 
 /** What happened in one queue, or at one receiver. */
 export interface HistoryTotal {
-  /** Empty: all that are not listed. */
+  /**
+   * The name of the queue or receiver. It is empty in the entry that sums up all those that are not
+   * listed.
+   */
   readonly name: string
-  /** Over the whole period. */
+  /** The counts over the whole period. */
   readonly counts: HistoryCounts
 }
 
 /** See ClusterService.GetHistory. */
 export interface History {
-  /** In time order, one after the other. A step that contains the present is still growing. */
+  /** The steps, in time order. A step that contains the present is still growing. */
   readonly steps: readonly HistoryStep[]
-  /** The length of each. */
+  /** The length of each step. */
   readonly stepMs: number
   /** The sum of the steps. */
   readonly total: HistoryCounts
   /**
-   * All queues in this period, whatever `queue` and `receiver` say; the most failures first. At
-   * most 100, and the rest.
+   * The totals of each queue in this period, regardless of `queue` and `receiver`, with the most
+   * failures first. After 100 queues, one more entry sums up the rest.
    */
   readonly queues: readonly HistoryTotal[]
-  /** The same for receivers. */
+  /** The totals of each receiver, in the same form as `queues`. */
   readonly receivers: readonly HistoryTotal[]
 }
 
 /** A backlog in which tasks start late. */
 export interface LatePeriod {
-  /** The tenant; empty if the cluster is the limit. */
+  /** The namespace; empty if the cluster is the limit. */
   readonly namespace: string
-  /** Empty if the namespace or the cluster is the limit. */
+  /** The queue. It is empty if the limit is that of the namespace or the cluster. */
   readonly queue: string
   /** What holds the tasks back. */
   readonly cause: ForecastBasis
@@ -2879,27 +3161,30 @@ export interface LatePeriod {
   readonly taskCount: number
   /** The minute in which most of them fall due. */
   readonly peakTime: Date
-  /** Starts per second; 0: unknown. */
+  /** Starts per second; 0 means unknown. */
   readonly rate: number
-  /** As in ForecastLimit. */
+  /**
+   * For CONCURRENCY_LIMIT, the host whose connections are the limit. It is empty if the limit is
+   * the queue's or the namespace's own.
+   */
   readonly host: string
 }
 
 /** How fast the tasks of a queue, a namespace or the cluster can start. */
 export interface ForecastLimit {
-  /** The tenant; empty for the cluster. */
+  /** The namespace; empty for the cluster. */
   readonly namespace: string
-  /** Empty for a namespace or the cluster. */
+  /** The queue. It is empty for the limit of a namespace or the cluster. */
   readonly queue: string
-  /** Starts per second; 0: unknown, and taken as unlimited. */
+  /** Starts per second; 0 means unknown, and taken as unlimited. */
   readonly rate: number
   /** Where the rate comes from. */
   readonly basis: ForecastBasis
-  /** MEASURED: when. */
+  /** When the rate was measured, if the basis is MEASURED. */
   readonly measureTime: Date | undefined
   /**
-   * CONCURRENCY_LIMIT: the host whose connections are the limit; empty if it is the queue's or
-   * namespace's own.
+   * For CONCURRENCY_LIMIT, the host whose connections are the limit. It is empty if the limit is
+   * the queue's or the namespace's own.
    */
   readonly host: string
 }
@@ -2908,25 +3193,30 @@ export interface ForecastLimit {
  * The schedules of a queue that have the same times and jitter, or the stored tasks of a queue.
  */
 export interface ForecastSource {
-  /** The tenant. */
+  /** The namespace. */
   readonly namespace: string
   /** The queue. */
   readonly queue: string
-  /** Such as `0 3 * * *` or `every 900s`; empty for stored tasks. */
+  /**
+   * The times of the schedules, such as `0 3 * * *` or `every 900s`. It is empty for stored tasks.
+   */
   readonly times: string
-  /** Of the times. */
+  /** The time zone of `times`. */
   readonly timeZone: string
-  /** The jitter window; unset: none. */
+  /** The jitter window; unset means none. */
   readonly jitterMs: number
-  /** Runs, or stored tasks. */
+  /** The number of schedule runs or stored tasks. */
   readonly count: number
-  /** Schedules that make these runs; 0 for stored tasks. */
+  /** The number of schedules that create these runs. It is 0 for stored tasks. */
   readonly scheduleCount: number
-  /** Some of them. At most 10. */
+  /** The ids of up to 10 of these schedules. */
   readonly scheduleIds: readonly string[]
-  /** When the first is due, to 10 seconds. */
+  /** When the first run or task is due, with a precision of 10 seconds. */
   readonly firstTime: Date
-  /** `times` for people, such as `every day at 03:00`. An expression with `H` stays as it is. */
+  /**
+   * A human-readable form of `times`, such as `every day at 03:00`. An expression with `H` stays as
+   * it is.
+   */
   readonly timesSummary: string
 }
 
@@ -2936,11 +3226,13 @@ export interface ForecastPeak {
   readonly startTime: Date
   /** Its end, excluded. */
   readonly endTime: Date
-  /** Tasks and runs. */
+  /** The number of tasks and schedule runs that fall due. */
   readonly count: number
-  /** What they come from, the largest first. At most 100. */
+  /** The sources of those tasks and runs, the largest first. At most 100. */
   readonly sources: readonly ForecastSource[]
-  /** It was chosen for the worst delay, and another minute may be busier. */
+  /**
+   * True if this period was chosen because it has the worst delay. Another minute may be busier.
+   */
   readonly worstDelay: boolean
 }
 
@@ -2960,7 +3252,10 @@ export interface ForecastLane {
   readonly delaySeconds: readonly number[]
 }
 
-/** The five lists of numbers have one entry per step. */
+/**
+ * The expected load and delays, in steps of equal length. The five lists of numbers have one
+ * entry per step.
+ */
 export interface ForecastFields {
   /** The start of the first step, which contains the present. */
   readonly startTime: Date
@@ -2968,25 +3263,31 @@ export interface ForecastFields {
   readonly stepMs: number
   /** Tasks that are due already. They start first, and are not in `taskCounts`. */
   readonly overdueCount: number
-  /** Where it will be late, the longest delay first. At most 100. */
+  /** The periods in which tasks will start late, the longest delay first. At most 100. */
   readonly latePeriods: readonly LatePeriod[]
   /** The rates that the forecast is based on: that of the cluster first. At most 100. */
   readonly limits: readonly ForecastLimit[]
-  /** The busiest minute of the worst late period, or else of all; unset if nothing is due. */
+  /**
+   * The busiest minute of the worst late period or, if nothing is late, of the whole forecast. It
+   * is unset if nothing is due.
+   */
   readonly peak: ForecastPeak | undefined
-  /** What runs in the whole period, the largest first. At most 100. */
+  /** The sources of the load over the whole forecast, the largest first. At most 100. */
   readonly sources: readonly ForecastSource[]
-  /** What is approximate or left out, in sentences. */
+  /** Human-readable notes on what is approximate or left out. */
   readonly notes: readonly string[]
   /** Counting is still under way, or has reached a limit, so the true counts may be higher. */
   readonly lowerBound: boolean
   /** The schedules that `whatIf` applies to. At most 1000. */
   readonly changedScheduleIds: readonly string[]
-  /** How many there are. */
+  /** The total number of schedules that `whatIf` applies to. */
   readonly changedScheduleCount: number
-  /** Single queues, if `maxLanes` asks for them: the late ones first, then the busiest. */
+  /**
+   * The forecasts of single queues, if `maxLanes` asks for them. Late queues come first, then the
+   * busiest.
+   */
   readonly lanes: readonly ForecastLane[]
-  /** Queues in which something is due. */
+  /** The number of queues in which something is due. */
   readonly queueCount: number
 }
 
@@ -2998,11 +3299,11 @@ export type HttpMethod =
   | 'PUT'
   /** PATCH, with the payload as body. */
   | 'PATCH'
-  /** GET; the payload has to be empty. */
+  /** GET; the payload must be empty. */
   | 'GET'
-  /** DELETE; the payload has to be empty. */
+  /** DELETE; the payload must be empty. */
   | 'DELETE'
-  /** HEAD; the payload has to be empty. */
+  /** HEAD; the payload must be empty. */
   | 'HEAD'
 
 /** How an attempt went wrong. */
@@ -3017,7 +3318,7 @@ export type FailureKind =
   | 'DNS'
   /** The TLS handshake failed. */
   | 'TLS'
-  /** The address is not allowed here. */
+  /** The cluster's configuration does not allow connections to the address. */
   | 'BLOCKED'
   /** The broker refused the message or did not confirm it. */
   | 'BROKER'
@@ -3029,7 +3330,10 @@ export type FailureKind =
   | 'CONFIGURATION'
   /** The target was disabled by an earlier response. */
   | 'TARGET_DISABLED'
-  /** Tasks that it waited for failed, or were not over in time. No attempt fails in this way. */
+  /**
+   * Tasks that this task waited for failed, or did not finish in time. This is a failure of the
+   * task, and never of an attempt.
+   */
   | 'DEPENDENCY'
 
 /** What follows an attempt. */
@@ -3044,7 +3348,8 @@ export type RetryAction =
   | 'THROTTLE'
   /**
    * The task is FAILED, and so is every task for the same URL and credential until the target is
-   * enabled, see TargetService. Other URLs of the host are not concerned: many receivers share one.
+   * enabled again (see TargetService). Other URLs of the host are not affected, since many
+   * receivers can share a host.
    */
   | 'DISABLE_TARGET'
   /** The attempt was a success. */
@@ -3052,9 +3357,9 @@ export type RetryAction =
 
 /** What happens when the dedupe key is held already. */
 export type DedupeConflict =
-  /** ALREADY_EXISTS, with the task's id in the details. */
+  /** The call fails with ALREADY_EXISTS, and the details have the id of the existing task. */
   | 'REJECT'
-  /** The existing task is the response, unchanged. */
+  /** The call returns the existing task, unchanged. */
   | 'RETURN_EXISTING'
   /**
    * The existing task takes the new definition, time included, if no attempt has started; otherwise
@@ -3062,13 +3367,13 @@ export type DedupeConflict =
    */
   | 'REPLACE'
   /**
-   * The existing task takes the new definition, time included, and the window restarts. If its run
-   * has begun, the new definition becomes a task of its own, and no retry of the old one follows:
-   * the last one is always delivered.
+   * The existing task takes the new definition, including its time, and the window restarts. If the
+   * task has already started, the new definition becomes a separate task, and the old one is not
+   * retried. The latest definition is thus always delivered.
    */
   | 'DEBOUNCE'
   /**
-   * A digest: the payload, which has to be JSON, is appended to the existing task with the same
+   * A digest: the payload, which must be JSON, is appended to the existing task with the same
    * target, whose payload is a JSON array. The first event sets the time and all other options. If
    * the run has begun, or the task has 1000 events or 256 KiB, the event begins the next digest.
    * Needs `delay` or `scheduleTime`, and no `window`.
@@ -3114,16 +3419,16 @@ export type DeliveryGuarantee =
  * passed.
  */
 export type IfExists =
-  /** The error TASK_EXISTS, which names the state of that task. */
+  /** The call fails with TASK_EXISTS, and names the state of the existing task. */
   | 'FAIL'
-  /** That task stays as it is, also if it has ended, and is the response. */
+  /** The call returns the existing task unchanged, even if it has ended. */
   | 'KEEP'
   /**
-   * A task that waits for its first attempt takes the new definition. Any other makes room for a
-   * new one, and is cancelled first if it waits for a retry. Refused with TASK_IN_FLIGHT during an
-   * attempt, and with TASK_DELIVERED if the new target is a webhook or a broker and an attempt
-   * succeeded or has an unknown outcome: the id is their idempotency key, so they would take the
-   * task for a repeat.
+   * An existing task that waits for its first attempt takes the new definition. Any other is
+   * replaced by a new task, and is cancelled first if it waits for a retry. During an attempt the
+   * call fails with TASK_IN_FLIGHT. It fails with TASK_DELIVERED if the new target is a webhook or
+   * a broker and an attempt succeeded or has an unknown outcome. The id is the idempotency key, so
+   * the receiver would discard the new task as a duplicate.
    */
   | 'REPLACE'
 
@@ -3133,21 +3438,24 @@ export type IntervalAnchor =
   | 'EPOCH'
   /** The schedule's `startTime`, or its creation. */
   | 'START'
-  /** The end of the run before. */
+  /** The end of the previous run. */
   | 'COMPLETION'
 
 /** What the days of a calendar do to a schedule. */
 export type CalendarMode =
-  /** Times on its days do not count. */
+  /** Times on the calendar's days are excluded. */
   | 'EXCLUDE'
-  /** Only times on its days count. */
+  /** Only times on the calendar's days are used. */
   | 'ONLY'
-  /** Times on its days move to the same time on the next day that is not in it. */
+  /**
+   * Times on the calendar's days move to the same time on the next day that is not in the calendar.
+   */
   | 'NEXT_DAY'
 
 /**
- * What a local time that does not exist (the clock went forward) means. Not for expressions whose
- * hour is a wildcard or a step, and not for intervals: they continue by the second.
+ * What happens to a local time that does not exist because the clocks went forward. It does not
+ * apply to intervals, or to expressions whose hour is a wildcard or a step: these continue in
+ * elapsed time.
  */
 export type DstGapPolicy =
   /** It is moved by the length of the gap. */
@@ -3156,8 +3464,8 @@ export type DstGapPolicy =
   | 'SKIP'
 
 /**
- * Which one of a local time that exists twice (the clock went back) is meant. Exceptions as for
- * gaps.
+ * Which instant is used for a local time that occurs twice because the clocks went back. The
+ * exceptions of DstGapPolicy apply here too.
  */
 export type DstOverlapPolicy =
   /** The earlier one. */
@@ -3171,18 +3479,18 @@ export type DstOverlapPolicy =
 export type ShortMonths =
   /** That month has no such run, as in cron. */
   | 'SKIP'
-  /** The last day of that month. Days that fall together give one run. */
+  /** The run moves to the last day of that month. Several days that move there give one run. */
   | 'LAST_DAY'
 
 /** Which of the missed occurrences run. */
 export type CatchupMode =
-  /** None. */
+  /** No missed occurrence runs. */
   | 'SKIP'
-  /** The newest, with `missedCount` and `firstMissedTime` of the others. */
+  /** Only the newest runs. Its `missedCount` and `firstMissedTime` describe the others. */
   | 'ONCE'
   /**
-   * All, in order, within the window and the maximum. They wait for each other unless the overlap
-   * policy is ALLOW_ALL.
+   * All missed occurrences run in order, within the window and the maximum. They wait for each
+   * other unless the overlap policy is ALLOW_ALL.
    */
   | 'ALL'
 
@@ -3193,7 +3501,7 @@ export type ScheduleCallbackEvent =
   /** The schedule's run succeeded after CONSECUTIVE_FAILURES was sent. */
   | 'RECOVERY'
 
-/** What happens at an occurrence while `maxConcurrentRuns` runs are not over. */
+/** What happens at an occurrence while `maxConcurrentRuns` runs have not finished. */
 export type OverlapPolicy =
   /** The occurrence is SKIPPED. */
   | 'SKIP'
@@ -3202,27 +3510,27 @@ export type OverlapPolicy =
   /** All wait, up to `bufferLimit`; others are SKIPPED with the reason BUFFER_FULL. */
   | 'BUFFER_ALL'
   /**
-   * The oldest run is asked to end, and gets no further attempt: the connection of a webhook is
-   * cut, a worker is notified. The occurrence starts when it is over.
+   * The oldest run is asked to end, and gets no further attempt: a webhook's connection is closed,
+   * and a worker is notified. The occurrence starts when that run has finished.
    */
   | 'CANCEL_OTHER'
   /** The oldest run is ended at once, its lease revoked, and the occurrence starts. */
   | 'TERMINATE_OTHER'
-  /** It starts beside them. */
+  /** The occurrence starts alongside the unfinished runs. */
   | 'ALLOW_ALL'
 
 /** What happens when the dead letters are full. */
 export type DeadLetterOverflow =
   /** The oldest is dropped, counted, and reported as an event. */
   | 'DROP_OLDEST'
-  /** The queue is paused with the reason. */
+  /** The queue is paused, with a reason that explains why. */
   | 'STOP_DISPATCH'
 
 /**
  * The lifecycle state of a task: PENDING ──clock──▶ READY ──grant──▶ CLAIMED ──start──▶ RUNNING
  * ──▶ COMPLETED ▲ ▲ │ │ │ └──lease lost──────┴──────────────────┤ └───────────── RETRYING (has
  * next_attempt_time) ◀───────┤ └─▶ FAILED COMPLETED, FAILED, CANCELLED, EXPIRED and SKIPPED are
- * terminal: nothing changes them, but that a FAILED task can be redriven.
+ * terminal. They never change, except that a FAILED task can be redriven.
  */
 export type TaskState =
   /** Its time has not come, or it waits for other tasks. */
@@ -3233,11 +3541,14 @@ export type TaskState =
   | 'CLAIMED'
   /** An executor is running it. */
   | 'RUNNING'
-  /** An attempt failed; the next one has its time. */
+  /** An attempt failed, and the next one is scheduled. */
   | 'RETRYING'
   /** Terminal: an attempt succeeded. */
   | 'COMPLETED'
-  /** Terminal: given up. It is among its queue's dead letters and can be redriven. */
+  /**
+   * Terminal: no further attempt is left or allowed. It is among its queue's dead letters and can
+   * be redriven.
+   */
   | 'FAILED'
   /** Terminal: cancelled by a caller or by an overlap policy. */
   | 'CANCELLED'
@@ -3250,7 +3561,7 @@ export type TaskState =
 export type TriggerSource =
   /** CreateTask or BatchCreateTasks. */
   | 'API'
-  /** An occurrence in its time. */
+  /** A regular occurrence of a schedule. */
   | 'SCHEDULE'
   /** TriggerSchedule. */
   | 'MANUAL'
@@ -3277,14 +3588,14 @@ export type DeadLetterReason =
   | 'LEASE_LOST'
   /** The outcome was lost and the task may run at most once. */
   | 'OUTCOME_UNKNOWN'
-  /** More of the tasks that it waited for did not succeed than it tolerates. */
+  /** Too many of the tasks that it waited for did not succeed. */
   | 'DEPENDENCY_FAILED'
-  /** The tasks that it waited for were not over by its deadline. */
+  /** The tasks that it waited for had not finished by its deadline. */
   | 'WAIT_TIMEOUT'
 
 /** Why an occurrence did not run. */
 export type SkipReason =
-  /** The run before was not over and the policy is SKIP. */
+  /** The previous run had not finished, and the overlap policy is SKIP. */
   | 'OVERLAP'
   /** The schedule, its queue or its namespace was paused. */
   | 'PAUSED'
@@ -3292,15 +3603,17 @@ export type SkipReason =
   | 'CATCHUP_WINDOW'
   /** Missed, and `maxCatchupRuns` newer ones had been missed too. */
   | 'CATCHUP_LIMIT'
-  /** Missed, and the catch-up policy is SKIP, or ONCE and a newer one stands for it. */
+  /**
+   * It was missed, and the catch-up mode is SKIP, or is ONCE and a newer occurrence ran instead.
+   */
   | 'CATCHUP_POLICY'
   /** The buffer of the overlap policy was full. */
   | 'BUFFER_FULL'
-  /** An exclusion or a calendar. */
+  /** The time is excluded by the schedule or by a calendar. */
   | 'CALENDAR'
   /** The local time did not exist that day. */
   | 'DST_GAP'
-  /** A quota of the namespace. */
+  /** A quota of the namespace was exhausted. */
   | 'QUOTA'
   /** The schedule had ended: end time, runs used up, or deleted. */
   | 'SCHEDULE_ENDED'
@@ -3310,7 +3623,8 @@ export type ScheduleState =
   /** Creates tasks. */
   | 'ACTIVE'
   /**
-   * Creates none until it is resumed; each occurrence meanwhile is SKIPPED with the reason PAUSED.
+   * Creates no tasks until it is resumed. Each occurrence meanwhile is SKIPPED with the reason
+   * PAUSED.
    */
   | 'PAUSED'
   /** Its end time has passed or its runs are used up. */
@@ -3375,34 +3689,34 @@ export type EndReason =
   | 'LEASE_LOST'
   /** Its schedule was deleted with its tasks (CANCELLED). */
   | 'SCHEDULE_DELETED'
-  /** More of the tasks that it waited for did not succeed than it tolerates (FAILED). */
+  /** Too many of the tasks that it waited for did not succeed (FAILED). */
   | 'DEPENDENCY_FAILED'
-  /** The tasks that it waited for were not over by its deadline (FAILED). */
+  /** The tasks that it waited for had not finished by its deadline (FAILED). */
   | 'WAIT_TIMEOUT'
-  /** Its parent, or a task above that, was cancelled (CANCELLED). */
+  /** Its parent or another ancestor was cancelled (CANCELLED). */
   | 'PARENT_CANCELLED'
 
 /** What a READY task waits for. */
 export type BlockReason =
   /** The queue is paused. */
   | 'QUEUE_PAUSED'
-  /** The key is paused. */
+  /** The task's concurrency key is paused. */
   | 'KEY_PAUSED'
-  /** The queue's rate. */
+  /** The queue's rate limit. */
   | 'QUEUE_RATE'
-  /** The queue's concurrency. */
+  /** The queue's concurrency limit. */
   | 'QUEUE_CONCURRENCY'
-  /** The key's rate. */
+  /** The rate limit of the task's concurrency key. */
   | 'KEY_RATE'
-  /** The key's concurrency. */
+  /** The concurrency limit of the task's concurrency key. */
   | 'KEY_CONCURRENCY'
   /** An earlier task with the same ordering key. */
   | 'ORDERING'
-  /** No worker that takes it has room. */
+  /** No worker that accepts this task has a free slot. */
   | 'NO_WORKER'
   /** The circuit breaker of the target's host is open; only probes are sent. */
   | 'CIRCUIT_OPEN'
-  /** The executors have no room. */
+  /** The executors have no free slots. */
   | 'CAPACITY'
   /** The overlap policy buffers it. */
   | 'OVERLAP'
@@ -3410,7 +3724,7 @@ export type BlockReason =
   | 'NAMESPACE'
   /** The target's host signalled overload. */
   | 'HOST_THROTTLED'
-  /** As many attempts as the target's host keeps up with are in flight. */
+  /** The target's host already has as many attempts in flight as it can handle. */
   | 'HOST_BUSY'
   /** Targets of tasks with the same concurrency key signalled overload. */
   | 'KEY_THROTTLED'
@@ -3421,8 +3735,8 @@ export type BlockReason =
   /** The cluster is paused. */
   | 'CLUSTER_PAUSED'
   /**
-   * It is AT_MOST_ONCE and was just changed: it waits until the continuous backup has that, 10
-   * seconds at most.
+   * The task is AT_MOST_ONCE and was just changed. It waits up to 10 seconds for the continuous
+   * backup to record that change.
    */
   | 'ARCHIVE'
 
@@ -3440,7 +3754,9 @@ export type AttemptOutcome =
   | 'THROTTLED'
   /** The executor's lease ran out: the outcome is unknown. */
   | 'LEASE_EXPIRED'
-  /** It could not be handed over: no connection, address not allowed. */
+  /**
+   * The attempt could not be sent, because there was no connection or the address is not allowed.
+   */
   | 'UNDELIVERABLE'
   /** Cancelled while it ran. */
   | 'CANCELLED'
@@ -3449,13 +3765,13 @@ export type AttemptOutcome =
   /** The executor gave it back before it started; this does not count as an attempt. */
   | 'RELEASED'
 
-/** How much a line of a log matters. */
+/** The severity of a log line. */
 export type LogLevel =
-  /** Detail for those who look for a fault. */
+  /** Details for debugging. */
   | 'DEBUG'
-  /** The normal course. */
+  /** Normal operation. */
   | 'INFO'
-  /** Something is odd, and the work goes on. */
+  /** Something unexpected happened, but the work continues. */
   | 'WARNING'
   /** Something failed. */
   | 'ERROR'
@@ -3466,7 +3782,10 @@ export type QueueState =
   | 'RUNNING'
   /** No task starts; tasks are accepted and wait. Attempts in flight continue. */
   | 'PAUSED'
-  /** New tasks are refused; existing ones run. Also while it is being deleted. */
+  /**
+   * New tasks are refused, and existing ones run. A queue that is being deleted is also in this
+   * state.
+   */
   | 'DRAINING'
 
 /** The conditions of a rule. */
@@ -3529,20 +3848,20 @@ export type OperationState =
   | 'PENDING'
   /** In progress. */
   | 'RUNNING'
-  /** Done; single resources may have failed. */
+  /** The operation has finished. Individual resources may have failed. */
   | 'SUCCEEDED'
-  /** Given up, see `error`. What was done stays done. */
+  /** The operation was abandoned, and `error` says why. Its changes so far are not undone. */
   | 'FAILED'
-  /** Cancelled. What was done stays done. */
+  /** The operation was cancelled. Its changes so far are not undone. */
   | 'CANCELLED'
 
-/** The state of a receiver, from harmless to grave. */
+/** The state of a receiver, in order of increasing severity. */
 export type ReceiverState =
   /** No attempt within the window. */
   | 'IDLE'
   /** None of the other states applies. */
   | 'OK'
-  /** At least half of the attempts failed, the last one among them. */
+  /** At least half of the attempts failed, including the last one. */
   | 'FAILING'
   /** At least one of its URLs is disabled. */
   | 'DISABLED'
@@ -3553,55 +3872,68 @@ export type ReceiverState =
 
 /** The kinds of problems. Each says what its count is. */
 export type ProblemKind =
-  /** A part could not be read, so there may be problems that are not listed. Shards. */
+  /**
+   * Part of the cluster could not be read, so there may be problems that are not listed. It counts
+   * the shards.
+   */
   | 'UNCHECKED'
   /**
-   * A node is down, or another warning of the cluster's status; only for viewers of the whole
-   * cluster. Nodes.
+   * A node is down, or the cluster's status has another warning. Only viewers of the whole cluster
+   * see this. It counts the nodes.
    */
   | 'CLUSTER_DEGRADED'
-  /** The cluster is paused. No count. */
+  /** The cluster is paused. It has no count. */
   | 'CLUSTER_PAUSED'
-  /** The namespace is paused. Due tasks. */
+  /** The namespace is paused. It counts the due tasks. */
   | 'NAMESPACE_PAUSED'
-  /** A paused queue has due tasks, or will have within 24 hours. Those tasks. */
+  /** A paused queue has due tasks, or will have within 24 hours. It counts these tasks. */
   | 'QUEUE_PAUSED'
-  /** A queue holds dead letters. Those. */
+  /** A queue holds dead letters. It counts the dead letters. */
   | 'DEAD_LETTERS'
   /**
-   * Tasks of a queue, or runs of a schedule, missed their start deadline in the last 24 hours.
-   * Those.
+   * Tasks of a queue, or runs of a schedule, missed their start deadline in the last 24 hours. It
+   * counts these tasks or runs.
    */
   | 'EXPIRED'
   /**
-   * Runs were skipped in the last 24 hours: for overlap, after downtime or for a quota. Those.
+   * Runs were skipped in the last 24 hours because of overlap, downtime or a quota. It counts the
+   * skipped runs.
    */
   | 'SKIPPED'
-  /** The last run of a schedule failed. Failed runs in a row, or schedules. */
+  /**
+   * The last run of a schedule failed. It counts the failed runs in a row or, if it covers several
+   * schedules, the schedules.
+   */
   | 'SCHEDULE_FAILING'
-  /** A schedule has paused itself after failed runs. Schedules. */
+  /** A schedule has paused itself after failed runs. It counts the schedules. */
   | 'SCHEDULE_PAUSED'
   /**
-   * A host or broker does not answer, fails most attempts or asks for fewer. Tasks that wait for
-   * it.
+   * A host or broker does not answer, fails most attempts or asks for fewer. It counts the tasks
+   * that wait for the receiver.
    */
   | 'RECEIVER_DOWN'
-  /** URLs of a host are disabled. Those. */
+  /** URLs of a host are disabled. It counts the URLs. */
   | 'TARGET_DISABLED'
   /**
-   * Most attempts of a queue fail. Tasks that wait for a retry, or failed attempts of the last
-   * minute.
+   * Most attempts of a queue fail. It counts the tasks that wait for a retry, or the failed
+   * attempts of the last minute.
    */
   | 'ATTEMPTS_FAILING'
-  /** Due tasks of a queue need a handler that no connected worker has. Those. */
+  /** Due tasks of a queue need a handler that no connected worker has. It counts these tasks. */
   | 'NO_WORKER'
-  /** Handlers of a worker go on after their attempts have ended, and keep their slots. Those. */
+  /**
+   * Handlers of a worker keep running after their attempts have ended, and occupy its slots. It
+   * counts these handlers.
+   */
   | 'WORKER_STUCK'
-  /** A task has been due for longer than its queue's `overdueAfter`, or a minute. Due tasks. */
+  /**
+   * A task has been due for longer than its queue's `overdueAfter`, or else a minute. It counts the
+   * due tasks.
+   */
   | 'LATE'
-  /** By the forecast, tasks will start late within 24 hours. Those. */
+  /** The forecast shows that tasks will start late within 24 hours. It counts these tasks. */
   | 'FORECAST_LATE'
-  /** A notification rule cannot notify. No count. */
+  /** A notification rule cannot send its messages. It has no count. */
   | 'RULE_BROKEN'
 
 /** Where a rate comes from. */

@@ -6,96 +6,101 @@ import "time"
 
 // Task is one unit of work. Only Target is required.
 type Task struct {
-	// Unique in the namespace as long as the record is kept. 1 to 200 characters of
-	// `[A-Za-z0-9_.:~-]`. Empty on create: the server creates one, from `request_id` if there is
-	// one, so that a repeated request gets the same. Ids with `@` are the server's:
-	// `schedule_id@20271224T180000.000Z` for an occurrence.
+	// The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
+	// characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
+	// derives that from `request_id`, if given, so that a retry gets the same id. Only the server
+	// creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence.
 	ID string `api:"taskId"`
-	// The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-	// `default`. A queue that does not exist is an error, unless the namespace creates queues on
-	// use.
+	// The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+	// The default is `default`. A queue that does not exist is an error, unless the namespace
+	// creates queues on use.
 	Queue string
 	// Where the attempts go.
 	Target Target
-	// What is delivered. At most 256 KiB unless the operator allows more by
-	// `tasks.payloadBytesMax`, and never above 1 MiB. Not in BASIC.
+	// The data that is delivered. At most 256 KiB unless the operator allows more by
+	// `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this.
 	Payload []byte
 	// Empty: application/json if the payload is JSON, otherwise application/octet-stream.
 	ContentType string
-	// When it is due. Neither this nor Delay: now. In the past: now. At most 10 years ahead. Kept
-	// in milliseconds; a finer part is rounded up, so that the task is never early.
+	// When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
+	// neither this nor Delay is set. The time is rounded up to a millisecond, so that the task is
+	// never early.
 	ScheduleTime time.Time
 	// Instead of ScheduleTime: this long after a node has taken the request. Give it a unit, as in
 	// 3600 * time.Second.
 	Delay time.Duration
-	// 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-	// slowly, so that nothing starves.
+	// The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+	// urgent. It rises slowly while the task waits, so that no task starves.
 	Priority int
-	// To find tasks by. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`, values at most
-	// 255.
+	// Labels by which tasks can be found. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`,
+	// values at most 255.
 	Labels map[string]string
-	// Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-	// values at most 4096, 16 KiB in all. Not in BASIC.
+	// Data that is stored with the task and given to workers, but is not searchable. At most 64;
+	// keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
 	Metadata map[string]string
-	// In answers of the FULL view: the policy in force, with what was inherited filled in.
+	// How failed attempts are retried. The FULL view shows the effective policy, with inherited
+	// values filled in.
 	RetryPolicy RetryPolicy
-	// Not started this long after it was due: EXPIRED. Unset: the queue's, by default never. 1
-	// second to 366 days.
+	// The task is EXPIRED if it has not started this long after it was due. If unset, it is the
+	// queue's, which is by default never. The range is 1 second to 366 days.
 	StartDeadline time.Duration
-	// How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-	// minutes for webhooks and queues, to 24 hours for workers.
+	// How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds.
+	// It can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers.
 	AttemptTimeout time.Duration
-	// Default AT_LEAST_ONCE.
+	// Whether an attempt may be repeated. The default is AT_LEAST_ONCE.
 	DeliveryGuarantee DeliveryGuarantee
-	// Unset: ID alone makes the task unique. The key stays that of the queue the task was created
-	// in.
+	// Prevents a second task with the same key. If unset, only ID makes the task unique. The key
+	// stays in the queue in which the task was created, even if the task moves.
 	Dedupe Dedupe
-	// Unset: the queue's. The offset in the window is chosen on create; NextAttemptTime shows it.
+	// Delays the task by an offset within a window. The default is the queue's jitter. The offset
+	// is chosen on creation, and NextAttemptTime includes it.
 	Jitter Jitter
-	// How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-	// that is repeated after a lost response has to find the record of the first.
+	// How long the task is kept after it has finished, from 1 minute to 366 days. The default is
+	// the queue's retention. The minimum ensures that a request which is retried after a lost
+	// response still finds the task.
 	Retention time.Duration
-	// At most 8.
+	// Up to 8 messages to send about the task's outcome.
 	Callbacks []Callback
-	// Tasks with the same ordering key in a queue run one after the other, in the order of
-	// ScheduleTime, then of creation; one that retries holds up the rest, one that has ended does
-	// not. At most 128 bytes. Empty: no order. With an ordering key ID has to be empty (the
-	// server's id then routes to the key's shard), there is no jitter, and the queue can not be
-	// changed.
+	// An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at
+	// a time, in the order of ScheduleTime and then of creation. A task that is being retried holds
+	// up the later ones until it has ended. With an ordering key there is no jitter, and the queue
+	// cannot be changed. ID must be empty, because the server chooses an id that belongs to the
+	// key's shard.
 	OrderingKey string
 	// Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-	// bytes. Empty: only the queue's limits.
+	// bytes. Empty means only the queue's limits.
 	ConcurrencyKey string
-	// Unset: the concurrency key is also the fairness key, with weight 1.
+	// The key and weight by which the task shares its queue's capacity with others. Unset means the
+	// concurrency key is also the fairness key, with weight 1.
 	Fairness Fairness
-	// Kept and sent with every attempt.
+	// The caller's trace context, which is sent with every attempt.
 	TraceContext TraceContext
-	// What a creation does if a task with this ID exists. Default FAIL.
+	// What a creation does if a task with this ID exists. The default is FAIL.
 	IfExists IfExists
 
 	// The server sets the remaining fields, and ignores them in requests.
 
 	// The lifecycle state of the task.
 	State TaskState
-	// Changes with every change of the task. To be sent back to change it only if it is still the
-	// same.
+	// A token that changes with every change of the task. Send it with a write to make that fail if
+	// the task has changed since.
 	Etag string
-	// Grows with every change of the task; starts at 1.
+	// A number that starts at 1, and grows with every change of the task.
 	Version uint64
 	// When the creation was committed.
 	CreateTime time.Time
 	// When it last changed.
 	UpdateTime time.Time
-	// PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has
-	// been due. Unset while it waits for other tasks.
+	// When the next attempt of a PENDING or RETRYING task is due, including jitter, or when a READY
+	// task became due. It is unset while the task waits for other tasks.
 	NextAttemptTime time.Time
 	// Attempts that were started, the one in flight included; snoozed and released ones are not
 	// counted.
 	AttemptCount int
-	// CLAIMED, RUNNING: the attempt in flight.
+	// The attempt in flight, if the task is CLAIMED or RUNNING.
 	InFlightAttempt *InFlightAttempt
-	// The error of the last failed attempt, or the wait for its host if the task ended during that
-	// wait.
+	// The error of the last failed attempt. If the task ended while it was waiting for its host,
+	// this describes that wait.
 	LastError *AttemptError
 	// When the first attempt was sent.
 	StartTime time.Time
@@ -105,21 +110,23 @@ type Task struct {
 	EndReason string
 	// The schedule it is an occurrence of.
 	ScheduleID string `api:"scheduleId"`
-	// The scheduled time that it stands for, regardless of jitter and dispatch delay.
+	// The scheduled time that this run represents, without jitter and dispatch delay.
 	NominalTime time.Time
 	// The origin of the task.
 	TriggerSource TriggerSource
-	// SKIPPED: why.
+	// The reason why the task is SKIPPED.
 	SkipReason string
-	// FAILED: why.
+	// The reason why the task is FAILED.
 	DeadLetterReason string
-	// Occurrences missed before this one that it stands for (catch-up policy ONCE).
+	// The number of earlier missed occurrences that this run replaces, under the catch-up mode
+	// ONCE.
 	MissedCount int
-	// The first of them.
+	// The time of the first of the missed occurrences that this run replaces.
 	FirstMissedTime time.Time
-	// READY: the reason it is waiting. Set for single reads, not in lists.
+	// The reasons why a READY task is waiting. They are set when one task is read, but not in
+	// lists.
 	BlockedBy []BlockReason
-	// COMPLETED: what the last attempt returned. Only in FULL.
+	// What the last attempt of a COMPLETED task returned. Only the FULL view includes this.
 	Result *Result
 	// When the record will be deleted.
 	ExpireTime time.Time
@@ -129,15 +136,18 @@ type Task struct {
 	SnoozeCount int
 	// How often it was redriven from the dead letters.
 	RedriveCount int
-	// When the last attempt that has ended was sent. Unset if that is the first: see StartTime.
+	// When the latest finished attempt was sent. It is unset if that was the first attempt, whose
+	// time is StartTime.
 	LastStartTime time.Time
-	// Of a child: its place in its group.
+	// The task's place in its group, if it is a child.
 	Parent *ParentLink
-	// The tasks that come before its run: its predecessors if it has any, otherwise its children.
+	// The progress of the tasks that must finish before this one runs: its predecessors if it has
+	// any, and otherwise its children.
 	Awaited *GroupProgress
-	// The children that its own attempts have started, and that come before its end.
+	// The progress of the children that this task's own attempts have started, which must finish
+	// before the task ends.
 	Started *GroupProgress
-	// Of a digest: how many events its payload lists.
+	// The number of events in the payload, if the task is a digest.
 	EventCount int
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`
@@ -158,30 +168,31 @@ type Target struct {
 // 202 with `task-report-within: <seconds>`: then the receiver reports later (see
 // AttemptReport). Redirects are not followed.
 type WebhookTarget struct {
-	// http or https, at most 2048 characters, no user info; a fragment is not sent. Private,
-	// loopback and link-local addresses are refused unless the operator allows them; the connected
-	// address is what counts.
+	// The http or https URL: at most 2048 characters, no user info. A fragment is not sent.
+	// Private, loopback and link-local addresses are refused unless the operator allows them. That
+	// check applies to the address that is actually connected to.
 	URL string `api:"url"`
 	// Like [net/http.MethodPut]; a node returns it as [HTTPMethodPut]. Default POST.
 	Method string
-	// Sent as they are. At most 64; names at most 128 characters, values at most 4096. Names are
-	// not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`, and those schedd
-	// sets itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`, `trigger-source`,
-	// `idempotency-key`, `user-agent`, and `content-type`, which is the task's `content_type`).
+	// Request headers, which are sent unchanged. At most 64; names at most 128 characters, values
+	// at most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`,
+	// `content-length`, and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`,
+	// `task-*`, `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the
+	// task's `content_type`).
 	Headers map[string]string
-	// Name of the webhook secret of the namespace that signs the request. Empty: the namespace's
-	// secret `default`, if there is one; otherwise the request is not signed.
+	// The name of the webhook secret of the namespace that signs the request. Empty means the
+	// namespace's secret `default`, if there is one; otherwise the request is not signed.
 	SigningSecret string
-	// Name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
-	// certificate. Empty: none.
+	// The name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
+	// certificate. Empty means none.
 	Credential string
-	// Replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the
-	// payload, which then has to be valid UTF-8. Default false.
+	// If true, replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in
+	// the payload, which then must be valid UTF-8.
 	TemplatePayload bool
-	// How much of the response body is kept, in bytes. 0: the namespace's default (4 KiB). At most
-	// 64 KiB; what is longer is truncated, not an error. -1: nothing is kept.
+	// How much of the response body is kept, in bytes. 0 means the namespace's default (4 KiB). At
+	// most 64 KiB; what is longer is truncated, not an error. -1 means that nothing is kept.
 	ResponseBytesMax int
-	// The sender does not sign, whatever secrets there are. Default false.
+	// If true, the request is not signed, even if the namespace has a secret.
 	Unsigned bool
 }
 
@@ -193,18 +204,18 @@ const (
 	HTTPMethodPut = "HTTP_METHOD_PUT"
 	// PATCH, with the payload as body.
 	HTTPMethodPatch = "HTTP_METHOD_PATCH"
-	// GET; the payload has to be empty.
+	// GET; the payload must be empty.
 	HTTPMethodGet = "HTTP_METHOD_GET"
-	// DELETE; the payload has to be empty.
+	// DELETE; the payload must be empty.
 	HTTPMethodDelete = "HTTP_METHOD_DELETE"
-	// HEAD; the payload has to be empty.
+	// HEAD; the payload must be empty.
 	HTTPMethodHead = "HTTP_METHOD_HEAD"
 )
 
 // BrokerTarget is a message published to a broker, confirmed by it. The broker's deduplication
 // id is the task id.
 type BrokerTarget struct {
-	// Name of a connection of the namespace, see ConnectionService.
+	// The name of a connection of the namespace, see ConnectionService.
 	Connection string
 	// RabbitMQ.
 	RabbitMQ *RabbitMQDestination `api:"rabbitmq"`
@@ -214,7 +225,7 @@ type BrokerTarget struct {
 	RedisStream *RedisStreamDestination
 	// Kafka.
 	Kafka *KafkaDestination
-	// Amazon SQS or what speaks its protocol.
+	// Amazon SQS, or a compatible service.
 	SQS *SQSDestination `api:"sqs"`
 	// Message headers or attributes. At most 64; names at most 128 characters, values at most 4096.
 	// Refused are those that a WebhookTarget refuses.
@@ -224,26 +235,26 @@ type BrokerTarget struct {
 // RabbitMQDestination says where a message goes in RabbitMQ. A message that no queue takes is a
 // failed attempt.
 type RabbitMQDestination struct {
-	// Empty: the default exchange, and the routing key names a queue.
+	// The exchange. If empty, the default exchange is used, and the routing key names a queue.
 	Exchange string
-	// At most 255 bytes.
+	// The routing key. At most 255 bytes.
 	RoutingKey string
-	// The broker need not write the message to disk. Default false.
+	// If true, the broker need not write the message to disk.
 	Transient bool
 }
 
 // NATSDestination says where a message goes in NATS JetStream. A subject without a stream is a
 // failed attempt.
 type NATSDestination struct {
-	// Without wildcards.
+	// The subject, which must not contain wildcards.
 	Subject string
 }
 
 // RedisStreamDestination says where a message goes in Redis.
 type RedisStreamDestination struct {
-	// The stream.
+	// The key of the stream.
 	Key string
-	// The stream is trimmed to about this many entries. 0: never.
+	// The stream is trimmed to about this many entries. 0 means never.
 	MaxLength int64
 }
 
@@ -251,7 +262,8 @@ type RedisStreamDestination struct {
 type KafkaDestination struct {
 	// The topic.
 	Topic string
-	// The record's key. Empty: the ordering key of the task if it has one, otherwise the task id.
+	// The record's key. Empty means the ordering key of the task if it has one, otherwise the task
+	// id.
 	Key string
 }
 
@@ -259,80 +271,87 @@ type KafkaDestination struct {
 type SQSDestination struct {
 	// The queue's address.
 	QueueURL string `api:"queueUrl"`
-	// For FIFO queues. Empty: the ordering key of the task if it has one, otherwise the task id.
+	// The message group id, for FIFO queues. Empty means the ordering key of the task if it has
+	// one, otherwise the task id.
 	MessageGroupID string `api:"messageGroupId"`
 }
 
 // WorkerTarget is a worker that leases tasks of the task's queue through WorkerService.
 type WorkerTarget struct {
-	// Which function of the worker runs the task; workers may ask for some only. 1 to 128
-	// characters of `[A-Za-z0-9_.:~-]`. Empty: the worker's only one.
+	// The name of the worker's function that runs the task. A worker can ask for only certain
+	// handlers. 1 to 128 characters of `[A-Za-z0-9_.:~-]`. It may be empty if the worker has only
+	// one.
 	Handler string
 }
 
-// RetryPolicy says what a failed attempt leads to. The first limit that is reached ends the
-// task: MaxAttempts OR MaxAge.
+// RetryPolicy says when and how often a failed attempt is retried. The task fails as soon as it
+// reaches either MaxAttempts or MaxAge.
 type RetryPolicy struct {
-	// Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but MaxAge. 1: no
-	// retry. At most 1000. -1: no limit; MaxAge then has to be set.
+	// The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
+	// the value is inherited, and by default only MaxAge limits the attempts. -1 means no limit,
+	// and requires MaxAge.
 	MaxAttempts int
-	// No retry is planned for later than this after the due time; or after the first attempt, if
-	// that was held back for more than a tenth of it; or after the time that a worker or a receiver
-	// postponed the task to. Unset: inherited; by default no limit where MaxAttempts is set,
-	// otherwise 3 days, or for a run of a schedule that holds up later ones until the next one is
-	// due, but at least 10 minutes. 1 second to 366 days.
+	// How long the task is retried, from 1 second to 366 days. It counts from the due time, with
+	// two exceptions. If the first attempt was delayed by more than a tenth of this age, it counts
+	// from that attempt. If a worker or receiver postponed the task, it counts from the new time.
+	// If unset, it is inherited. The default is no limit if MaxAttempts is set, and otherwise 3
+	// days. A schedule's run that holds up later runs is instead retried until the next one is due,
+	// but for at least 10 minutes.
 	MaxAge time.Duration
-	// Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours.
+	// The wait before the second attempt. If unset, it is inherited, and is by default 1 second.
+	// The range is 100 ms to 24 hours.
 	MinBackoff time.Duration
-	// Upper bound of the wait. Unset: inherited, by default 10 minutes, or 1 hour where MaxAttempts
-	// is set. MinBackoff to 7 days.
+	// The longest wait between attempts, from MinBackoff to 7 days. If unset, it is inherited, and
+	// is by default 10 minutes, or 1 hour if MaxAttempts is set.
 	MaxBackoff time.Duration
-	// Each wait is the one before times this. 0: inherited, by default 2. 1.0 to 10.0; 1.0 is a
-	// constant wait. Kept in hundredths.
+	// The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with
+	// two decimal places. If 0, it is inherited, and is by default 2.
 	BackoffMultiplier float64
-	// Part of the wait that is random: 0.2 means 80 % to 100 % of it. Unset: inherited, by default
-	// 0.2. 0 to 1, kept in hundredths.
+	// The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
+	// of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
+	// by default 0.2.
 	Jitter *float64
-	// Ignores `Retry-After` and `task-snooze-until` in the response. Default false.
+	// If true, ignores `Retry-After` and `task-snooze-until` in the response.
 	IgnoreRetryAfter bool
-	// Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At
-	// most 7 days. Where it is set it also bounds for how long a response may postpone the task
-	// (`task-snooze-until`). Like the option before, it guards against receivers, which may be
-	// somebody else's: a worker's own `retry_after` is always obeyed.
+	// The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and
+	// is by default 1 hour. If set, it also limits how long a response may postpone the task with
+	// `task-snooze-until`. Like IgnoreRetryAfter, it protects against receivers that you do not
+	// control. A worker's own `retry_after` is always obeyed.
 	MaxRetryAfter time.Duration
-	// Looked at in order, before the default rules; the first that matches decides. At most 32.
-	// Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and
-	// 451 FAIL, since the same request would be refused again; all else RETRY, of these 429, 502,
-	// 503 and 504 also THROTTLE.
+	// Up to 32 rules that are tried in order before the default rules. The first match decides. By
+	// default, 2xx succeeds and 410 is DISABLE_TARGET. 400, 406, 411 to 417, 422, 426, 428, 431 and
+	// 451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are
+	// THROTTLE, and everything else is RETRY.
 	Rules []RetryRule
-	// The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
-	// days. Unless they are set beside it, MaxAttempts is one more than the waits, and there is no
-	// MaxAge and no Jitter. With more attempts the last wait repeats. Not with MinBackoff,
-	// MaxBackoff or BackoffMultiplier. An update that sets the waits unsets those of these six that
-	// it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
-	// backoff is set.
+	// An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100
+	// ms to 366 days. Unless the same policy sets them, MaxAttempts is the number of waits plus
+	// one, and there is no MaxAge and no Jitter. If there are more attempts, the last wait repeats.
+	// It cannot be combined with MinBackoff, MaxBackoff or BackoffMultiplier. An update that sets
+	// the waits clears each of these six fields that it does not name, and an update that sets a
+	// backoff removes the waits. If empty, the waits are inherited, unless a backoff is set.
 	Waits []time.Duration
 }
 
 // RetryRule says what to do about one kind of outcome.
 type RetryRule struct {
-	// Any of these statuses, both ends included.
+	// Matches an HTTP status in any of these ranges.
 	HTTPStatuses []HTTPStatusRange `api:"httpStatuses"`
-	// Any of these kinds of failure.
+	// Matches any of these kinds of failure.
 	Kinds []FailureKind
-	// Any of these error types, as the worker names them. At most 16 of at most 128 characters.
+	// Matches any of these error types, as the worker names them. At most 16 of at most 128
+	// characters.
 	ErrorTypes []string
-	// What to do when one of the above matches.
+	// What to do when a status, a kind of failure or an error type matches.
 	Action RetryAction
-	// Wait for this long instead of the computed backoff. Unset: the computed one.
+	// If set, the task waits this long instead of the computed backoff.
 	Backoff time.Duration
 }
 
 // HTTPStatusRange: HTTP statuses from First to Last.
 type HTTPStatusRange struct {
-	// 100 to 599.
+	// The first status of the range, from 100 to 599.
 	First int
-	// First to 599. 0: the same as First.
+	// The last status of the range, from First to 599. 0 means the same as First.
 	Last int
 }
 
@@ -350,7 +369,7 @@ const (
 	FailureDNS FailureKind = "FAILURE_KIND_DNS"
 	// The TLS handshake failed.
 	FailureTLS FailureKind = "FAILURE_KIND_TLS"
-	// The address is not allowed here.
+	// The cluster's configuration does not allow connections to the address.
 	FailureBlocked FailureKind = "FAILURE_KIND_BLOCKED"
 	// The broker refused the message or did not confirm it.
 	FailureBroker FailureKind = "FAILURE_KIND_BROKER"
@@ -362,7 +381,8 @@ const (
 	FailureConfiguration FailureKind = "FAILURE_KIND_CONFIGURATION"
 	// The target was disabled by an earlier response.
 	FailureTargetDisabled FailureKind = "FAILURE_KIND_TARGET_DISABLED"
-	// Tasks that it waited for failed, or were not over in time. No attempt fails in this way.
+	// Tasks that this task waited for failed, or did not finish in time. This is a failure of the
+	// task, and never of an attempt.
 	FailureDependency FailureKind = "FAILURE_KIND_DEPENDENCY"
 )
 
@@ -378,8 +398,8 @@ const (
 	// while.
 	ActionThrottle RetryAction = "RETRY_ACTION_THROTTLE"
 	// The task is FAILED, and so is every task for the same URL and credential until the target is
-	// enabled, see TargetService. Other URLs of the host are not concerned: many receivers share
-	// one.
+	// enabled again (see TargetService). Other URLs of the host are not affected, since many
+	// receivers can share a host.
 	ActionDisableTarget RetryAction = "RETRY_ACTION_DISABLE_TARGET"
 	// The attempt was a success.
 	ActionSucceed RetryAction = "RETRY_ACTION_SUCCEED"
@@ -400,20 +420,20 @@ const (
 
 // Dedupe: keeps a second task with the same key from being created.
 type Dedupe struct {
-	// 1 to 200 bytes of UTF-8. The key is known per namespace and queue; with an ordering key, per
-	// ordering key. With a dedupe key `task_id` has to be empty: the server's id then routes to the
-	// key's shard.
+	// The key: 1 to 200 bytes of UTF-8. It is unique within a namespace and queue or, if the task
+	// has an ordering key, within that ordering key. `task_id` must be empty, because the server
+	// chooses an id that belongs to the key's shard.
 	Key string
-	// How long the key is held, from the creation on. Unset: until the task is terminal. 1 second
-	// to 30 days.
+	// How long the key is held, from the creation on. Unset means until the task is terminal. The
+	// range is 1 second to 30 days.
 	Window time.Duration
-	// What happens to the second one.
+	// What happens when another task is created with the same key.
 	OnConflict DedupeConflict
-	// With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
-	// unlimited. 1 second to 30 days.
+	// With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset means
+	// unlimited. The range is 1 second to 30 days.
 	MaxWait time.Duration
-	// With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
-	// time.
+	// With COLLECT, the number of events at which the digest becomes due immediately, from 1 to
+	// 1000. With 0 it waits for its due time.
 	MaxCount int
 }
 
@@ -421,26 +441,26 @@ type Dedupe struct {
 type DedupeConflict string
 
 const (
-	// ALREADY_EXISTS, with the task's id in the details.
+	// The call fails with ALREADY_EXISTS, and the details have the id of the existing task.
 	DedupeReject DedupeConflict = "DEDUPE_CONFLICT_REJECT"
-	// The existing task is the response, unchanged.
+	// The call returns the existing task, unchanged.
 	DedupeReturnExisting DedupeConflict = "DEDUPE_CONFLICT_RETURN_EXISTING"
 	// The existing task takes the new definition, time included, if no attempt has started;
 	// otherwise ALREADY_EXISTS.
 	DedupeReplace DedupeConflict = "DEDUPE_CONFLICT_REPLACE"
-	// The existing task takes the new definition, time included, and the window restarts. If its
-	// run has begun, the new definition becomes a task of its own, and no retry of the old one
-	// follows: the last one is always delivered.
+	// The existing task takes the new definition, including its time, and the window restarts. If
+	// the task has already started, the new definition becomes a separate task, and the old one is
+	// not retried. The latest definition is thus always delivered.
 	DedupeDebounce DedupeConflict = "DEDUPE_CONFLICT_DEBOUNCE"
-	// A digest: the payload, which has to be JSON, is appended to the existing task with the same
+	// A digest: the payload, which must be JSON, is appended to the existing task with the same
 	// target, whose payload is a JSON array. The first event sets the time and all other options.
 	// If the run has begun, or the task has 1000 events or 256 KiB, the event begins the next
 	// digest. Needs `delay` or `schedule_time`, and no `window`.
 	DedupeCollect DedupeConflict = "DEDUPE_CONFLICT_COLLECT"
 )
 
-// Jitter says how an occurrence or a task is moved within a window, to spread what is due at
-// round times.
+// Jitter is a delay within a window, which spreads out tasks that would otherwise be due at the
+// same moment.
 type Jitter struct {
 	// Length of the window. The time moves later only, by less than this. At most 24 hours.
 	Max time.Duration
@@ -466,9 +486,10 @@ type Callback struct {
 	// Where it goes: a webhook, a broker, or a worker's handler in the queue of the task. Its
 	// payload is the JSON of an Event.
 	Target Target
-	// For CONSECUTIVE_FAILURES: after how many. 2 to 1000.
+	// For CONSECUTIVE_FAILURES, the number of failed runs in a row that triggers the callback, from
+	// 2 to 1000.
 	ConsecutiveFailures int
-	// The event contains the task's payload and result. Default false.
+	// If true, the event contains the task's payload and result.
 	IncludePayload bool
 }
 
@@ -497,7 +518,8 @@ type Fairness struct {
 	// Keys get turns in proportion to their weights, however many tasks each has. At most 128
 	// bytes.
 	Key string
-	// Share of this key, the newest task's counts. 0: 1. 1 to 100.
+	// This key's relative share, from 1 to 100. The weight of the key's newest task applies. The
+	// default is 1.
 	Weight int
 }
 
@@ -505,9 +527,9 @@ type Fairness struct {
 // records traces sends the context of the attempt's span instead, also in the task of a
 // WorkerAssignment.
 type TraceContext struct {
-	// As the header of this name. At most 128 characters.
+	// The value of the Traceparent header. At most 128 characters.
 	Traceparent string
-	// As the header of this name. At most 512 characters.
+	// The value of the Tracestate header. At most 512 characters.
 	Tracestate string
 }
 
@@ -516,15 +538,15 @@ type TraceContext struct {
 type IfExists string
 
 const (
-	// The error TASK_EXISTS, which names the state of that task.
+	// The call fails with TASK_EXISTS, and names the state of the existing task.
 	IfExistsFail IfExists = "IF_EXISTS_FAIL"
-	// That task stays as it is, also if it has ended, and is the response.
+	// The call returns the existing task unchanged, even if it has ended.
 	IfExistsKeep IfExists = "IF_EXISTS_KEEP"
-	// A task that waits for its first attempt takes the new definition. Any other makes room for a
-	// new one, and is cancelled first if it waits for a retry. Refused with TASK_IN_FLIGHT during
-	// an attempt, and with TASK_DELIVERED if the new target is a webhook or a broker and an attempt
-	// succeeded or has an unknown outcome: the id is their idempotency key, so they would take the
-	// task for a repeat.
+	// An existing task that waits for its first attempt takes the new definition. Any other is
+	// replaced by a new task, and is cancelled first if it waits for a retry. During an attempt the
+	// call fails with TASK_IN_FLIGHT. It fails with TASK_DELIVERED if the new target is a webhook
+	// or a broker and an attempt succeeded or has an unknown outcome. The id is the idempotency
+	// key, so the receiver would discard the new task as a duplicate.
 	IfExistsReplace IfExists = "IF_EXISTS_REPLACE"
 )
 
@@ -540,11 +562,12 @@ const (
 	TaskClaimed TaskState = "TASK_STATE_CLAIMED"
 	// An executor is running it.
 	TaskRunning TaskState = "TASK_STATE_RUNNING"
-	// An attempt failed; the next one has its time.
+	// An attempt failed, and the next one is scheduled.
 	TaskRetrying TaskState = "TASK_STATE_RETRYING"
 	// Terminal: an attempt succeeded.
 	TaskCompleted TaskState = "TASK_STATE_COMPLETED"
-	// Terminal: given up. It is among its queue's dead letters and can be redriven.
+	// Terminal: no further attempt is left or allowed. It is among its queue's dead letters and can
+	// be redriven.
 	TaskFailed TaskState = "TASK_STATE_FAILED"
 	// Terminal: cancelled by a caller or by an overlap policy.
 	TaskCancelled TaskState = "TASK_STATE_CANCELLED"
@@ -556,9 +579,10 @@ const (
 
 // InFlightAttempt is the attempt that an executor holds a lease for.
 type InFlightAttempt struct {
-	// 1 for the first.
+	// The number of the attempt, counted from 1.
 	Number int `api:"attemptNumber"`
-	// `node/<node id>` for webhooks and queues, `worker/<worker id>` for workers.
+	// The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker
+	// id>` for workers.
 	Executor string
 	// The executor's session with the shard.
 	SessionID string `api:"sessionId"`
@@ -578,9 +602,9 @@ type InFlightAttempt struct {
 	CancelRequested bool
 	// The worker's latest progress report. At most 1 KiB.
 	Progress string
-	// How much of its work it has done, in the worker's own unit.
+	// How much of the work is done, in a unit that the worker chooses.
 	Done float64
-	// How much there is in all. 0: not known.
+	// How much work there is in total, or 0 if that is not known.
 	Total float64
 }
 
@@ -588,15 +612,15 @@ type InFlightAttempt struct {
 type AttemptError struct {
 	// What kind of failure it was.
 	Kind FailureKind
-	// Human-readable. At most 4096 characters; truncated, not refused.
+	// A human-readable message. At most 4096 characters; anything longer is truncated.
 	Message string
 	// The HTTP status, if there was a response.
 	HTTPStatus int `api:"httpStatus"`
 	// The type of the error, as the worker names it. At most 128 characters.
 	ErrorType string
-	// Which attempt.
+	// The number of the attempt that failed.
 	AttemptNumber int
-	// When.
+	// When the attempt failed.
 	Time time.Time
 	// The worker's stack trace. At most 8 KiB. Only for listed attempts, in FULL.
 	Stack string
@@ -628,11 +652,11 @@ const (
 	EndReasonLeaseLost = "END_REASON_LEASE_LOST"
 	// Its schedule was deleted with its tasks (CANCELLED).
 	EndReasonScheduleDeleted = "END_REASON_SCHEDULE_DELETED"
-	// More of the tasks that it waited for did not succeed than it tolerates (FAILED).
+	// Too many of the tasks that it waited for did not succeed (FAILED).
 	EndReasonDependencyFailed = "END_REASON_DEPENDENCY_FAILED"
-	// The tasks that it waited for were not over by its deadline (FAILED).
+	// The tasks that it waited for had not finished by its deadline (FAILED).
 	EndReasonWaitTimeout = "END_REASON_WAIT_TIMEOUT"
-	// Its parent, or a task above that, was cancelled (CANCELLED).
+	// Its parent or another ancestor was cancelled (CANCELLED).
 	EndReasonParentCancelled = "END_REASON_PARENT_CANCELLED"
 )
 
@@ -642,7 +666,7 @@ type TriggerSource string
 const (
 	// CreateTask or BatchCreateTasks.
 	TriggerSourceAPI TriggerSource = "TRIGGER_SOURCE_API"
-	// An occurrence in its time.
+	// A regular occurrence of a schedule.
 	TriggerSourceSchedule TriggerSource = "TRIGGER_SOURCE_SCHEDULE"
 	// TriggerSchedule.
 	TriggerSourceManual TriggerSource = "TRIGGER_SOURCE_MANUAL"
@@ -658,7 +682,7 @@ const (
 
 // Why an occurrence did not run. Empty: the task is not SKIPPED.
 const (
-	// The run before was not over and the policy is SKIP.
+	// The previous run had not finished, and the overlap policy is SKIP.
 	SkipReasonOverlap = "SKIP_REASON_OVERLAP"
 	// The schedule, its queue or its namespace was paused.
 	SkipReasonPaused = "SKIP_REASON_PAUSED"
@@ -666,15 +690,15 @@ const (
 	SkipReasonCatchupWindow = "SKIP_REASON_CATCHUP_WINDOW"
 	// Missed, and `max_catchup_runs` newer ones had been missed too.
 	SkipReasonCatchupLimit = "SKIP_REASON_CATCHUP_LIMIT"
-	// Missed, and the catch-up policy is SKIP, or ONCE and a newer one stands for it.
+	// It was missed, and the catch-up mode is SKIP, or is ONCE and a newer occurrence ran instead.
 	SkipReasonCatchupPolicy = "SKIP_REASON_CATCHUP_POLICY"
 	// The buffer of the overlap policy was full.
 	SkipReasonBufferFull = "SKIP_REASON_BUFFER_FULL"
-	// An exclusion or a calendar.
+	// The time is excluded by the schedule or by a calendar.
 	SkipReasonCalendar = "SKIP_REASON_CALENDAR"
 	// The local time did not exist that day.
 	SkipReasonDSTGap = "SKIP_REASON_DST_GAP"
-	// A quota of the namespace.
+	// A quota of the namespace was exhausted.
 	SkipReasonQuota = "SKIP_REASON_QUOTA"
 	// The schedule had ended: end time, runs used up, or deleted.
 	SkipReasonScheduleEnded = "SKIP_REASON_SCHEDULE_ENDED"
@@ -694,35 +718,35 @@ const (
 	DeadLetterReasonLeaseLost = "DEAD_LETTER_REASON_LEASE_LOST"
 	// The outcome was lost and the task may run at most once.
 	DeadLetterReasonOutcomeUnknown = "DEAD_LETTER_REASON_OUTCOME_UNKNOWN"
-	// More of the tasks that it waited for did not succeed than it tolerates.
+	// Too many of the tasks that it waited for did not succeed.
 	DeadLetterReasonDependencyFailed = "DEAD_LETTER_REASON_DEPENDENCY_FAILED"
-	// The tasks that it waited for were not over by its deadline.
+	// The tasks that it waited for had not finished by its deadline.
 	DeadLetterReasonWaitTimeout = "DEAD_LETTER_REASON_WAIT_TIMEOUT"
 )
 
-// BlockReason says what a READY task waits for. Empty: nothing known.
+// BlockReason says what a READY task waits for. Empty: no reason is known.
 type BlockReason string
 
 const (
 	// The queue is paused.
 	BlockReasonQueuePaused BlockReason = "BLOCK_REASON_QUEUE_PAUSED"
-	// The key is paused.
+	// The task's concurrency key is paused.
 	BlockReasonKeyPaused BlockReason = "BLOCK_REASON_KEY_PAUSED"
-	// The queue's rate.
+	// The queue's rate limit.
 	BlockReasonQueueRate BlockReason = "BLOCK_REASON_QUEUE_RATE"
-	// The queue's concurrency.
+	// The queue's concurrency limit.
 	BlockReasonQueueConcurrency BlockReason = "BLOCK_REASON_QUEUE_CONCURRENCY"
-	// The key's rate.
+	// The rate limit of the task's concurrency key.
 	BlockReasonKeyRate BlockReason = "BLOCK_REASON_KEY_RATE"
-	// The key's concurrency.
+	// The concurrency limit of the task's concurrency key.
 	BlockReasonKeyConcurrency BlockReason = "BLOCK_REASON_KEY_CONCURRENCY"
 	// An earlier task with the same ordering key.
 	BlockReasonOrdering BlockReason = "BLOCK_REASON_ORDERING"
-	// No worker that takes it has room.
+	// No worker that accepts this task has a free slot.
 	BlockReasonNoWorker BlockReason = "BLOCK_REASON_NO_WORKER"
 	// The circuit breaker of the target's host is open; only probes are sent.
 	BlockReasonCircuitOpen BlockReason = "BLOCK_REASON_CIRCUIT_OPEN"
-	// The executors have no room.
+	// The executors have no free slots.
 	BlockReasonCapacity BlockReason = "BLOCK_REASON_CAPACITY"
 	// The overlap policy buffers it.
 	BlockReasonOverlap BlockReason = "BLOCK_REASON_OVERLAP"
@@ -730,7 +754,7 @@ const (
 	BlockReasonNamespace BlockReason = "BLOCK_REASON_NAMESPACE"
 	// The target's host signalled overload.
 	BlockReasonHostThrottled BlockReason = "BLOCK_REASON_HOST_THROTTLED"
-	// As many attempts as the target's host keeps up with are in flight.
+	// The target's host already has as many attempts in flight as it can handle.
 	BlockReasonHostBusy BlockReason = "BLOCK_REASON_HOST_BUSY"
 	// Targets of tasks with the same concurrency key signalled overload.
 	BlockReasonKeyThrottled BlockReason = "BLOCK_REASON_KEY_THROTTLED"
@@ -740,8 +764,8 @@ const (
 	BlockReasonHostConcurrency BlockReason = "BLOCK_REASON_HOST_CONCURRENCY"
 	// The cluster is paused.
 	BlockReasonClusterPaused BlockReason = "BLOCK_REASON_CLUSTER_PAUSED"
-	// It is AT_MOST_ONCE and was just changed: it waits until the continuous backup has that, 10
-	// seconds at most.
+	// The task is AT_MOST_ONCE and was just changed. It waits up to 10 seconds for the continuous
+	// backup to record that change.
 	BlockReasonArchive BlockReason = "BLOCK_REASON_ARCHIVE"
 )
 
@@ -753,57 +777,59 @@ type Result struct {
 	ContentType string
 	// The HTTP status; 0 for queues and workers.
 	HTTPStatus int `api:"httpStatus"`
-	// The data was longer and is cut.
+	// True if the data was longer and has been truncated.
 	Truncated bool
 	// Not reported: always empty. A broker's receipt is in Data, as JSON.
 	Receipt string
-	// The attempt that gave it.
+	// The number of the attempt that returned this result.
 	AttemptNumber int
-	// When.
+	// When the result was returned.
 	Time time.Time
 }
 
 // ParentLink is a child's place in its group.
 type ParentLink struct {
-	// The parent.
+	// The id of the parent.
 	TaskID string `api:"taskId"`
 	// The child's name among its siblings.
 	Name string
 	// The siblings that it runs after.
 	After []string
-	// An attempt of the parent started it: it counts in the parent's `started`, not in `awaited`.
+	// True if an attempt of the parent started this child. It then counts in the parent's
+	// `started`, and not in `awaited`.
 	StartedByParent bool
 }
 
-// GroupProgress says how far the tasks are that another one waits for. The counts change
+// GroupProgress is the progress of the tasks that another task waits for. The counts change
 // without a new `etag`.
 type GroupProgress struct {
-	// All of them.
+	// The total number of tasks.
 	TotalCount int
-	// Those that are not terminal.
+	// The number of unfinished tasks.
 	UnfinishedCount int
-	// Those that are COMPLETED.
+	// The number of COMPLETED tasks.
 	CompletedCount int
-	// Those that are FAILED.
+	// The number of FAILED tasks.
 	FailedCount int
-	// Those that are CANCELLED or EXPIRED.
+	// The number of CANCELLED or EXPIRED tasks.
 	CancelledCount int
-	// No more can be added.
+	// True if no more tasks can be added.
 	Sealed bool
-	// As in GroupPolicy.
+	// How many of the tasks may fail, expire or be cancelled. -1 means any number.
 	ToleratedFailures int
 	// When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
 	// then.
 	DeadlineTime time.Time
 }
 
-// Attempt is one try to deliver, as it is kept.
+// Attempt is the record of one try to run a task.
 type Attempt struct {
-	// The task.
+	// The id of the task.
 	TaskID string `api:"taskId"`
-	// 1 for the first.
+	// The number of the attempt, counted from 1.
 	Number int `api:"attemptNumber"`
-	// As in InFlightAttempt.
+	// The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker
+	// id>` for workers.
 	Executor string
 	// Its fencing token.
 	LeaseToken uint64
@@ -819,7 +845,8 @@ type Attempt struct {
 	Outcome string
 	// Why it failed.
 	Error *AttemptError
-	// What came back, success or not. Only in FULL.
+	// The response or result, whether or not the attempt succeeded. Only the FULL view includes
+	// this.
 	Result *Result
 	// The wait that the target asked for.
 	RetryAfter time.Duration
@@ -827,12 +854,12 @@ type Attempt struct {
 	NextAttemptTime time.Time
 	// The worker's last progress report, as in InFlightAttempt.
 	Progress string
-	// As in InFlightAttempt.
+	// How much of the work is done, in a unit that the worker chooses.
 	Done float64
-	// As in InFlightAttempt.
+	// How much work there is in total, or 0 if that is not known.
 	Total float64
-	// When its success was reported, if the attempt had been given up by then. Outcome is SUCCEEDED
-	// only if that could still complete the task.
+	// When the attempt's success was reported, if that happened after its lease had ended. Outcome
+	// is SUCCEEDED only if the late success could still complete the task.
 	LateSuccessTime time.Time
 }
 
@@ -850,7 +877,7 @@ const (
 	AttemptOutcomeThrottled = "ATTEMPT_OUTCOME_THROTTLED"
 	// The executor's lease ran out: the outcome is unknown.
 	AttemptOutcomeLeaseExpired = "ATTEMPT_OUTCOME_LEASE_EXPIRED"
-	// It could not be handed over: no connection, address not allowed.
+	// The attempt could not be sent, because there was no connection or the address is not allowed.
 	AttemptOutcomeUndeliverable = "ATTEMPT_OUTCOME_UNDELIVERABLE"
 	// Cancelled while it ran.
 	AttemptOutcomeCancelled = "ATTEMPT_OUTCOME_CANCELLED"
@@ -860,63 +887,71 @@ const (
 	AttemptOutcomeReleased = "ATTEMPT_OUTCOME_RELEASED"
 )
 
-// Schedule is a recurring definition. Each of its times is an occurrence: one task, named for
-// the schedule and its nominal time in UTC (`report@20271224T180000.000Z`), made once, whatever
-// fails over meanwhile.
+// Schedule is a recurring definition that creates tasks. Each of its times is an occurrence,
+// and becomes exactly one task, even across failovers. The task's id consists of the schedule's
+// id and the nominal time in UTC, which is the time before jitter
+// (`report@20271224T180000.000Z`).
 type Schedule struct {
-	// Unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. Empty on create: the
-	// server creates one.
+	// The id, which is unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. If it is
+	// empty on creation, the server generates one.
 	ID string `api:"scheduleId"`
-	// Human-readable. At most 1024 characters.
+	// A human-readable description. At most 1024 characters.
 	Description string
-	// To find schedules by; its tasks get them too. Limits as in Task.
+	// Labels by which schedules can be found. The schedule's tasks get them too. The limits are the
+	// same as in Task.
 	Labels map[string]string
-	// Kept with the schedule, not searchable. Limits as in Task.
+	// Data that is stored with the schedule, but is not searchable. The limits are the same as in
+	// Task.
 	Metadata map[string]string
-	// When.
+	// The times at which the schedule runs.
 	Spec ScheduleSpec
-	// What.
+	// The task that each run creates.
 	Task TaskTemplate `api:"taskTemplate"`
-	// What happens at an occurrence while runs are not over. Default SKIP.
+	// What happens to an occurrence while earlier runs are unfinished. The default is SKIP.
 	OverlapPolicy OverlapPolicy
-	// Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000.
+	// How many runs may be unfinished at the same time before the overlap policy applies. The
+	// default is 1. At most 1000.
 	MaxConcurrentRuns int
-	// Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000.
+	// The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+	// 10,000.
 	BufferLimit int
 	// How occurrences are handled that were missed through downtime or overload (not through a
 	// pause).
 	Catchup CatchupPolicy
-	// Moves each run within a window; the nominal time stays. Unset: the queue's.
+	// Moves each run within a window; the nominal time stays. The default is the queue's.
 	Jitter Jitter
-	// Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0:
-	// no bound.
+	// Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
+	// means no bound.
 	MaxRuns int64
-	// Pauses by itself.
+	// When the schedule pauses itself after failures.
 	PausePolicy PausePolicy
-	// What happens when it has ended.
+	// What happens to the schedule after it has ended.
 	Completion CompletionPolicy
-	// Of its tasks. Unset: the queue's.
+	// How long the schedule's finished tasks are kept. The default is the queue's.
 	Retention RetentionPolicy
-	// On create: starts PAUSED with this reason. Afterwards use PauseSchedule.
+	// If this is set on creation, the schedule starts PAUSED with this reason. Afterwards use
+	// PauseSchedule.
 	InitialPauseReason string
-	// For events of the schedule itself. At most 8. Its tasks' are in the template.
+	// Up to 8 callbacks for events of the schedule itself. Callbacks for its tasks belong in the
+	// template.
 	Callbacks []Callback
 
 	// The server sets the remaining fields, and ignores them in requests.
 
 	// Its lifecycle state.
 	State ScheduleState
-	// Changes with every change of the definition or the pause, not with every run.
+	// A token for optimistic locking that changes with every change of the definition or the pause,
+	// not with every run.
 	Etag string
-	// Grows with the etag; starts at 1.
+	// A number that starts at 1, and grows whenever the etag changes.
 	Version uint64
 	// When the creation was committed.
 	CreateTime time.Time
 	// When the definition or the pause last changed.
 	UpdateTime time.Time
-	// PAUSED: why, by whom, until when.
+	// If the state is PAUSED: why, by whom and until when.
 	Pause *PauseInfo
-	// The next nominal times, at most 10; one in BASIC. Jitter not included.
+	// The next nominal times, without jitter: at most 10, or one in the BASIC view.
 	NextTimes []time.Time
 	// When the next run is due, jitter included.
 	NextRunTime time.Time
@@ -924,11 +959,11 @@ type Schedule struct {
 	LastNominalTime time.Time
 	// The newest occurrence's task.
 	LastTaskID string `api:"lastTaskId"`
-	// The state of that task.
+	// The state of the newest occurrence's task.
 	LastTaskState TaskState
 	// Runs left until MaxRuns; 0 without a bound.
 	RemainingRuns int64
-	// Tasks not terminal yet, at most 100. Only in FULL.
+	// Tasks not terminal yet, at most 100. Only the FULL view includes this.
 	RunningTaskIDs []string `api:"runningTaskIds"`
 	// Counters since creation.
 	Stats *ScheduleStats
@@ -957,37 +992,39 @@ type ScheduleSpec struct {
 	RRules []string `api:"rrules"`
 	// Single times. At most 1000.
 	Times []time.Time
-	// Cron expressions of times that do not count. At most 16.
+	// Cron expressions for times to exclude. At most 16.
 	ExcludeCron []string
-	// Single times that do not count. At most 1000.
+	// Single times to exclude. At most 1000.
 	ExcludeTimes []time.Time
-	// Names of calendars of the namespace. At most 16.
+	// Calendars of the namespace that exclude, select or move days. At most 16.
 	Calendars []CalendarUse
-	// First possible time. Unset: the creation.
+	// The earliest possible time. The default is the time of creation.
 	StartTime time.Time
-	// Last possible time, included. Unset: no end.
+	// Last possible time, included. Unset means no end.
 	EndTime time.Time
-	// IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-	// known is refused.
+	// The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+	// default is `UTC`. An unknown name is refused.
 	TimeZone string
-	// For local times that do not exist. Default SHIFT_FORWARD.
+	// What happens to a local time that does not exist because the clocks go forward. The default
+	// is SHIFT_FORWARD.
 	DSTGapPolicy DSTGapPolicy `api:"dstGapPolicy"`
-	// For local times that exist twice. Default FIRST.
+	// What happens to a local time that occurs twice because the clocks go back. The default is
+	// FIRST.
 	DSTOverlapPolicy DSTOverlapPolicy `api:"dstOverlapPolicy"`
-	// For a day of the month in Cron or RRules that some months lack, such as the 31st. Unset:
-	// SKIP, with a warning.
+	// What happens to a day in Cron or RRules that some months lack, such as the 31st. The default
+	// is SKIP, with a warning.
 	ShortMonths ShortMonths
 }
 
-// Interval: every so often. Whole days keep their hour on the wall clock of `time_zone`, from
-// the first time on; everything else counts by the second, and so do days in schedules that
-// version 0.1.0 defined.
+// Interval is a fixed interval. An interval of whole days keeps the local time of its first run
+// in `time_zone`. Any other counts elapsed seconds, and so do days in schedules that version
+// 0.1.0 defined.
 type Interval struct {
-	// 1 second to 366 days.
+	// The length of the interval. The range is 1 second to 366 days.
 	Every time.Duration
-	// What is counted from.
+	// The time from which the intervals are counted.
 	Anchor IntervalAnchor
-	// Added to every time. Less than Every.
+	// An offset that is added to every time. It must be less than Every.
 	Phase time.Duration
 }
 
@@ -999,7 +1036,7 @@ const (
 	AnchorEpoch IntervalAnchor = "INTERVAL_ANCHOR_EPOCH"
 	// The schedule's `start_time`, or its creation.
 	AnchorStart IntervalAnchor = "INTERVAL_ANCHOR_START"
-	// The end of the run before.
+	// The end of the previous run.
 	AnchorCompletion IntervalAnchor = "INTERVAL_ANCHOR_COMPLETION"
 )
 
@@ -1007,7 +1044,7 @@ const (
 type CalendarUse struct {
 	// The calendar's id.
 	ID string `api:"calendarId"`
-	// What its days do.
+	// How the calendar's days affect the schedule.
 	Mode CalendarMode
 }
 
@@ -1015,17 +1052,18 @@ type CalendarUse struct {
 type CalendarMode string
 
 const (
-	// Times on its days do not count.
+	// Times on the calendar's days are excluded.
 	CalendarExclude CalendarMode = "CALENDAR_MODE_EXCLUDE"
-	// Only times on its days count.
+	// Only times on the calendar's days are used.
 	CalendarOnly CalendarMode = "CALENDAR_MODE_ONLY"
-	// Times on its days move to the same time on the next day that is not in it.
+	// Times on the calendar's days move to the same time on the next day that is not in the
+	// calendar.
 	CalendarNextDay CalendarMode = "CALENDAR_MODE_NEXT_DAY"
 )
 
-// DSTGapPolicy says what a local time that does not exist (the clock went forward) means. Not
-// for expressions whose hour is a wildcard or a step, and not for intervals: they continue by
-// the second. Empty: SHIFT_FORWARD.
+// DSTGapPolicy says what happens to a local time that does not exist because the clocks went
+// forward. It does not apply to intervals, or to expressions whose hour is a wildcard or a
+// step: these continue in elapsed time. Empty: SHIFT_FORWARD.
 type DSTGapPolicy string
 
 const (
@@ -1035,8 +1073,8 @@ const (
 	DSTGapSkip DSTGapPolicy = "DST_GAP_POLICY_SKIP"
 )
 
-// DSTOverlapPolicy says which one of a local time that exists twice (the clock went back) is
-// meant. Exceptions as for gaps. Empty: FIRST.
+// DSTOverlapPolicy says which instant is used for a local time that occurs twice because the
+// clocks went back. The exceptions of DstGapPolicy apply here too. Empty: FIRST.
 type DSTOverlapPolicy string
 
 const (
@@ -1048,18 +1086,19 @@ const (
 	DSTOverlapBoth DSTOverlapPolicy = "DST_OVERLAP_POLICY_BOTH"
 )
 
-// ShortMonths says what the 29th, 30th or 31st means in a month that is shorter. Empty: SKIP,
-// and the response warns of it.
+// ShortMonths says what the 29th, 30th or 31st means in a month that is shorter. Empty: the
+// same as SKIP, but the response has a warning.
 type ShortMonths string
 
 const (
 	// That month has no such run, as in cron.
 	ShortMonthsSkip ShortMonths = "SHORT_MONTHS_SKIP"
-	// The last day of that month. Days that fall together give one run.
+	// The run moves to the last day of that month. Several days that move there give one run.
 	ShortMonthsLastDay ShortMonths = "SHORT_MONTHS_LAST_DAY"
 )
 
-// TaskTemplate says what the tasks of a schedule are like. Fields as in Task.
+// TaskTemplate is the definition of the tasks that a schedule creates. Its fields mean the same
+// as in Task.
 type TaskTemplate struct {
 	// As in Task.
 	Queue string
@@ -1071,14 +1110,15 @@ type TaskTemplate struct {
 	ContentType string
 	// As in Task.
 	Priority int
-	// In addition to the schedule's; these win.
+	// Labels that the tasks get in addition to the schedule's. They override those with the same
+	// key.
 	Labels map[string]string
 	// As in Task.
 	Metadata map[string]string
 	// As in Task.
 	RetryPolicy RetryPolicy
-	// As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
-	// buffered.
+	// The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
+	// that is caught up or buffered.
 	StartDeadline time.Duration
 	// As in Task.
 	AttemptTimeout time.Duration
@@ -1092,8 +1132,8 @@ type TaskTemplate struct {
 	Fairness Fairness
 }
 
-// OverlapPolicy says what happens at an occurrence while `max_concurrent_runs` runs are not
-// over. Empty: SKIP.
+// OverlapPolicy says what happens at an occurrence while `max_concurrent_runs` runs have not
+// finished. Empty: SKIP.
 type OverlapPolicy string
 
 const (
@@ -1103,26 +1143,28 @@ const (
 	OverlapBufferOne OverlapPolicy = "OVERLAP_POLICY_BUFFER_ONE"
 	// All wait, up to `buffer_limit`; others are SKIPPED with the reason BUFFER_FULL.
 	OverlapBufferAll OverlapPolicy = "OVERLAP_POLICY_BUFFER_ALL"
-	// The oldest run is asked to end, and gets no further attempt: the connection of a webhook is
-	// cut, a worker is notified. The occurrence starts when it is over.
+	// The oldest run is asked to end, and gets no further attempt: a webhook's connection is
+	// closed, and a worker is notified. The occurrence starts when that run has finished.
 	OverlapCancelOther OverlapPolicy = "OVERLAP_POLICY_CANCEL_OTHER"
 	// The oldest run is ended at once, its lease revoked, and the occurrence starts.
 	OverlapTerminateOther OverlapPolicy = "OVERLAP_POLICY_TERMINATE_OTHER"
-	// It starts beside them.
+	// The occurrence starts alongside the unfinished runs.
 	OverlapAllowAll OverlapPolicy = "OVERLAP_POLICY_ALLOW_ALL"
 )
 
 // CatchupPolicy says what happens to occurrences that were missed.
 type CatchupPolicy struct {
-	// Which of them run. Default ONCE.
+	// Which of the missed occurrences run. The default is ONCE.
 	Mode CatchupMode
-	// Missed longer ago than this: SKIPPED. Unset: 1 day, or until the next time where that is
-	// longer, so that a monthly run survives an outage of two days; 1 day itself means the same. 10
-	// seconds to 366 days.
+	// Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
+	// days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
+	// occurrence, whichever is longer. A monthly run thus survives an outage of two days.
 	Window time.Duration
-	// With ALL: at most this many, the newest. 0: 100. At most 10,000.
+	// With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
+	// The default is 100. At most 10,000.
 	MaxCatchupRuns int
-	// Later than this is missed; up to it is only late. Unset: 60 seconds. 1 second to 1 hour.
+	// An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
+	// default is 60 seconds. The range is 1 second to 1 hour.
 	MisfireGrace time.Duration
 }
 
@@ -1130,37 +1172,41 @@ type CatchupPolicy struct {
 type CatchupMode string
 
 const (
-	// None.
+	// No missed occurrence runs.
 	CatchupSkip CatchupMode = "CATCHUP_MODE_SKIP"
-	// The newest, with `missed_count` and `first_missed_time` of the others.
+	// Only the newest runs. Its `missed_count` and `first_missed_time` describe the others.
 	CatchupOnce CatchupMode = "CATCHUP_MODE_ONCE"
-	// All, in order, within the window and the maximum. They wait for each other unless the overlap
-	// policy is ALLOW_ALL.
+	// All missed occurrences run in order, within the window and the maximum. They wait for each
+	// other unless the overlap policy is ALLOW_ALL.
 	CatchupAll CatchupMode = "CATCHUP_MODE_ALL"
 )
 
 // PausePolicy says when a schedule pauses by itself.
 type PausePolicy struct {
-	// After this many runs in a row that ended FAILED. 0: never. At most 1000.
+	// The schedule pauses after this many FAILED runs in a row. 0 means never. At most 1000.
 	AfterConsecutiveFailures int
-	// Tries again after this long; the next failure pauses again. Unset: stays paused.
+	// The schedule resumes after this time, and pauses again at the next failure. If unset, it
+	// stays paused.
 	ResumeAfter time.Duration
 }
 
 // CompletionPolicy says what happens to a schedule that has ended.
 type CompletionPolicy struct {
-	// Deleted with this delay after its last run is over. Unset: kept for ever.
+	// The schedule is deleted this long after its last run has finished. If unset, it is kept for
+	// ever.
 	DeleteAfter time.Duration
 }
 
 // RetentionPolicy says how long finished tasks are retained. When any bound is reached, the
 // oldest are deleted first.
 type RetentionPolicy struct {
-	// Unset: inherited, by default 7 days. 0 seconds to 366 days.
+	// How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
+	// days. The range is 0 seconds to 366 days.
 	MaxAge time.Duration
-	// Of one schedule or one queue. 0: no bound. At most 10,000,000.
+	// The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
+	// most 10,000,000.
 	MaxCount int64
-	// Other ages for some states. At most one per state.
+	// Overrides MaxAge for tasks in particular states. At most one per state.
 	ByState []StateRetention
 }
 
@@ -1168,7 +1214,7 @@ type RetentionPolicy struct {
 type StateRetention struct {
 	// A terminal state.
 	State TaskState
-	// 0 seconds to 366 days.
+	// How long tasks in this state are kept. The range is 0 seconds to 366 days.
 	MaxAge time.Duration
 }
 
@@ -1178,7 +1224,7 @@ type ScheduleState string
 const (
 	// Creates tasks.
 	ScheduleActive ScheduleState = "SCHEDULE_STATE_ACTIVE"
-	// Creates none until it is resumed; each occurrence meanwhile is SKIPPED with the reason
+	// Creates no tasks until it is resumed. Each occurrence meanwhile is SKIPPED with the reason
 	// PAUSED.
 	SchedulePaused ScheduleState = "SCHEDULE_STATE_PAUSED"
 	// Its end time has passed or its runs are used up.
@@ -1187,19 +1233,19 @@ const (
 
 // PauseInfo says why and how something is paused.
 type PauseInfo struct {
-	// As given, or made for an automatic pause.
+	// The reason that the caller gave, or a generated one for an automatic pause.
 	Reason string
 	// The caller: `key/<key id>`, `user/<subject>`, or `auto`.
 	PausedBy string
-	// Since when.
+	// When the pause began.
 	PauseTime time.Time
-	// Resumes automatically at this time. Unset: never.
+	// If set, the pause ends automatically at this time.
 	Until time.Time
 }
 
 // ScheduleStats: counters of a schedule since its creation.
 type ScheduleStats struct {
-	// Runs started, of any source.
+	// Runs that started, whatever triggered them.
 	RunCount int64
 	// Runs COMPLETED.
 	CompletedCount int64
@@ -1213,9 +1259,9 @@ type ScheduleStats struct {
 	MissedCount int64
 	// Runs FAILED in a row up to now.
 	ConsecutiveFailures int
-	// Occurrences that wait, by the overlap policy.
+	// Occurrences that the overlap policy keeps waiting.
 	BufferedCount int
-	// Runs not over.
+	// Runs that have not finished.
 	RunningCount int
 }
 
@@ -1223,88 +1269,91 @@ type ScheduleStats struct {
 type SkipCount struct {
 	// The reason.
 	Reason string
-	// How many.
+	// The number of skipped occurrences.
 	Count int64
 }
 
 // Queue is a queue. Its limits hold for the whole cluster.
 type Queue struct {
-	// Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+	// The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`.
 	ID string `api:"queueId"`
-	// Human-readable. At most 1024 characters.
+	// A human-readable description. At most 1024 characters.
 	Description string
-	// To find queues by. Limits as in Task.
+	// Labels by which queues can be found. The limits are the same as in Task.
 	Labels map[string]string
-	// Of the queue as a whole.
+	// The rate and concurrency limits of the queue as a whole.
 	RateLimit RateLimit
-	// Of each concurrency key that has no limit of its own (SetKeyLimit).
+	// The limits of each concurrency key that has none of its own (see SetKeyLimit).
 	DefaultKeyLimit RateLimit
-	// Defaults for the tasks of the queue.
+	// The default retry policy of the queue's tasks.
 	RetryPolicy RetryPolicy
-	// Defaults for the tasks of the queue.
+	// The default attempt timeout of the queue's tasks.
 	AttemptTimeout time.Duration
-	// Defaults for the tasks of the queue.
+	// The default start deadline of the queue's tasks.
 	StartDeadline time.Duration
-	// Defaults for the tasks of the queue.
+	// The default jitter of the queue's tasks.
 	Jitter Jitter
-	// Of its finished tasks.
+	// How long the queue keeps its finished tasks.
 	Retention RetentionPolicy
-	// Of its FAILED tasks.
+	// How the queue keeps its FAILED tasks, the dead letters.
 	DeadLetterPolicy DeadLetterPolicy
-	// Fills the rate slowly after a pause or idle time: from a tenth to all of it over this time.
-	// Unset: 10 seconds. 0 to 1 hour.
+	// After a pause or an idle time, the rate rises from a tenth of the limit to the full limit
+	// over this time. The default is 10 seconds. The range is 0 to 1 hour.
 	SlowStart *time.Duration
-	// Tasks that may be PENDING, READY or RETRYING; more are refused with RESOURCE_EXHAUSTED. 0:
-	// the namespace's bound.
+	// The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
+	// RESOURCE_EXHAUSTED. 0 means the namespace's bound.
 	MaxTasks int64
-	// How long a READY task waits until its priority counts one higher. Unset: 60 seconds. 1 second
-	// to 24 hours.
+	// How long a READY task waits until its priority counts one higher. The default is 60 seconds.
+	// The range is 1 second to 24 hours.
 	PriorityAging time.Duration
-	// A task that has been due for longer, for any reason, raises TASK_OVERDUE, once until no task
-	// is overdue. Unset: never. 1 second to 366 days.
+	// A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
+	// The event is not repeated until the queue has had no overdue task in between. Unset means
+	// never. The range is 1 second to 366 days.
 	OverdueAfter time.Duration
 
 	// The server sets the remaining fields, and ignores them in requests.
 
-	// Where it is.
+	// Whether the queue is running, paused or draining.
 	State QueueState
-	// Changes with every change of the definition or the pause.
+	// A token for optimistic locking that changes with every change of the definition or the pause.
 	Etag string
-	// Grows with the etag; starts at 1.
+	// A number that starts at 1, and grows whenever the etag changes.
 	Version uint64
 	// When the creation was committed.
 	CreateTime time.Time
 	// When the definition or the pause last changed.
 	UpdateTime time.Time
-	// PAUSED: why, by whom, until when.
+	// If the state is PAUSED: why, by whom and until when.
 	Pause *PauseInfo
-	// Only in FULL.
+	// The queue's current statistics. Only the FULL view includes this.
 	Stats *QueueStats
-	// It takes no new tasks (DrainQueue): why and since when. Also set while it is PAUSED as well.
+	// Why and since when the queue refuses new tasks (see DrainQueue). It stays set if the queue is
+	// also PAUSED.
 	Drain *PauseInfo
 }
 
 // RateLimit says how fast the tasks of a queue or of a key may start, in the whole cluster.
 type RateLimit struct {
-	// Token bucket: tokens per second. 0: no limit. Up to 1,000,000; fractions are meaningful (0.5
-	// is one every two seconds). Kept in thousandths.
+	// How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are
+	// stored with three decimal places, so 0.5 starts one attempt every two seconds.
 	PerSecond float64 `api:"maxDispatchesPerSecond"`
-	// Size of the bucket. 0: the tokens of one second, at least 1. It always holds those of a tenth
-	// of a second.
+	// How many attempts may start at once after an idle time: the size of the token bucket. 0 means
+	// one second's worth, but at least 1. It is never less than a tenth of a second's worth.
 	Burst int `api:"maxBurstSize"`
-	// Attempts in flight at the same time. 0: no limit.
+	// The maximum number of attempts in flight at the same time. 0 means no limit.
 	MaxConcurrent int `api:"maxConcurrentDispatches"`
 }
 
 // DeadLetterPolicy says how a queue keeps its FAILED tasks.
 type DeadLetterPolicy struct {
-	// Unset: as the retention of the queue says. 0 seconds to 366 days.
+	// How long dead letters are kept. By default the queue's retention applies. The range is 0
+	// seconds to 366 days.
 	Retention time.Duration
-	// 0: 100,000. At most 10,000,000.
+	// The maximum number of dead letters. The default is 100,000. At most 10,000,000.
 	MaxCount int64
-	// What happens when there are MaxCount.
+	// What happens when the queue has MaxCount dead letters.
 	OnFull DeadLetterOverflow
-	// FAILED tasks are not kept, only counted. Default false.
+	// If true, FAILED tasks are not kept, only counted.
 	Disabled bool
 }
 
@@ -1314,7 +1363,7 @@ type DeadLetterOverflow string
 const (
 	// The oldest is dropped, counted, and reported as an event.
 	OverflowDropOldest DeadLetterOverflow = "DEAD_LETTER_OVERFLOW_DROP_OLDEST"
-	// The queue is paused with the reason.
+	// The queue is paused, with a reason that explains why.
 	OverflowStopDispatch DeadLetterOverflow = "DEAD_LETTER_OVERFLOW_STOP_DISPATCH"
 )
 
@@ -1326,13 +1375,14 @@ const (
 	QueueRunning QueueState = "QUEUE_STATE_RUNNING"
 	// No task starts; tasks are accepted and wait. Attempts in flight continue.
 	QueuePaused QueueState = "QUEUE_STATE_PAUSED"
-	// New tasks are refused; existing ones run. Also while it is being deleted.
+	// New tasks are refused, and existing ones run. A queue that is being deleted is also in this
+	// state.
 	QueueDraining QueueState = "QUEUE_STATE_DRAINING"
 )
 
 // QueueStats says what a queue is doing. Counts may be some seconds behind.
 type QueueStats struct {
-	// Tasks not due.
+	// Tasks that are not due yet.
 	PendingCount int64
 	// Tasks due and waiting.
 	ReadyCount int64
@@ -1348,33 +1398,38 @@ type QueueStats struct {
 	DispatchRate float64
 	// Attempts that failed per second, over the last minute.
 	FailureRate float64
-	// From due to sent, the median over the last minute.
+	// The median delay from an attempt's due time until it was sent, over the last minute.
 	LatencyP50 time.Duration
-	// From due to sent, the 99th percentile over the last minute.
+	// The 99th percentile of the delay from an attempt's due time until it was sent, over the last
+	// minute.
 	LatencyP99 time.Duration
 	// What READY tasks wait for.
 	BlockedBy []BlockReason
 	// Workers that take tasks of the queue.
 	WorkerCount int
-	// Credits of these workers not used.
+	// How many more tasks the queue's workers are ready to accept.
 	WorkerCredits int
-	// The rate now: the limit, or less in slow start or by throttling. 0: no limit.
+	// The rate limit in effect, which is below the configured one during slow start or throttling.
+	// 0 means no limit.
 	CurrentRateLimit float64
 	// Hosts that READY tasks wait for, those with the most tasks first. At most 20.
 	HostDelays []HostDelay
 }
 
-// HostDelay is a host that has no room for tasks that are due, at the nodes that lead them.
+// HostDelay is a host for which due tasks are held back, as seen by the leaders of their
+// shards.
 type HostDelay struct {
-	// Scheme, name and port, or `connection` and the name of one.
+	// The host's scheme, name and port, or the word `connection` and the name of a broker
+	// connection.
 	Host string
-	// CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY.
+	// Why the tasks wait: CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY.
 	Reason BlockReason
-	// When the next probe is sent; unset: as soon as another attempt there ends.
+	// When the next probe is sent; unset means as soon as another attempt there ends.
 	NextTryTime time.Time
 	// Tasks that wait for it.
 	ReadyCount int64
-	// CIRCUIT_OPEN, HOST_THROTTLED: since when it has answered nothing, or signalled overload.
+	// Since when the host has not answered (CIRCUIT_OPEN), or has signalled overload
+	// (HOST_THROTTLED).
 	SinceTime time.Time
 }
 
@@ -1382,53 +1437,55 @@ type HostDelay struct {
 type DeadLetter struct {
 	// The task, in the view asked for.
 	Task Task
-	// Why it is here.
+	// Why the task became a dead letter.
 	Reason string
-	// Since when.
+	// When the task became a dead letter.
 	Time time.Time `api:"deadLetterTime"`
-	// The last attempts, at most 10, the newest first. Only in FULL.
+	// The last attempts, at most 10, the newest first. Only the FULL view includes this.
 	Attempts []Attempt
 	// When it will be deleted.
 	ExpireTime time.Time
 }
 
-// TaskFilter says which tasks are meant. Fields are joined by AND, the values of a repeated
-// field by OR. Empty: all.
+// TaskFilter is a filter that selects tasks. Fields are joined by AND, the values of a repeated
+// field by OR. An empty filter matches all.
 type TaskFilter struct {
-	// Any of these states.
+	// Matches any of these states.
 	States []TaskState
-	// Any of these queues. At most 100.
+	// Matches any of these queues. At most 100.
 	Queues []string
-	// `key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key`, `!key`, joined by
-	// commas. At most 4096 characters.
+	// A selector on labels: a comma-separated list of `key=value`, `key!=value`, `key in (a,b)`,
+	// `key notin (a,b)`, `key` or `!key`. At most 4096 characters.
 	LabelSelector string
 	// The occurrences of this schedule.
 	ScheduleID string `api:"scheduleId"`
-	// `task_id` begins with this.
+	// Matches if `task_id` begins with this text.
 	IDPrefix string `api:"taskIdPrefix"`
-	// Any of these sources.
+	// Matches any of these sources.
 	TriggerSources []TriggerSource
-	// ScheduleTime in the range.
+	// Matches if ScheduleTime is in this range.
 	ScheduleTime TimeRange
-	// CreateTime in the range.
+	// Matches if CreateTime is in this range.
 	CreateTime TimeRange
-	// EndTime in the range.
+	// Matches if EndTime is in this range.
 	EndTime TimeRange
-	// NominalTime in the range.
+	// Matches if NominalTime is in this range.
 	NominalTime TimeRange
-	// NextAttemptTime in the range.
+	// Matches if NextAttemptTime is in this range.
 	NextAttemptTime TimeRange
-	// The webhook's host, or the connection of a queue target, or a worker's handler. A name with a
-	// dot or a port is a handler's only if no task has it as its host, or TargetKinds has `worker`.
+	// Matches a webhook's host, a broker connection or a worker's handler. A name with a dot or a
+	// port matches a handler only if no task has it as its host, or if TargetKinds includes
+	// `worker`.
 	Target string
-	// Part of the last error's message or type, case ignored; for callers who may read results,
-	// also of the response or the stack. At most 256 characters.
+	// Matches tasks whose last error contains this text in its message or type, ignoring case. For
+	// callers who may read results, the response and the stack trace are searched too. At most 256
+	// characters.
 	ErrorContains string
 	// The kind of the last failure is any of these.
 	FailureKinds []FailureKind
-	// Any of these dead letter reasons.
+	// Matches any of these dead letter reasons.
 	DeadLetterReasons []string
-	// Any of these reasons to be skipped.
+	// Matches any of these reasons to be skipped.
 	SkipReasons []string
 	// The concurrency key.
 	ConcurrencyKey string
@@ -1438,56 +1495,57 @@ type TaskFilter struct {
 	TargetKinds []string
 	// At least this many attempts.
 	MinAttemptCount int
-	// Due for longer than this and not terminal.
+	// Matches unfinished tasks that have been due for longer than this.
 	OverdueBy time.Duration
 	// The CauseID of a FailureGroup.
 	CauseID string `api:"causeId"`
 	// The children of this task.
 	ParentID string `api:"parentId"`
-	// With ParentID: their children too, at every depth. Not for events. Default false.
+	// If true, ParentID matches descendants at every depth. It is not supported for events.
 	IncludeDescendants bool
 }
 
 // TimeRange is a range of time, half open.
 type TimeRange struct {
-	// From this time on, included. Unset: no bound.
+	// From this time on, included. Unset means no bound.
 	From time.Time
-	// Up to this time, excluded. Unset: no bound.
+	// Up to this time, excluded. Unset means no bound.
 	Until time.Time
 }
 
-// ScheduleFilter says which schedules are meant. Fields are joined by AND, the values of a
-// repeated field by OR. Empty: all.
+// ScheduleFilter is a filter that selects schedules. Fields are joined by AND, the values of a
+// repeated field by OR. An empty filter matches all.
 type ScheduleFilter struct {
-	// Any of these states.
+	// Matches any of these states.
 	States []ScheduleState
-	// As in TaskFilter.
+	// A selector on labels, such as `key=value`. TaskFilter describes the syntax.
 	LabelSelector string
-	// `schedule_id` begins with this.
+	// Matches if `schedule_id` begins with this text.
 	IDPrefix string `api:"scheduleIdPrefix"`
-	// The queue of the template.
+	// Matches schedules whose template has any of these queues.
 	Queues []string
-	// As in TaskFilter.
+	// Matches the webhook's host, the broker connection or the worker's handler, as in TaskFilter.
 	Target string
-	// `next_run_time` in the range given by these two. Unset: no bound.
+	// If set, matches schedules whose `next_run_time` is at or after this time.
 	NextRunFrom time.Time
-	// The end of the range, excluded.
+	// If set, matches schedules whose `next_run_time` is before this time.
 	NextRunUntil time.Time
 	// At least this many failures in a row.
 	MinConsecutiveFailures int
-	// The next run should have been longer ago than this.
+	// Matches schedules whose next run is overdue by more than this.
 	OverdueBy time.Duration
-	// Any part of `schedule_id`, case ignored.
+	// Matches schedules whose `schedule_id` contains this text, ignoring case.
 	ScheduleIDContains string `api:"scheduleIdContains"`
 }
 
-// QueueFilter says which queues are meant. Fields are joined by AND. Empty: all.
+// QueueFilter is a filter that selects queues. Fields are joined by AND. An empty filter
+// matches all.
 type QueueFilter struct {
-	// Any of these states.
+	// Matches any of these states.
 	States []QueueState
-	// As in TaskFilter.
+	// A selector on labels, such as `key=value`. TaskFilter describes the syntax.
 	LabelSelector string
-	// `queue_id` begins with this.
+	// Matches if `queue_id` begins with this text.
 	IDPrefix string `api:"queueIdPrefix"`
 }
 
@@ -1496,13 +1554,13 @@ type QueueFilter struct {
 // record, and so no log.
 type LogLine struct {
 	// Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice
-	// is kept once; a gap shows where lines were dropped. 0: the next number.
+	// is kept once; a gap shows where lines were dropped. 0 means the next number.
 	LineNumber int
-	// When it was written, by the worker's clock. Unset: when it arrived.
+	// When it was written, by the worker's clock. Unset means when it arrived.
 	Time time.Time
-	// Default INFO.
+	// The severity of the line. The default is INFO.
 	Level LogLevel
-	// At most 2,048 characters; truncated, not refused.
+	// The text of the line. At most 2,048 characters; anything longer is truncated.
 	Message string
 
 	// The server sets the remaining fields, and ignores them in requests.
@@ -1511,15 +1569,15 @@ type LogLine struct {
 	AttemptNumber int
 }
 
-// LogLevel says how much a line of a log matters. Empty: INFO.
+// LogLevel is the severity of a log line. Empty: INFO.
 type LogLevel string
 
 const (
-	// Detail for those who look for a fault.
+	// Details for debugging.
 	LogLevelDebug LogLevel = "LOG_LEVEL_DEBUG"
-	// The normal course.
+	// Normal operation.
 	LogLevelInfo LogLevel = "LOG_LEVEL_INFO"
-	// Something is odd, and the work goes on.
+	// Something unexpected happened, but the work continues.
 	LogLevelWarning LogLevel = "LOG_LEVEL_WARNING"
 	// Something failed.
 	LogLevelError LogLevel = "LOG_LEVEL_ERROR"
@@ -1531,17 +1589,18 @@ type AwaitedTask struct {
 	Name string
 	// Its id.
 	TaskID string `api:"taskId"`
-	// Terminal, unless the wait was ended by RunTask, or it was redriven since.
+	// The task's state. It is terminal, unless RunTask ended the wait early or the task has been
+	// redriven since.
 	State TaskState
 	// Why it is terminal.
 	EndReason string
-	// COMPLETED: what it returned.
+	// The task's result, if it is COMPLETED.
 	Result Result
-	// As in Task.
+	// The error of the task's last failed attempt.
 	LastError AttemptError
 	// Its worker's handler; empty for other targets.
 	Handler string
-	// Its payload. Not for callers with a `report_token`.
+	// The task's payload. It is omitted for callers that use a `report_token`.
 	Payload []byte
 	// Media type of the payload.
 	ContentType string

@@ -26,14 +26,15 @@ class TemplateFields(TypedDict, total=False):
     priority: int
     """As in Task."""
     labels: Mapping[str, str]
-    """In addition to the schedule's; these win."""
+    """Labels that the tasks get in addition to the schedule's. They override those with the same
+    key."""
     metadata: Mapping[str, str]
     """As in Task."""
     retry: Optional[models.RetryPolicy]
     """As in Task."""
     start_deadline: Optional[timedelta]
-    """As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
-    buffered."""
+    """The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
+    that is caught up or buffered."""
     attempt_timeout: Optional[timedelta]
     """As in Task."""
     delivery_guarantee: models.DeliveryGuarantee
@@ -50,9 +51,9 @@ class TaskChanges(TypedDict, total=False):
     """The fields of a task that can change."""
 
     queue: str
-    """The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-    `default`. A queue that does not exist is an error, unless the namespace creates queues on
-    use."""
+    """The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+    The default is `default`. A queue that does not exist is an error, unless the namespace creates
+    queues on use."""
     webhook: Union[str, models.WebhookTarget]
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
@@ -62,67 +63,73 @@ class TaskChanges(TypedDict, total=False):
     payload: object
     """Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON."""
     content_type: str
-    """Media type of the payload. Empty: `application/json` if the payload is JSON. At most 255
-    characters."""
+    """Media type of the payload. The default is `application/json` if the payload is JSON. At most
+    255 characters."""
     at: Optional[datetime]
-    """When it is due. Neither this nor `delay`: now. In the past: now. At most 10 years ahead. Kept
-    in milliseconds; a finer part is rounded up, so that the task is never early."""
+    """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
+    neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
+    never early."""
     priority: int
-    """0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-    slowly, so that nothing starves."""
+    """The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+    urgent. It rises slowly while the task waits, so that no task starves."""
     labels: Mapping[str, str]
-    """To find tasks by. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`, values at most
-    255."""
+    """Labels by which tasks can be found. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`,
+    values at most 255."""
     metadata: Mapping[str, str]
-    """Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-    values at most 4096, 16 KiB in all. Not in BASIC."""
+    """Data that is stored with the task and given to workers, but is not searchable. At most 64;
+    keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this."""
     retry: Optional[models.RetryPolicy]
-    """In answers of the FULL view: the policy in force, with what was inherited filled in."""
+    """How failed attempts are retried. The FULL view shows the effective policy, with inherited
+    values filled in."""
     start_deadline: Optional[timedelta]
-    """Not started this long after it was due: EXPIRED. Unset: the queue's, by default never. 1
-    second to 366 days."""
+    """The task is EXPIRED if it has not started this long after it was due. If unset, it is the
+    queue's, which is by default never. The range is 1 second to 366 days."""
     attempt_timeout: Optional[timedelta]
-    """How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-    minutes for webhooks and queues, to 24 hours for workers."""
+    """How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds.
+    It can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers."""
     delivery_guarantee: models.DeliveryGuarantee
-    """Default AT_LEAST_ONCE."""
+    """Whether an attempt may be repeated. The default is AT_LEAST_ONCE."""
     jitter: Optional[models.Jitter]
-    """Unset: the queue's. The offset in the window is chosen on create; `next_attempt_time` shows
-    it."""
+    """Delays the task by an offset within a window. The default is the queue's jitter. The offset
+    is chosen on creation, and `next_attempt_time` includes it."""
     retention: Optional[timedelta]
-    """How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-    that is repeated after a lost response has to find the record of the first."""
+    """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
+    the queue's retention. The minimum ensures that a request which is retried after a lost response
+    still finds the task."""
     callbacks: Sequence[models.Callback]
-    """At most 8."""
+    """Up to 8 messages to send about the task's outcome."""
     concurrency_key: str
     """Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-    bytes. Empty: only the queue's limits."""
+    bytes. Empty means only the queue's limits."""
     fairness: Optional[models.Fairness]
-    """Unset: the concurrency key is also the fairness key, with weight 1."""
+    """The key and weight by which the task shares its queue's capacity with others. Unset means the
+    concurrency key is also the fairness key, with weight 1."""
     delay: Optional[timedelta]
-    """Instead of `at`: this long after the server has taken the request. 0 to 10 years."""
+    """Makes the task due this long after the server receives the request, instead of at `at`. 0 to
+    10 years."""
 
 
 class TaskFields(TaskChanges, total=False):
     """The fields of a new task."""
 
     task_id: Optional[str]
-    """Unique in the namespace as long as the record is kept. 1 to 200 characters of
-    `[A-Za-z0-9_.:~-]`. Empty on create: the server creates one, from `request_id` if there is one,
-    so that a repeated request gets the same. Ids with `@` are the server's:
-    `schedule_id@20271224T180000.000Z` for an occurrence."""
+    """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
+    characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
+    derives that from `request_id`, if given, so that a retry gets the same id. Only the server
+    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence."""
     dedupe: Optional[models.Dedupe]
-    """Unset: `task_id` alone makes the task unique. The key stays that of the queue the task was
-    created in."""
+    """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
+    key stays in the queue in which the task was created, even if the task moves."""
     ordering_key: str
-    """Tasks with the same ordering key in a queue run one after the other, in the order of `at`,
-    then of creation; one that retries holds up the rest, one that has ended does not. At most 128
-    bytes. Empty: no order. With an ordering key `task_id` has to be empty (the server's id then
-    routes to the key's shard), there is no jitter, and the queue can not be changed."""
+    """An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at
+    a time, in the order of `at` and then of creation. A task that is being retried holds up the
+    later ones until it has ended. With an ordering key there is no jitter, and the queue cannot be
+    changed. `task_id` must be empty, because the server chooses an id that belongs to the key's
+    shard."""
     trace_context: Optional[models.TraceContext]
     """Default: OpenTelemetry's active span."""
     if_exists: models.IfExists
-    """What a creation does if a task with this `task_id` exists. Default FAIL."""
+    """What a creation does if a task with this `task_id` exists. The default is FAIL."""
 
 
 class TimeFields(TypedDict, total=False):
@@ -140,99 +147,108 @@ class TimeFields(TypedDict, total=False):
     times: Sequence[datetime]
     """Single times. At most 1000."""
     exclude_cron: Sequence[str]
-    """Cron expressions of times that do not count. At most 16."""
+    """Cron expressions for times to exclude. At most 16."""
     exclude_times: Sequence[datetime]
-    """Single times that do not count. At most 1000."""
+    """Single times to exclude. At most 1000."""
     calendars: Sequence[models.CalendarUse]
-    """Names of calendars of the namespace. At most 16."""
+    """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: Optional[datetime]
-    """First possible time. Unset: the creation."""
+    """The earliest possible time. The default is the time of creation."""
     end_time: Optional[datetime]
-    """Last possible time, included. Unset: no end."""
+    """Last possible time, included. Unset means no end."""
     time_zone: str
-    """IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-    known is refused."""
+    """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+    default is `UTC`. An unknown name is refused."""
     dst_gap_policy: models.DstGapPolicy
-    """For local times that do not exist. Default SHIFT_FORWARD."""
+    """What happens to a local time that does not exist because the clocks go forward. The default
+    is SHIFT_FORWARD."""
     dst_overlap_policy: models.DstOverlapPolicy
-    """For local times that exist twice. Default FIRST."""
+    """What happens to a local time that occurs twice because the clocks go back. The default is
+    FIRST."""
     short_months: models.ShortMonths
-    """For a day of the month in `cron` or `rrule` that some months lack, such as the 31st. Unset:
-    SKIP, with a warning."""
+    """What happens to a day in `cron` or `rrule` that some months lack, such as the 31st. The
+    default is SKIP, with a warning."""
 
 
 class ScheduleFields(TimeFields, total=False):
     """The fields of a schedule."""
 
     description: str
-    """Human-readable. At most 1024 characters."""
+    """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str]
-    """To find schedules by; its tasks get them too. Limits as in Task."""
+    """Labels by which schedules can be found. The schedule's tasks get them too. The limits are the
+    same as in Task."""
     metadata: Mapping[str, str]
-    """Kept with the schedule, not searchable. Limits as in Task."""
+    """Data that is stored with the schedule, but is not searchable. The limits are the same as in
+    Task."""
     task: TemplateFields
-    """What."""
+    """The task that each run creates."""
     overlap_policy: models.OverlapPolicy
-    """What happens at an occurrence while runs are not over. Default SKIP."""
+    """What happens to an occurrence while earlier runs are unfinished. The default is SKIP."""
     max_concurrent_runs: int
-    """Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000."""
+    """How many runs may be unfinished at the same time before the overlap policy applies. The
+    default is 1. At most 1000."""
     buffer_limit: int
-    """Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000."""
+    """The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+    10,000."""
     catchup: Optional[models.CatchupPolicy]
     """How occurrences are handled that were missed through downtime or overload (not through a
     pause)."""
     jitter: Optional[models.Jitter]
-    """Moves each run within a window; the nominal time stays. Unset: the queue's."""
+    """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int
-    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0:
-    no bound."""
+    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
+    means no bound."""
     pause_policy: Optional[models.PausePolicy]
-    """Pauses by itself."""
+    """When the schedule pauses itself after failures."""
     completion: Optional[models.CompletionPolicy]
-    """What happens when it has ended."""
+    """What happens to the schedule after it has ended."""
     retention: Optional[models.RetentionPolicy]
-    """Of its tasks. Unset: the queue's."""
+    """How long the schedule's finished tasks are kept. The default is the queue's."""
     initial_pause_reason: str
-    """On create: starts PAUSED with this reason. Afterwards use PauseSchedule."""
+    """If this is set on creation, the schedule starts PAUSED with this reason. Afterwards use
+    PauseSchedule."""
     callbacks: Sequence[models.Callback]
-    """For events of the schedule itself. At most 8. Its tasks' are in the template."""
+    """Up to 8 callbacks for events of the schedule itself. Callbacks for its tasks belong in the
+    template."""
 
 
 class QueueFields(TypedDict, total=False):
     """The fields of a queue."""
 
     description: str
-    """Human-readable. At most 1024 characters."""
+    """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str]
-    """To find queues by. Limits as in Task."""
+    """Labels by which queues can be found. The limits are the same as in Task."""
     rate_limit: Optional[models.RateLimit]
-    """Of the queue as a whole."""
+    """The rate and concurrency limits of the queue as a whole."""
     default_key_limit: Optional[models.RateLimit]
-    """Of each concurrency key that has no limit of its own (SetKeyLimit)."""
+    """The limits of each concurrency key that has none of its own (see SetKeyLimit)."""
     retry: Optional[models.RetryPolicy]
-    """Defaults for the tasks of the queue."""
+    """The default retry policy of the queue's tasks."""
     attempt_timeout: Optional[timedelta]
-    """Defaults for the tasks of the queue."""
+    """The default attempt timeout of the queue's tasks."""
     start_deadline: Optional[timedelta]
-    """Defaults for the tasks of the queue."""
+    """The default start deadline of the queue's tasks."""
     jitter: Optional[models.Jitter]
-    """Defaults for the tasks of the queue."""
+    """The default jitter of the queue's tasks."""
     retention: Optional[models.RetentionPolicy]
-    """Of its finished tasks."""
+    """How long the queue keeps its finished tasks."""
     dead_letter_policy: Optional[models.DeadLetterPolicy]
-    """Of its FAILED tasks."""
+    """How the queue keeps its FAILED tasks, the dead letters."""
     slow_start: Optional[timedelta]
-    """Fills the rate slowly after a pause or idle time: from a tenth to all of it over this time.
-    Unset: 10 seconds. 0 to 1 hour."""
+    """After a pause or an idle time, the rate rises from a tenth of the limit to the full limit
+    over this time. The default is 10 seconds. The range is 0 to 1 hour."""
     max_tasks: int
-    """Tasks that may be PENDING, READY or RETRYING; more are refused with RESOURCE_EXHAUSTED. 0:
-    the namespace's bound."""
+    """The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
+    RESOURCE_EXHAUSTED. 0 means the namespace's bound."""
     priority_aging: Optional[timedelta]
-    """How long a READY task waits until its priority counts one higher. Unset: 60 seconds. 1 second
-    to 24 hours."""
+    """How long a READY task waits until its priority counts one higher. The default is 60 seconds.
+    The range is 1 second to 24 hours."""
     overdue_after: Optional[timedelta]
-    """A task that has been due for longer, for any reason, raises TASK_OVERDUE, once until no task
-    is overdue. Unset: never. 1 second to 366 days."""
+    """A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
+    The event is not repeated until the queue has had no overdue task in between. Unset means never.
+    The range is 1 second to 366 days."""
 
 
 class Overrides(TypedDict, total=False):
@@ -241,13 +257,13 @@ class Overrides(TypedDict, total=False):
     payload: object
     """Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON."""
     labels: Mapping[str, str]
-    """Merged in, overwriting equal keys."""
+    """Labels to add. They override those with the same key."""
     metadata: Mapping[str, str]
-    """Merged in, overwriting equal keys."""
+    """Metadata to add. It overrides entries with the same key."""
     queue: str
-    """Empty: the template's."""
+    """If set, replaces the queue."""
     priority: Optional[int]
-    """0 to 9. Unset: the template's."""
+    """If set, replaces the priority. It can be 0 to 9."""
     webhook: Union[str, models.WebhookTarget]
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str
@@ -255,8 +271,8 @@ class Overrides(TypedDict, total=False):
     message: models.QueueTarget
     """A message to a broker."""
     content_type: str
-    """Empty: the task keeps its type if that fits the new payload, which otherwise brings its own:
-    JSON, text or none."""
+    """The media type of the new payload. If empty, the task keeps its type if that fits the new
+    payload. Otherwise the type is detected as JSON, text or none."""
     host: str
     """Replaces the host and port of a webhook's URL, as in `new.example.com:8443`, and its scheme
     too if that is given, as in `https://new.example.com`. Path and query stay. Not together with

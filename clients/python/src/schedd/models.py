@@ -29,30 +29,31 @@ class WebhookTarget:
     are not followed."""
 
     url: str = ""
-    """http or https, at most 2048 characters, no user info; a fragment is not sent. Private,
-    loopback and link-local addresses are refused unless the operator allows them; the connected
-    address is what counts."""
+    """The http or https URL: at most 2048 characters, no user info. A fragment is not sent.
+    Private, loopback and link-local addresses are refused unless the operator allows them. That
+    check applies to the address that is actually connected to."""
     method: HttpMethod = "UNSPECIFIED"
-    """Default POST."""
+    """The HTTP method. The default is POST."""
     headers: Mapping[str, str] = field(default_factory=dict)
-    """Sent as they are. At most 64; names at most 128 characters, values at most 4096. Names are
-    not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`, and those schedd sets
-    itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`, `trigger-source`,
-    `idempotency-key`, `user-agent`, and `content-type`, which is the task's `content_type`)."""
+    """Request headers, which are sent unchanged. At most 64; names at most 128 characters, values
+    at most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`,
+    `content-length`, and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`,
+    `task-*`, `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the
+    task's `content_type`)."""
     signing_secret: str = ""
-    """Name of the webhook secret of the namespace that signs the request. Empty: the namespace's
-    secret `default`, if there is one; otherwise the request is not signed."""
+    """The name of the webhook secret of the namespace that signs the request. Empty means the
+    namespace's secret `default`, if there is one; otherwise the request is not signed."""
     credential: str = ""
-    """Name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
-    certificate. Empty: none."""
+    """The name of a credential of the namespace: bearer token, basic, OAuth client or TLS client
+    certificate. Empty means none."""
     template_payload: bool = False
-    """Replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in the
-    payload, which then has to be valid UTF-8. Default false."""
+    """If true, replaces `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}`, `{{scheduled_time}}` in
+    the payload, which then must be valid UTF-8."""
     response_bytes_max: int = 0
-    """How much of the response body is kept, in bytes. 0: the namespace's default (4 KiB). At most
-    64 KiB; what is longer is truncated, not an error. -1: nothing is kept."""
+    """How much of the response body is kept, in bytes. 0 means the namespace's default (4 KiB). At
+    most 64 KiB; what is longer is truncated, not an error. -1 means that nothing is kept."""
     unsigned: bool = False
-    """The sender does not sign, whatever secrets there are. Default false."""
+    """If true, the request is not signed, even if the namespace has a secret."""
 
 
 @dataclass(frozen=True)
@@ -60,11 +61,11 @@ class RabbitmqDestination:
     """Where a message goes in RabbitMQ. A message that no queue takes is a failed attempt."""
 
     exchange: str = ""
-    """Empty: the default exchange, and the routing key names a queue."""
+    """The exchange. If empty, the default exchange is used, and the routing key names a queue."""
     routing_key: str = ""
-    """At most 255 bytes."""
+    """The routing key. At most 255 bytes."""
     transient: bool = False
-    """The broker need not write the message to disk. Default false."""
+    """If true, the broker need not write the message to disk."""
 
 
 @dataclass(frozen=True)
@@ -72,7 +73,7 @@ class NatsDestination:
     """Where a message goes in NATS JetStream. A subject without a stream is a failed attempt."""
 
     subject: str = ""
-    """Without wildcards."""
+    """The subject, which must not contain wildcards."""
 
 
 @dataclass(frozen=True)
@@ -80,9 +81,9 @@ class RedisStreamDestination:
     """Where a message goes in Redis."""
 
     key: str = ""
-    """The stream."""
+    """The key of the stream."""
     max_length: int = 0
-    """The stream is trimmed to about this many entries. 0: never."""
+    """The stream is trimmed to about this many entries. 0 means never."""
 
 
 @dataclass(frozen=True)
@@ -92,7 +93,7 @@ class KafkaDestination:
     topic: str = ""
     """The topic."""
     key: str = ""
-    """The record's key. Empty: the ordering key of the task if it has one, otherwise the task
+    """The record's key. Empty means the ordering key of the task if it has one, otherwise the task
     id."""
 
 
@@ -103,7 +104,8 @@ class SqsDestination:
     queue_url: str = ""
     """The queue's address."""
     message_group_id: str = ""
-    """For FIFO queues. Empty: the ordering key of the task if it has one, otherwise the task id."""
+    """The message group id, for FIFO queues. Empty means the ordering key of the task if it has
+    one, otherwise the task id."""
 
 
 @dataclass(frozen=True)
@@ -112,7 +114,7 @@ class QueueTarget:
     id."""
 
     connection: str = ""
-    """Name of a connection of the namespace, see ConnectionService."""
+    """The name of a connection of the namespace, see ConnectionService."""
     rabbitmq: Optional[RabbitmqDestination] = None
     """RabbitMQ."""
     nats: Optional[NatsDestination] = None
@@ -122,7 +124,7 @@ class QueueTarget:
     kafka: Optional[KafkaDestination] = None
     """Kafka."""
     sqs: Optional[SqsDestination] = None
-    """Amazon SQS or what speaks its protocol."""
+    """Amazon SQS, or a compatible service."""
     headers: Mapping[str, str] = field(default_factory=dict)
     """Message headers or attributes. At most 64; names at most 128 characters, values at most 4096.
     Refused are those that a WebhookTarget refuses."""
@@ -133,8 +135,9 @@ class WorkerTarget:
     """A worker that leases tasks of the task's queue through WorkerService."""
 
     handler: str = ""
-    """Which function of the worker runs the task; workers may ask for some only. 1 to 128
-    characters of `[A-Za-z0-9_.:~-]`. Empty: the worker's only one."""
+    """The name of the worker's function that runs the task. A worker can ask for only certain
+    handlers. 1 to 128 characters of `[A-Za-z0-9_.:~-]`. It may be empty if the worker has only
+    one."""
 
 
 @dataclass(frozen=True)
@@ -154,9 +157,9 @@ class HttpStatusRange:
     """HTTP statuses from `first` to `last`."""
 
     first: int = 0
-    """100 to 599."""
+    """The first status of the range, from 100 to 599."""
     last: int = 0
-    """`first` to 599. 0: the same as `first`."""
+    """The last status of the range, from `first` to 599. 0 means the same as `first`."""
 
 
 FailureKind = Annotated[Literal[
@@ -191,61 +194,67 @@ class RetryRule:
     """What to do about one kind of outcome."""
 
     http_statuses: Sequence[HttpStatusRange] = field(default_factory=list)
-    """Any of these statuses, both ends included."""
+    """Matches an HTTP status in any of these ranges."""
     kinds: Sequence[FailureKind] = field(default_factory=list)
-    """Any of these kinds of failure."""
+    """Matches any of these kinds of failure."""
     error_types: Sequence[str] = field(default_factory=list)
-    """Any of these error types, as the worker names them. At most 16 of at most 128 characters."""
+    """Matches any of these error types, as the worker names them. At most 16 of at most 128
+    characters."""
     action: RetryAction = "UNSPECIFIED"
-    """What to do when one of the above matches."""
+    """What to do when a status, a kind of failure or an error type matches."""
     backoff: Optional[timedelta] = None
-    """Wait for this long instead of the computed backoff. Unset: the computed one."""
+    """If set, the task waits this long instead of the computed backoff."""
 
 
 @dataclass(frozen=True)
 class RetryPolicy:
-    """What a failed attempt leads to. The first limit that is reached ends the task: `max_attempts`
-    OR `max_age`."""
+    """When and how often a failed attempt is retried. The task fails as soon as it reaches either
+    `max_attempts` or `max_age`."""
 
     max_attempts: int = 0
-    """Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but `max_age`. 1: no
-    retry. At most 1000. -1: no limit; `max_age` then has to be set."""
+    """The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
+    the value is inherited, and by default only `max_age` limits the attempts. -1 means no limit,
+    and requires `max_age`."""
     max_age: Optional[timedelta] = None
-    """No retry is planned for later than this after the due time; or after the first attempt, if
-    that was held back for more than a tenth of it; or after the time that a worker or a receiver
-    postponed the task to. Unset: inherited; by default no limit where `max_attempts` is set,
-    otherwise 3 days, or for a run of a schedule that holds up later ones until the next one is due,
-    but at least 10 minutes. 1 second to 366 days."""
+    """How long the task is retried, from 1 second to 366 days. It counts from the due time, with
+    two exceptions. If the first attempt was delayed by more than a tenth of this age, it counts
+    from that attempt. If a worker or receiver postponed the task, it counts from the new time. If
+    unset, it is inherited. The default is no limit if `max_attempts` is set, and otherwise 3 days.
+    A schedule's run that holds up later runs is instead retried until the next one is due, but for
+    at least 10 minutes."""
     min_backoff: Optional[timedelta] = None
-    """Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours."""
+    """The wait before the second attempt. If unset, it is inherited, and is by default 1 second.
+    The range is 100 ms to 24 hours."""
     max_backoff: Optional[timedelta] = None
-    """Upper bound of the wait. Unset: inherited, by default 10 minutes, or 1 hour where
-    `max_attempts` is set. `min_backoff` to 7 days."""
+    """The longest wait between attempts, from `min_backoff` to 7 days. If unset, it is inherited,
+    and is by default 10 minutes, or 1 hour if `max_attempts` is set."""
     backoff_multiplier: float = 0.0
-    """Each wait is the one before times this. 0: inherited, by default 2. 1.0 to 10.0; 1.0 is a
-    constant wait. Kept in hundredths."""
+    """The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with
+    two decimal places. If 0, it is inherited, and is by default 2."""
     jitter: Optional[float] = None
-    """Part of the wait that is random: 0.2 means 80 % to 100 % of it. Unset: inherited, by default
-    0.2. 0 to 1, kept in hundredths."""
+    """The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
+    of the computed time. It is stored with two decimal places. If unset, it is inherited, and is by
+    default 0.2."""
     ignore_retry_after: bool = False
-    """Ignores `Retry-After` and `task-snooze-until` in the response. Default false."""
+    """If true, ignores `Retry-After` and `task-snooze-until` in the response."""
     max_retry_after: Optional[timedelta] = None
-    """Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At
-    most 7 days. Where it is set it also bounds for how long a response may postpone the task
-    (`task-snooze-until`). Like the option before, it guards against receivers, which may be
-    somebody else's: a worker's own `retry_after` is always obeyed."""
+    """The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and
+    is by default 1 hour. If set, it also limits how long a response may postpone the task with
+    `task-snooze-until`. Like `ignore_retry_after`, it protects against receivers that you do not
+    control. A worker's own `retry_after` is always obeyed."""
     rules: Sequence[RetryRule] = field(default_factory=list)
-    """Looked at in order, before the default rules; the first that matches decides. At most 32.
-    Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and 451
-    FAIL, since the same request would be refused again; all else RETRY, of these 429, 502, 503 and
-    504 also THROTTLE."""
+    """Up to 32 rules that are tried in order before the default rules. The first match decides. By
+    default, 2xx succeeds and 410 is DISABLE_TARGET. 400, 406, 411 to 417, 422, 426, 428, 431 and
+    451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are THROTTLE,
+    and everything else is RETRY."""
     waits: Sequence[timedelta] = field(default_factory=list)
-    """The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
-    days. Unless they are set beside it, `max_attempts` is one more than the waits, and there is no
-    `max_age` and no `jitter`. With more attempts the last wait repeats. Not with `min_backoff`,
-    `max_backoff` or `backoff_multiplier`. An update that sets the waits unsets those of these six
-    that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
-    backoff is set."""
+    """An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100
+    ms to 366 days. Unless the same policy sets them, `max_attempts` is the number of waits plus
+    one, and there is no `max_age` and no `jitter`. If there are more attempts, the last wait
+    repeats. It cannot be combined with `min_backoff`, `max_backoff` or `backoff_multiplier`. An
+    update that sets the waits clears each of these six fields that it does not name, and an update
+    that sets a backoff removes the waits. If empty, the waits are inherited, unless a backoff is
+    set."""
 
 
 DeliveryGuarantee = Annotated[Literal[
@@ -270,20 +279,20 @@ class Dedupe:
     """Keeps a second task with the same key from being created."""
 
     key: str = ""
-    """1 to 200 bytes of UTF-8. The key is known per namespace and queue; with an ordering key, per
-    ordering key. With a dedupe key `task_id` has to be empty: the server's id then routes to the
-    key's shard."""
+    """The key: 1 to 200 bytes of UTF-8. It is unique within a namespace and queue or, if the task
+    has an ordering key, within that ordering key. `task_id` must be empty, because the server
+    chooses an id that belongs to the key's shard."""
     window: Optional[timedelta] = None
-    """How long the key is held, from the creation on. Unset: until the task is terminal. 1 second
-    to 30 days."""
+    """How long the key is held, from the creation on. Unset means until the task is terminal. The
+    range is 1 second to 30 days."""
     on_conflict: DedupeConflict = "UNSPECIFIED"
-    """What happens to the second one."""
+    """What happens when another task is created with the same key."""
     max_wait: Optional[timedelta] = None
-    """With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset:
-    unlimited. 1 second to 30 days."""
+    """With DEBOUNCE: the longest that updates can postpone the task, from its creation. Unset means
+    unlimited. The range is 1 second to 30 days."""
     max_count: int = 0
-    """With COLLECT: with this many events the digest is due at once. 1 to 1000. 0: it waits for its
-    time."""
+    """With COLLECT, the number of events at which the digest becomes due immediately, from 1 to
+    1000. With 0 it waits for its due time."""
 
 
 JitterMode = Annotated[Literal[
@@ -295,8 +304,8 @@ JitterMode = Annotated[Literal[
 
 @dataclass(frozen=True)
 class Jitter:
-    """How an occurrence or a task is moved within a window, to spread what is due at round
-    times."""
+    """A delay within a window, which spreads out tasks that would otherwise be due at the same
+    moment."""
 
     max: Optional[timedelta] = None
     """Length of the window. The time moves later only, by less than this. At most 24 hours."""
@@ -326,9 +335,10 @@ class Callback:
     """Where it goes: a webhook, a broker, or a worker's handler in the queue of the task. Its
     payload is the JSON of an Event."""
     consecutive_failures: int = 0
-    """For CONSECUTIVE_FAILURES: after how many. 2 to 1000."""
+    """For CONSECUTIVE_FAILURES, the number of failed runs in a row that triggers the callback, from
+    2 to 1000."""
     include_payload: bool = False
-    """The event contains the task's payload and result. Default false."""
+    """If true, the event contains the task's payload and result."""
 
 
 @dataclass(frozen=True)
@@ -339,7 +349,8 @@ class Fairness:
     """Keys get turns in proportion to their weights, however many tasks each has. At most 128
     bytes."""
     weight: int = 0
-    """Share of this key, the newest task's counts. 0: 1. 1 to 100."""
+    """This key's relative share, from 1 to 100. The weight of the key's newest task applies. The
+    default is 1."""
 
 
 @dataclass(frozen=True)
@@ -348,9 +359,9 @@ class TraceContext:
     sends the context of the attempt's span instead, also in the task of a WorkerAssignment."""
 
     traceparent: str = ""
-    """As the header of this name. At most 128 characters."""
+    """The value of the `traceparent` header. At most 128 characters."""
     tracestate: str = ""
-    """As the header of this name. At most 512 characters."""
+    """The value of the `tracestate` header. At most 512 characters."""
 
 
 IfExists = Annotated[Literal[
@@ -381,9 +392,10 @@ class InFlightAttempt:
     """The attempt that an executor holds a lease for."""
 
     attempt_number: int = 0
-    """1 for the first."""
+    """The number of the attempt, counted from 1."""
     executor: str = ""
-    """`node/<node id>` for webhooks and queues, `worker/<worker id>` for workers."""
+    """The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker
+    id>` for workers."""
     session_id: str = ""
     """The executor's session with the shard."""
     lease_token: int = 0
@@ -403,9 +415,9 @@ class InFlightAttempt:
     progress: str = ""
     """The worker's latest progress report. At most 1 KiB."""
     done: float = 0.0
-    """How much of its work it has done, in the worker's own unit."""
+    """How much of the work is done, in a unit that the worker chooses."""
     total: float = 0.0
-    """How much there is in all. 0: not known."""
+    """How much work there is in total, or 0 if that is not known."""
 
 
 @dataclass(frozen=True)
@@ -415,15 +427,15 @@ class AttemptError:
     kind: FailureKind = "UNSPECIFIED"
     """What kind of failure it was."""
     message: str = ""
-    """Human-readable. At most 4096 characters; truncated, not refused."""
+    """A human-readable message. At most 4096 characters; anything longer is truncated."""
     http_status: int = 0
     """The HTTP status, if there was a response."""
     error_type: str = ""
     """The type of the error, as the worker names it. At most 128 characters."""
     attempt_number: int = 0
-    """Which attempt."""
+    """The number of the attempt that failed."""
     time: Optional[datetime] = None
-    """When."""
+    """When the attempt failed."""
     stack: str = ""
     """The worker's stack trace. At most 8 KiB. Only for listed attempts, in FULL."""
 
@@ -523,13 +535,13 @@ class TaskResult:
     http_status: int = 0
     """The HTTP status; 0 for queues and workers."""
     truncated: bool = False
-    """The data was longer and is cut."""
+    """True if the data was longer and has been truncated."""
     receipt: str = ""
     """Not reported: always empty. A broker's receipt is in `data`, as JSON."""
     attempt_number: int = 0
-    """The attempt that gave it."""
+    """The number of the attempt that returned this result."""
     time: Optional[datetime] = None
-    """When."""
+    """When the result was returned."""
 
     def decoded(self) -> Any:
         """`data` by its content type: JSON as its value, text as a string, else bytes."""
@@ -541,34 +553,35 @@ class ParentLink:
     """A child's place in its group."""
 
     task_id: str = ""
-    """The parent."""
+    """The id of the parent."""
     name: str = ""
     """The child's name among its siblings."""
     after: Sequence[str] = field(default_factory=list)
     """The siblings that it runs after."""
     started_by_parent: bool = False
-    """An attempt of the parent started it: it counts in the parent's `started`, not in
-    `awaited`."""
+    """True if an attempt of the parent started this child. It then counts in the parent's
+    `started`, and not in `awaited`."""
 
 
 @dataclass(frozen=True)
 class GroupProgress:
-    """How far the tasks are that another one waits for. The counts change without a new `etag`."""
+    """The progress of the tasks that another task waits for. The counts change without a new
+    `etag`."""
 
     total_count: int = 0
-    """All of them."""
+    """The total number of tasks."""
     unfinished_count: int = 0
-    """Those that are not terminal."""
+    """The number of unfinished tasks."""
     completed_count: int = 0
-    """Those that are COMPLETED."""
+    """The number of COMPLETED tasks."""
     failed_count: int = 0
-    """Those that are FAILED."""
+    """The number of FAILED tasks."""
     cancelled_count: int = 0
-    """Those that are CANCELLED or EXPIRED."""
+    """The number of CANCELLED or EXPIRED tasks."""
     sealed: bool = False
-    """No more can be added."""
+    """True if no more tasks can be added."""
     tolerated_failures: int = 0
-    """As in GroupPolicy."""
+    """How many of the tasks may fail, expire or be cancelled. -1 means any number."""
     deadline_time: Optional[datetime] = None
     """When the wait ends with WAIT_TIMEOUT. Set only while the task waits for these; it is PENDING
     then."""
@@ -576,102 +589,107 @@ class GroupProgress:
 
 @dataclass(frozen=True)
 class Task:
-    """One unit of work. Fields up to 39 are the caller's, from 40 on the server's; the server's are
-    ignored in requests. sched.internal.v1.TaskSpec uses the same numbers for the caller's
-    fields."""
+    """One unit of work. The caller sets the fields numbered up to 39. The server sets those from 40
+    on, and ignores them in requests. sched.internal.v1.TaskSpec uses the same numbers for the
+    caller's fields."""
 
     namespace: str = ""
-    """The tenant. 1 to 63 characters of `[a-z0-9-]`. Empty: `default`; in a batch, the batch's."""
+    """The namespace. 1 to 63 characters of `[a-z0-9-]`. The default is `default` or, in a batch,
+    the batch's namespace."""
     task_id: str = ""
-    """Unique in the namespace as long as the record is kept. 1 to 200 characters of
-    `[A-Za-z0-9_.:~-]`. Empty on create: the server creates one, from `request_id` if there is one,
-    so that a repeated request gets the same. Ids with `@` are the server's:
-    `schedule_id@20271224T180000.000Z` for an occurrence."""
+    """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
+    characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
+    derives that from `request_id`, if given, so that a retry gets the same id. Only the server
+    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence."""
     queue: str = ""
-    """The queue, whose limits and order hold. 1 to 100 characters of `[A-Za-z0-9_.-]`. Empty:
-    `default`. A queue that does not exist is an error, unless the namespace creates queues on
-    use."""
+    """The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
+    The default is `default`. A queue that does not exist is an error, unless the namespace creates
+    queues on use."""
     target: Optional[Target] = None
     """Where the attempts go."""
     payload: bytes = b""
-    """What is delivered. At most 256 KiB unless the operator allows more by
-    `tasks.payloadBytesMax`, and never above 1 MiB. Not in BASIC."""
+    """The data that is delivered. At most 256 KiB unless the operator allows more by
+    `tasks.payloadBytesMax`, and never above 1 MiB. The BASIC view omits this."""
     content_type: str = ""
-    """Media type of the payload. Empty: `application/json` if the payload is JSON. At most 255
-    characters."""
+    """Media type of the payload. The default is `application/json` if the payload is JSON. At most
+    255 characters."""
     schedule_time: Optional[datetime] = None
-    """When it is due. Neither this nor `delay`: now. In the past: now. At most 10 years ahead. Kept
-    in milliseconds; a finer part is rounded up, so that the task is never early."""
+    """When the task is due, at most 10 years ahead. It is due now if this is in the past, or if
+    neither this nor `delay` is set. The time is rounded up to a millisecond, so that the task is
+    never early."""
     delay: Optional[timedelta] = None
-    """Instead of `schedule_time`: this long after the server has taken the request. 0 to 10
-    years."""
+    """Makes the task due this long after the server receives the request, instead of at
+    `schedule_time`. 0 to 10 years."""
     priority: int = 0
-    """0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-    slowly, so that nothing starves."""
+    """The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+    urgent. It rises slowly while the task waits, so that no task starves."""
     labels: Mapping[str, str] = field(default_factory=dict)
-    """To find tasks by. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`, values at most
-    255."""
+    """Labels by which tasks can be found. At most 64; keys 1 to 63 characters of `[A-Za-z0-9_./-]`,
+    values at most 255."""
     metadata: Mapping[str, str] = field(default_factory=dict)
-    """Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-    values at most 4096, 16 KiB in all. Not in BASIC."""
+    """Data that is stored with the task and given to workers, but is not searchable. At most 64;
+    keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this."""
     retry_policy: Optional[RetryPolicy] = None
-    """In answers of the FULL view: the policy in force, with what was inherited filled in."""
+    """How failed attempts are retried. The FULL view shows the effective policy, with inherited
+    values filled in."""
     start_deadline: Optional[timedelta] = None
-    """Not started this long after it was due: EXPIRED. Unset: the queue's, by default never. 1
-    second to 366 days."""
+    """The task is EXPIRED if it has not started this long after it was due. If unset, it is the
+    queue's, which is by default never. The range is 1 second to 366 days."""
     attempt_timeout: Optional[timedelta] = None
-    """How long one attempt may take. Unset: the queue's, by default 30 seconds. 1 second to 30
-    minutes for webhooks and queues, to 24 hours for workers."""
+    """How long one attempt may take. If unset, it is the queue's, which is by default 30 seconds.
+    It can be 1 second to 30 minutes for webhooks and brokers, and up to 24 hours for workers."""
     delivery_guarantee: DeliveryGuarantee = "UNSPECIFIED"
-    """Default AT_LEAST_ONCE."""
+    """Whether an attempt may be repeated. The default is AT_LEAST_ONCE."""
     dedupe: Optional[Dedupe] = None
-    """Unset: `task_id` alone makes the task unique. The key stays that of the queue the task was
-    created in."""
+    """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
+    key stays in the queue in which the task was created, even if the task moves."""
     jitter: Optional[Jitter] = None
-    """Unset: the queue's. The offset in the window is chosen on create; `next_attempt_time` shows
-    it."""
+    """Delays the task by an offset within a window. The default is the queue's jitter. The offset
+    is chosen on creation, and `next_attempt_time` includes it."""
     retention: Optional[timedelta] = None
-    """How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-    that is repeated after a lost response has to find the record of the first."""
+    """How long the task is kept after it has finished, from 1 minute to 366 days. The default is
+    the queue's retention. The minimum ensures that a request which is retried after a lost response
+    still finds the task."""
     callbacks: Sequence[Callback] = field(default_factory=list)
-    """At most 8."""
+    """Up to 8 messages to send about the task's outcome."""
     ordering_key: str = ""
-    """Tasks with the same ordering key in a queue run one after the other, in the order of
-    `schedule_time`, then of creation; one that retries holds up the rest, one that has ended does
-    not. At most 128 bytes. Empty: no order. With an ordering key `task_id` has to be empty (the
-    server's id then routes to the key's shard), there is no jitter, and the queue can not be
-    changed."""
+    """An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at
+    a time, in the order of `schedule_time` and then of creation. A task that is being retried holds
+    up the later ones until it has ended. With an ordering key there is no jitter, and the queue
+    cannot be changed. `task_id` must be empty, because the server chooses an id that belongs to the
+    key's shard."""
     concurrency_key: str = ""
     """Tasks with the same key in a queue share the key's rate and concurrency limits. At most 128
-    bytes. Empty: only the queue's limits."""
+    bytes. Empty means only the queue's limits."""
     fairness: Optional[Fairness] = None
-    """Unset: the concurrency key is also the fairness key, with weight 1."""
+    """The key and weight by which the task shares its queue's capacity with others. Unset means the
+    concurrency key is also the fairness key, with weight 1."""
     trace_context: Optional[TraceContext] = None
-    """Kept and sent with every attempt."""
+    """The caller's trace context, which is sent with every attempt."""
     if_exists: IfExists = "UNSPECIFIED"
-    """What a creation does if a task with this `task_id` exists. Default FAIL."""
+    """What a creation does if a task with this `task_id` exists. The default is FAIL."""
     state: TaskState = "UNSPECIFIED"
     """The lifecycle state of the task."""
     etag: str = ""
-    """Changes with every change of the task. To be sent back to change it only if it is still the
-    same."""
+    """A token that changes with every change of the task. Send it with a write to make that fail if
+    the task has changed since."""
     version: int = 0
-    """Grows with every change of the task; starts at 1."""
+    """A number that starts at 1, and grows with every change of the task."""
     create_time: Optional[datetime] = None
     """When the creation was committed."""
     update_time: Optional[datetime] = None
     """When it last changed."""
     next_attempt_time: Optional[datetime] = None
-    """PENDING, RETRYING: when the next attempt is due, jitter included. READY: since when it has
-    been due. Unset while it waits for other tasks."""
+    """When the next attempt of a PENDING or RETRYING task is due, including jitter, or when a READY
+    task became due. It is unset while the task waits for other tasks."""
     attempt_count: int = 0
     """Attempts that were started, the one in flight included; snoozed and released ones are not
     counted."""
     in_flight_attempt: Optional[InFlightAttempt] = None
-    """CLAIMED, RUNNING: the attempt in flight."""
+    """The attempt in flight, if the task is CLAIMED or RUNNING."""
     last_error: Optional[AttemptError] = None
-    """The error of the last failed attempt, or the wait for its host if the task ended during that
-    wait."""
+    """The error of the last failed attempt. If the task ended while it was waiting for its host,
+    this describes that wait."""
     start_time: Optional[datetime] = None
     """When the first attempt was sent."""
     end_time: Optional[datetime] = None
@@ -681,21 +699,23 @@ class Task:
     schedule_id: str = ""
     """The schedule it is an occurrence of."""
     nominal_time: Optional[datetime] = None
-    """The scheduled time that it stands for, regardless of jitter and dispatch delay."""
+    """The scheduled time that this run represents, without jitter and dispatch delay."""
     trigger_source: TriggerSource = "UNSPECIFIED"
     """The origin of the task."""
     skip_reason: SkipReason = "UNSPECIFIED"
-    """SKIPPED: why."""
+    """The reason why the task is SKIPPED."""
     dead_letter_reason: DeadLetterReason = "UNSPECIFIED"
-    """FAILED: why."""
+    """The reason why the task is FAILED."""
     missed_count: int = 0
-    """Occurrences missed before this one that it stands for (catch-up policy ONCE)."""
+    """The number of earlier missed occurrences that this run replaces, under the catch-up mode
+    ONCE."""
     first_missed_time: Optional[datetime] = None
-    """The first of them."""
+    """The time of the first of the missed occurrences that this run replaces."""
     blocked_by: Sequence[BlockReason] = field(default_factory=list)
-    """READY: the reason it is waiting. Set for single reads, not in lists."""
+    """The reasons why a READY task is waiting. They are set when one task is read, but not in
+    lists."""
     result: Optional[TaskResult] = None
-    """COMPLETED: what the last attempt returned. Only in FULL."""
+    """What the last attempt of a COMPLETED task returned. Only the FULL view includes this."""
     expire_time: Optional[datetime] = None
     """When the record will be deleted."""
     shard: int = 0
@@ -705,17 +725,18 @@ class Task:
     redrive_count: int = 0
     """How often it was redriven from the dead letters."""
     last_start_time: Optional[datetime] = None
-    """When the last attempt that has ended was sent. Unset if that is the first: see
-    `start_time`."""
+    """When the latest finished attempt was sent. It is unset if that was the first attempt, whose
+    time is `start_time`."""
     parent: Optional[ParentLink] = None
-    """Of a child: its place in its group."""
+    """The task's place in its group, if it is a child."""
     awaited: Optional[GroupProgress] = None
-    """The tasks that come before its run: its predecessors if it has any, otherwise its
-    children."""
+    """The progress of the tasks that must finish before this one runs: its predecessors if it has
+    any, and otherwise its children."""
     started: Optional[GroupProgress] = None
-    """The children that its own attempts have started, and that come before its end."""
+    """The progress of the children that this task's own attempts have started, which must finish
+    before the task ends."""
     event_count: int = 0
-    """Of a digest: how many events its payload lists."""
+    """The number of events in the payload, if the task is a digest."""
 
     def decoded(self) -> Any:
         """`payload` by its content type: JSON as its value, text as a string, else bytes."""
@@ -732,16 +753,16 @@ IntervalAnchor = Annotated[Literal[
 
 @dataclass(frozen=True)
 class IntervalSpec:
-    """Every so often. Whole days keep their hour on the wall clock of `time_zone`, from the first
-    time on; everything else counts by the second, and so do days in schedules that version 0.1.0
+    """A fixed interval. An interval of whole days keeps the local time of its first run in
+    `time_zone`. Any other counts elapsed seconds, and so do days in schedules that version 0.1.0
     defined."""
 
     every: Optional[timedelta] = None
-    """1 second to 366 days."""
+    """The length of the interval. The range is 1 second to 366 days."""
     anchor: IntervalAnchor = "UNSPECIFIED"
-    """What is counted from."""
+    """The time from which the intervals are counted."""
     phase: Optional[timedelta] = None
-    """Added to every time. Less than `every`."""
+    """An offset that is added to every time. It must be less than `every`."""
 
 
 CalendarMode = Annotated[Literal[
@@ -759,7 +780,7 @@ class CalendarUse:
     calendar_id: str = ""
     """The calendar's id."""
     mode: CalendarMode = "UNSPECIFIED"
-    """What its days do."""
+    """How the calendar's days affect the schedule."""
 
 
 DstGapPolicy = Annotated[Literal[
@@ -802,30 +823,32 @@ class ScheduleSpec:
     times: Sequence[datetime] = field(default_factory=list)
     """Single times. At most 1000."""
     exclude_cron: Sequence[str] = field(default_factory=list)
-    """Cron expressions of times that do not count. At most 16."""
+    """Cron expressions for times to exclude. At most 16."""
     exclude_times: Sequence[datetime] = field(default_factory=list)
-    """Single times that do not count. At most 1000."""
+    """Single times to exclude. At most 1000."""
     calendars: Sequence[CalendarUse] = field(default_factory=list)
-    """Names of calendars of the namespace. At most 16."""
+    """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: Optional[datetime] = None
-    """First possible time. Unset: the creation."""
+    """The earliest possible time. The default is the time of creation."""
     end_time: Optional[datetime] = None
-    """Last possible time, included. Unset: no end."""
+    """Last possible time, included. Unset means no end."""
     time_zone: str = ""
-    """IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-    known is refused."""
+    """The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+    default is `UTC`. An unknown name is refused."""
     dst_gap_policy: DstGapPolicy = "UNSPECIFIED"
-    """For local times that do not exist. Default SHIFT_FORWARD."""
+    """What happens to a local time that does not exist because the clocks go forward. The default
+    is SHIFT_FORWARD."""
     dst_overlap_policy: DstOverlapPolicy = "UNSPECIFIED"
-    """For local times that exist twice. Default FIRST."""
+    """What happens to a local time that occurs twice because the clocks go back. The default is
+    FIRST."""
     short_months: ShortMonths = "UNSPECIFIED"
-    """For a day of the month in `cron` or `rrules` that some months lack, such as the 31st. Unset:
-    SKIP, with a warning."""
+    """What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
+    default is SKIP, with a warning."""
 
 
 @dataclass(frozen=True)
 class TaskTemplate:
-    """What the tasks of a schedule are like. Fields as in Task."""
+    """The definition of the tasks that a schedule creates. Its fields mean the same as in Task."""
 
     queue: str = ""
     """As in Task."""
@@ -838,14 +861,15 @@ class TaskTemplate:
     priority: int = 0
     """As in Task."""
     labels: Mapping[str, str] = field(default_factory=dict)
-    """In addition to the schedule's; these win."""
+    """Labels that the tasks get in addition to the schedule's. They override those with the same
+    key."""
     metadata: Mapping[str, str] = field(default_factory=dict)
     """As in Task."""
     retry_policy: Optional[RetryPolicy] = None
     """As in Task."""
     start_deadline: Optional[timedelta] = None
-    """As in Task, from the nominal time plus jitter on: also for a run that is caught up with or
-    buffered."""
+    """The start deadline, as in Task. It counts from the nominal time plus jitter, even for a run
+    that is caught up or buffered."""
     attempt_timeout: Optional[timedelta] = None
     """As in Task."""
     delivery_guarantee: DeliveryGuarantee = "UNSPECIFIED"
@@ -886,15 +910,17 @@ class CatchupPolicy:
     """What happens to occurrences that were missed."""
 
     mode: CatchupMode = "UNSPECIFIED"
-    """Which of them run. Default ONCE."""
+    """Which of the missed occurrences run. The default is ONCE."""
     window: Optional[timedelta] = None
-    """Missed longer ago than this: SKIPPED. Unset: 1 day, or until the next time where that is
-    longer, so that a monthly run survives an outage of two days; 1 day itself means the same. 10
-    seconds to 366 days."""
+    """Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
+    days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
+    occurrence, whichever is longer. A monthly run thus survives an outage of two days."""
     max_catchup_runs: int = 0
-    """With ALL: at most this many, the newest. 0: 100. At most 10,000."""
+    """With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
+    The default is 100. At most 10,000."""
     misfire_grace: Optional[timedelta] = None
-    """Later than this is missed; up to it is only late. Unset: 60 seconds. 1 second to 1 hour."""
+    """An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
+    default is 60 seconds. The range is 1 second to 1 hour."""
 
 
 @dataclass(frozen=True)
@@ -902,9 +928,10 @@ class PausePolicy:
     """When a schedule pauses by itself."""
 
     after_consecutive_failures: int = 0
-    """After this many runs in a row that ended FAILED. 0: never. At most 1000."""
+    """The schedule pauses after this many FAILED runs in a row. 0 means never. At most 1000."""
     resume_after: Optional[timedelta] = None
-    """Tries again after this long; the next failure pauses again. Unset: stays paused."""
+    """The schedule resumes after this time, and pauses again at the next failure. If unset, it
+    stays paused."""
 
 
 @dataclass(frozen=True)
@@ -912,7 +939,8 @@ class CompletionPolicy:
     """What happens to a schedule that has ended."""
 
     delete_after: Optional[timedelta] = None
-    """Deleted with this delay after its last run is over. Unset: kept for ever."""
+    """The schedule is deleted this long after its last run has finished. If unset, it is kept for
+    ever."""
 
 
 @dataclass(frozen=True)
@@ -922,7 +950,7 @@ class StateRetention:
     state: TaskState = "UNSPECIFIED"
     """A terminal state."""
     max_age: Optional[timedelta] = None
-    """0 seconds to 366 days."""
+    """How long tasks in this state are kept. The range is 0 seconds to 366 days."""
 
 
 @dataclass(frozen=True)
@@ -931,11 +959,13 @@ class RetentionPolicy:
     first."""
 
     max_age: Optional[timedelta] = None
-    """Unset: inherited, by default 7 days. 0 seconds to 366 days."""
+    """How long a task is kept after it has finished. If unset, it is inherited, and is by default 7
+    days. The range is 0 seconds to 366 days."""
     max_count: int = 0
-    """Of one schedule or one queue. 0: no bound. At most 10,000,000."""
+    """The maximum number of finished tasks that one schedule or queue keeps. 0 means no bound. At
+    most 10,000,000."""
     by_state: Sequence[StateRetention] = field(default_factory=list)
-    """Other ages for some states. At most one per state."""
+    """Overrides `max_age` for tasks in particular states. At most one per state."""
 
 
 ScheduleState = Annotated[Literal[
@@ -951,13 +981,13 @@ class PauseInfo:
     """Why and how something is paused."""
 
     reason: str = ""
-    """As given, or made for an automatic pause."""
+    """The reason that the caller gave, or a generated one for an automatic pause."""
     paused_by: str = ""
     """The caller: `key/<key id>`, `user/<subject>`, or `auto`."""
     pause_time: Optional[datetime] = None
-    """Since when."""
+    """When the pause began."""
     until: Optional[datetime] = None
-    """Resumes automatically at this time. Unset: never."""
+    """If set, the pause ends automatically at this time."""
 
 
 @dataclass(frozen=True)
@@ -967,7 +997,7 @@ class SkipCount:
     reason: SkipReason = "UNSPECIFIED"
     """The reason."""
     count: int = 0
-    """How many."""
+    """The number of skipped occurrences."""
 
 
 @dataclass(frozen=True)
@@ -975,7 +1005,7 @@ class ScheduleStats:
     """Counters of a schedule since its creation."""
 
     run_count: int = 0
-    """Runs started, of any source."""
+    """Runs that started, whatever triggered them."""
     completed_count: int = 0
     """Runs COMPLETED."""
     failed_count: int = 0
@@ -989,70 +1019,77 @@ class ScheduleStats:
     consecutive_failures: int = 0
     """Runs FAILED in a row up to now."""
     buffered_count: int = 0
-    """Occurrences that wait, by the overlap policy."""
+    """Occurrences that the overlap policy keeps waiting."""
     running_count: int = 0
-    """Runs not over."""
+    """Runs that have not finished."""
 
 
 @dataclass(frozen=True)
 class Schedule:
-    """A recurring definition. Each of its times is an occurrence: one task, named for the schedule
-    and its nominal time in UTC (`report@20271224T180000.000Z`), made once, whatever fails over
-    meanwhile."""
+    """A recurring definition that creates tasks. Each of its times is an occurrence, and becomes
+    exactly one task, even across failovers. The task's id consists of the schedule's id and the
+    nominal time in UTC, which is the time before jitter (`report@20271224T180000.000Z`)."""
 
     namespace: str = ""
-    """The tenant. Empty: `default`."""
+    """The namespace. The default is `default`."""
     schedule_id: str = ""
-    """Unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. Empty on create: the
-    server creates one."""
+    """The id, which is unique in the namespace. 1 to 160 characters of `[A-Za-z0-9_.:~-]`. If it is
+    empty on creation, the server generates one."""
     description: str = ""
-    """Human-readable. At most 1024 characters."""
+    """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str] = field(default_factory=dict)
-    """To find schedules by; its tasks get them too. Limits as in Task."""
+    """Labels by which schedules can be found. The schedule's tasks get them too. The limits are the
+    same as in Task."""
     metadata: Mapping[str, str] = field(default_factory=dict)
-    """Kept with the schedule, not searchable. Limits as in Task."""
+    """Data that is stored with the schedule, but is not searchable. The limits are the same as in
+    Task."""
     spec: Optional[ScheduleSpec] = None
-    """When."""
+    """The times at which the schedule runs."""
     task_template: Optional[TaskTemplate] = None
-    """What."""
+    """The task that each run creates."""
     overlap_policy: OverlapPolicy = "UNSPECIFIED"
-    """What happens at an occurrence while runs are not over. Default SKIP."""
+    """What happens to an occurrence while earlier runs are unfinished. The default is SKIP."""
     max_concurrent_runs: int = 0
-    """Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000."""
+    """How many runs may be unfinished at the same time before the overlap policy applies. The
+    default is 1. At most 1000."""
     buffer_limit: int = 0
-    """Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000."""
+    """The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+    10,000."""
     catchup: Optional[CatchupPolicy] = None
     """How occurrences are handled that were missed through downtime or overload (not through a
     pause)."""
     jitter: Optional[Jitter] = None
-    """Moves each run within a window; the nominal time stays. Unset: the queue's."""
+    """Moves each run within a window; the nominal time stays. The default is the queue's."""
     max_runs: int = 0
-    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0:
-    no bound."""
+    """Ends the schedule after this many runs; skipped, manual and backfilled ones do not count. 0
+    means no bound."""
     pause_policy: Optional[PausePolicy] = None
-    """Pauses by itself."""
+    """When the schedule pauses itself after failures."""
     completion: Optional[CompletionPolicy] = None
-    """What happens when it has ended."""
+    """What happens to the schedule after it has ended."""
     retention: Optional[RetentionPolicy] = None
-    """Of its tasks. Unset: the queue's."""
+    """How long the schedule's finished tasks are kept. The default is the queue's."""
     initial_pause_reason: str = ""
-    """On create: starts PAUSED with this reason. Afterwards use PauseSchedule."""
+    """If this is set on creation, the schedule starts PAUSED with this reason. Afterwards use
+    PauseSchedule."""
     callbacks: Sequence[Callback] = field(default_factory=list)
-    """For events of the schedule itself. At most 8. Its tasks' are in the template."""
+    """Up to 8 callbacks for events of the schedule itself. Callbacks for its tasks belong in the
+    template."""
     state: ScheduleState = "UNSPECIFIED"
     """Its lifecycle state."""
     etag: str = ""
-    """Changes with every change of the definition or the pause, not with every run."""
+    """A token for optimistic locking that changes with every change of the definition or the pause,
+    not with every run."""
     version: int = 0
-    """Grows with the etag; starts at 1."""
+    """A number that starts at 1, and grows whenever the etag changes."""
     create_time: Optional[datetime] = None
     """When the creation was committed."""
     update_time: Optional[datetime] = None
     """When the definition or the pause last changed."""
     pause: Optional[PauseInfo] = None
-    """PAUSED: why, by whom, until when."""
+    """If the state is PAUSED: why, by whom and until when."""
     next_times: Sequence[datetime] = field(default_factory=list)
-    """The next nominal times, at most 10; one in BASIC. Jitter not included."""
+    """The next nominal times, without jitter: at most 10, or one in the BASIC view."""
     next_run_time: Optional[datetime] = None
     """When the next run is due, jitter included."""
     last_nominal_time: Optional[datetime] = None
@@ -1060,11 +1097,11 @@ class Schedule:
     last_task_id: str = ""
     """The newest occurrence's task."""
     last_task_state: TaskState = "UNSPECIFIED"
-    """The state of that task."""
+    """The state of the newest occurrence's task."""
     remaining_runs: int = 0
     """Runs left until `max_runs`; 0 without a bound."""
     running_task_ids: Sequence[str] = field(default_factory=list)
-    """Tasks not terminal yet, at most 100. Only in FULL."""
+    """Tasks not terminal yet, at most 100. Only the FULL view includes this."""
     stats: Optional[ScheduleStats] = None
     """Counters since creation."""
     tzdata_version: str = ""
@@ -1082,13 +1119,13 @@ class RateLimit:
     """How fast the tasks of a queue or of a key may start, in the whole cluster."""
 
     max_dispatches_per_second: float = 0.0
-    """Token bucket: tokens per second. 0: no limit. Up to 1,000,000; fractions are meaningful (0.5
-    is one every two seconds). Kept in thousandths."""
+    """How many attempts may start per second, up to 1,000,000. 0 means no limit. Fractions are
+    stored with three decimal places, so 0.5 starts one attempt every two seconds."""
     max_burst_size: int = 0
-    """Size of the bucket. 0: the tokens of one second, at least 1. It always holds those of a tenth
-    of a second."""
+    """How many attempts may start at once after an idle time: the size of the token bucket. 0 means
+    one second's worth, but at least 1. It is never less than a tenth of a second's worth."""
     max_concurrent_dispatches: int = 0
-    """Attempts in flight at the same time. 0: no limit."""
+    """The maximum number of attempts in flight at the same time. 0 means no limit."""
 
 
 DeadLetterOverflow = Annotated[Literal[
@@ -1103,13 +1140,14 @@ class DeadLetterPolicy:
     """How a queue keeps its FAILED tasks."""
 
     retention: Optional[timedelta] = None
-    """Unset: as the retention of the queue says. 0 seconds to 366 days."""
+    """How long dead letters are kept. By default the queue's retention applies. The range is 0
+    seconds to 366 days."""
     max_count: int = 0
-    """0: 100,000. At most 10,000,000."""
+    """The maximum number of dead letters. The default is 100,000. At most 10,000,000."""
     on_full: DeadLetterOverflow = "UNSPECIFIED"
-    """What happens when there are `max_count`."""
+    """What happens when the queue has `max_count` dead letters."""
     disabled: bool = False
-    """FAILED tasks are not kept, only counted. Default false."""
+    """If true, FAILED tasks are not kept, only counted."""
 
 
 QueueState = Annotated[Literal[
@@ -1122,18 +1160,20 @@ QueueState = Annotated[Literal[
 
 @dataclass(frozen=True)
 class HostDelay:
-    """A host that has no room for tasks that are due, at the nodes that lead them."""
+    """A host for which due tasks are held back, as seen by the leaders of their shards."""
 
     host: str = ""
-    """Scheme, name and port, or `connection` and the name of one."""
+    """The host's scheme, name and port, or the word `connection` and the name of a broker
+    connection."""
     reason: BlockReason = "UNSPECIFIED"
-    """CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY."""
+    """Why the tasks wait: CIRCUIT_OPEN, HOST_THROTTLED or HOST_BUSY."""
     next_try_time: Optional[datetime] = None
-    """When the next probe is sent; unset: as soon as another attempt there ends."""
+    """When the next probe is sent; unset means as soon as another attempt there ends."""
     ready_count: int = 0
     """Tasks that wait for it."""
     since_time: Optional[datetime] = None
-    """CIRCUIT_OPEN, HOST_THROTTLED: since when it has answered nothing, or signalled overload."""
+    """Since when the host has not answered (CIRCUIT_OPEN), or has signalled overload
+    (HOST_THROTTLED)."""
 
 
 @dataclass(frozen=True)
@@ -1141,7 +1181,7 @@ class QueueStats:
     """What a queue is doing. Counts may be some seconds behind."""
 
     pending_count: int = 0
-    """Tasks not due."""
+    """Tasks that are not due yet."""
     ready_count: int = 0
     """Tasks due and waiting."""
     in_flight_count: int = 0
@@ -1157,17 +1197,19 @@ class QueueStats:
     failure_rate: float = 0.0
     """Attempts that failed per second, over the last minute."""
     latency_p50: Optional[timedelta] = None
-    """From due to sent, the median over the last minute."""
+    """The median delay from an attempt's due time until it was sent, over the last minute."""
     latency_p99: Optional[timedelta] = None
-    """From due to sent, the 99th percentile over the last minute."""
+    """The 99th percentile of the delay from an attempt's due time until it was sent, over the last
+    minute."""
     blocked_by: Sequence[BlockReason] = field(default_factory=list)
     """What READY tasks wait for."""
     worker_count: int = 0
     """Workers that take tasks of the queue."""
     worker_credits: int = 0
-    """Credits of these workers not used."""
+    """How many more tasks the queue's workers are ready to accept."""
     current_rate_limit: float = 0.0
-    """The rate now: the limit, or less in slow start or by throttling. 0: no limit."""
+    """The rate limit in effect, which is below the configured one during slow start or throttling.
+    0 means no limit."""
     host_delays: Sequence[HostDelay] = field(default_factory=list)
     """Hosts that READY tasks wait for, those with the most tasks first. At most 20."""
 
@@ -1177,58 +1219,60 @@ class Queue:
     """A queue. Its limits hold for the whole cluster."""
 
     namespace: str = ""
-    """The tenant. Empty: `default`."""
+    """The namespace. The default is `default`."""
     queue_id: str = ""
-    """Unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`."""
+    """The id, which is unique in the namespace. 1 to 100 characters of `[A-Za-z0-9_.-]`."""
     description: str = ""
-    """Human-readable. At most 1024 characters."""
+    """A human-readable description. At most 1024 characters."""
     labels: Mapping[str, str] = field(default_factory=dict)
-    """To find queues by. Limits as in Task."""
+    """Labels by which queues can be found. The limits are the same as in Task."""
     rate_limit: Optional[RateLimit] = None
-    """Of the queue as a whole."""
+    """The rate and concurrency limits of the queue as a whole."""
     default_key_limit: Optional[RateLimit] = None
-    """Of each concurrency key that has no limit of its own (SetKeyLimit)."""
+    """The limits of each concurrency key that has none of its own (see SetKeyLimit)."""
     retry_policy: Optional[RetryPolicy] = None
-    """Defaults for the tasks of the queue."""
+    """The default retry policy of the queue's tasks."""
     attempt_timeout: Optional[timedelta] = None
-    """Defaults for the tasks of the queue."""
+    """The default attempt timeout of the queue's tasks."""
     start_deadline: Optional[timedelta] = None
-    """Defaults for the tasks of the queue."""
+    """The default start deadline of the queue's tasks."""
     jitter: Optional[Jitter] = None
-    """Defaults for the tasks of the queue."""
+    """The default jitter of the queue's tasks."""
     retention: Optional[RetentionPolicy] = None
-    """Of its finished tasks."""
+    """How long the queue keeps its finished tasks."""
     dead_letter_policy: Optional[DeadLetterPolicy] = None
-    """Of its FAILED tasks."""
+    """How the queue keeps its FAILED tasks, the dead letters."""
     slow_start: Optional[timedelta] = None
-    """Fills the rate slowly after a pause or idle time: from a tenth to all of it over this time.
-    Unset: 10 seconds. 0 to 1 hour."""
+    """After a pause or an idle time, the rate rises from a tenth of the limit to the full limit
+    over this time. The default is 10 seconds. The range is 0 to 1 hour."""
     max_tasks: int = 0
-    """Tasks that may be PENDING, READY or RETRYING; more are refused with RESOURCE_EXHAUSTED. 0:
-    the namespace's bound."""
+    """The maximum number of PENDING, READY and RETRYING tasks. Further tasks are refused with
+    RESOURCE_EXHAUSTED. 0 means the namespace's bound."""
     priority_aging: Optional[timedelta] = None
-    """How long a READY task waits until its priority counts one higher. Unset: 60 seconds. 1 second
-    to 24 hours."""
+    """How long a READY task waits until its priority counts one higher. The default is 60 seconds.
+    The range is 1 second to 24 hours."""
     overdue_after: Optional[timedelta] = None
-    """A task that has been due for longer, for any reason, raises TASK_OVERDUE, once until no task
-    is overdue. Unset: never. 1 second to 366 days."""
+    """A task that has been due for longer than this, for any reason, raises the event TASK_OVERDUE.
+    The event is not repeated until the queue has had no overdue task in between. Unset means never.
+    The range is 1 second to 366 days."""
     state: QueueState = "UNSPECIFIED"
-    """Where it is."""
+    """Whether the queue is running, paused or draining."""
     etag: str = ""
-    """Changes with every change of the definition or the pause."""
+    """A token for optimistic locking that changes with every change of the definition or the
+    pause."""
     version: int = 0
-    """Grows with the etag; starts at 1."""
+    """A number that starts at 1, and grows whenever the etag changes."""
     create_time: Optional[datetime] = None
     """When the creation was committed."""
     update_time: Optional[datetime] = None
     """When the definition or the pause last changed."""
     pause: Optional[PauseInfo] = None
-    """PAUSED: why, by whom, until when."""
+    """If the state is PAUSED: why, by whom and until when."""
     stats: Optional[QueueStats] = None
-    """Only in FULL."""
+    """The queue's current statistics. Only the FULL view includes this."""
     drain: Optional[PauseInfo] = None
-    """It takes no new tasks (DrainQueue): why and since when. Also set while it is PAUSED as
-    well."""
+    """Why and since when the queue refuses new tasks (see DrainQueue). It stays set if the queue is
+    also PAUSED."""
 
 
 AttemptOutcome = Annotated[Literal[
@@ -1248,16 +1292,17 @@ AttemptOutcome = Annotated[Literal[
 
 @dataclass(frozen=True)
 class Attempt:
-    """One try to deliver, as it is kept."""
+    """The record of one try to run a task."""
 
     namespace: str = ""
-    """The tenant."""
+    """The namespace."""
     task_id: str = ""
-    """The task."""
+    """The id of the task."""
     attempt_number: int = 0
-    """1 for the first."""
+    """The number of the attempt, counted from 1."""
     executor: str = ""
-    """As in InFlightAttempt."""
+    """The executor of the attempt: `node/<node id>` for webhooks and brokers, or `worker/<worker
+    id>` for workers."""
     lease_token: int = 0
     """Its fencing token."""
     due_time: Optional[datetime] = None
@@ -1273,7 +1318,8 @@ class Attempt:
     error: Optional[AttemptError] = None
     """Why it failed."""
     result: Optional[TaskResult] = None
-    """What came back, success or not. Only in FULL."""
+    """The response or result, whether or not the attempt succeeded. Only the FULL view includes
+    this."""
     retry_after: Optional[timedelta] = None
     """The wait that the target asked for."""
     next_attempt_time: Optional[datetime] = None
@@ -1281,12 +1327,12 @@ class Attempt:
     progress: str = ""
     """The worker's last progress report, as in InFlightAttempt."""
     done: float = 0.0
-    """As in InFlightAttempt."""
+    """How much of the work is done, in a unit that the worker chooses."""
     total: float = 0.0
-    """As in InFlightAttempt."""
+    """How much work there is in total, or 0 if that is not known."""
     late_success_time: Optional[datetime] = None
-    """When its success was reported, if the attempt had been given up by then. `outcome` is
-    SUCCEEDED only if that could still complete the task."""
+    """When the attempt's success was reported, if that happened after its lease had ended.
+    `outcome` is SUCCEEDED only if the late success could still complete the task."""
 
 
 @dataclass(frozen=True)
@@ -1296,11 +1342,11 @@ class DeadLetter:
     task: Optional[Task] = None
     """The task, in the view asked for."""
     reason: DeadLetterReason = "UNSPECIFIED"
-    """Why it is here."""
+    """Why the task became a dead letter."""
     dead_letter_time: Optional[datetime] = None
-    """Since when."""
+    """When the task became a dead letter."""
     attempts: Sequence[Attempt] = field(default_factory=list)
-    """The last attempts, at most 10, the newest first. Only in FULL."""
+    """The last attempts, at most 10, the newest first. Only the FULL view includes this."""
     expire_time: Optional[datetime] = None
     """When it will be deleted."""
 
@@ -1346,7 +1392,7 @@ class OperationFailure:
     resource_id: str = ""
     """Its id."""
     error: Optional[SchedulerError] = None
-    """Why."""
+    """Why the resource could not be changed."""
 
 
 @dataclass(frozen=True)
@@ -1354,23 +1400,23 @@ class Operation:
     """A long-running operation. It survives failovers and continues from where it was."""
 
     namespace: str = ""
-    """The tenant; empty for operations of the cluster."""
+    """The namespace; empty for operations of the cluster."""
     operation_id: str = ""
-    """Created by the server."""
+    """The id, which the server generates."""
     kind: OperationKind = "UNSPECIFIED"
-    """What it does."""
+    """What the operation does."""
     state: OperationState = "UNSPECIFIED"
-    """Where it is."""
+    """The state of the operation."""
     total_count: int = 0
-    """How many resources it is about, as far as is known."""
+    """How many resources the operation covers, as far as is known."""
     succeeded_count: int = 0
-    """How many were changed (with dry run: would be). A redrive counts the tasks that it queued
-    again, whatever becomes of them. If the node that ran a backfill died, the runs of its last half
-    second may count as unchanged."""
+    """How many resources were changed or, in a dry run, would be. A redrive counts the tasks that
+    it queued again, whether or not they then succeed. If the node that ran a backfill died, the
+    runs of its last half second may count as unchanged."""
     failed_count: int = 0
-    """How many could not be."""
+    """How many resources could not be changed."""
     unchanged_count: int = 0
-    """How many needed no change."""
+    """How many resources needed no change."""
     create_time: Optional[datetime] = None
     """When it was accepted."""
     update_time: Optional[datetime] = None
@@ -1378,9 +1424,9 @@ class Operation:
     end_time: Optional[datetime] = None
     """When it ended."""
     error: Optional[SchedulerError] = None
-    """FAILED: why."""
+    """The reason why the operation is FAILED."""
     dry_run: bool = False
-    """It only counts."""
+    """True if the operation only counts, and changes nothing."""
     created_by: str = ""
     """The caller that started it: `key/<key id>` or `user/<subject>`."""
     detail: str = ""
@@ -1390,10 +1436,11 @@ class Operation:
     expire_time: Optional[datetime] = None
     """When the record will be deleted: 7 days after its end."""
     stopping: bool = False
-    """RUNNING: it was cancelled, and ends when the page under way is counted."""
+    """True if a RUNNING operation was cancelled. It ends when its current batch of resources is
+    finished and counted."""
     selection: str = ""
-    """Its filter in words, such as `queues mail; target example.com`. Empty if it has none, or
-    means all."""
+    """The operation's filter in words, such as `queues mail; target example.com`. It is empty if
+    there is no filter, or if the filter matches everything."""
 
 
 @dataclass(frozen=True)
@@ -1401,9 +1448,9 @@ class Explanation:
     """One sentence of an explanation."""
 
     code: str = ""
-    """UPPER_SNAKE, for programs, such as `QUEUE_RATE` or `RETRY_BACKOFF`."""
+    """A machine-readable code, such as `QUEUE_RATE` or `RETRY_BACKOFF`."""
     message: str = ""
-    """Human-readable."""
+    """A human-readable message."""
     time: Optional[datetime] = None
     """When it happened or will happen; unset if that is not known."""
 
@@ -1413,15 +1460,17 @@ class MatchingTime:
     """One time of a schedule."""
 
     nominal_time: Optional[datetime] = None
-    """The time."""
+    """The scheduled time, before jitter."""
     local_time: str = ""
-    """The same in the schedule's zone, such as `2027-03-28T03:00:00+02:00[Europe/Berlin]`."""
+    """The nominal time in the schedule's zone, such as
+    `2027-03-28T03:00:00+02:00[Europe/Berlin]`."""
     run_time: Optional[datetime] = None
-    """With jitter; unset without."""
+    """The time after jitter is applied. It is unset if there is no jitter."""
     skip_reason: SkipReason = "UNSPECIFIED"
-    """It does not run for this reason (calendar, DST gap); unspecified: it does."""
+    """Why this time is skipped, such as a calendar or a DST gap. It is unspecified if the time
+    runs."""
     note: str = ""
-    """Something to know, such as `moved out of the DST gap`."""
+    """A human-readable remark, such as `moved out of the DST gap`."""
 
 
 LogLevel = Annotated[Literal[
@@ -1441,13 +1490,13 @@ class LogLine:
 
     line_number: int = 0
     """Counts the lines of an attempt from 1. The worker sets it, so that a line that is sent twice
-    is kept once; a gap shows where lines were dropped. 0: the next number."""
+    is kept once; a gap shows where lines were dropped. 0 means the next number."""
     time: Optional[datetime] = None
-    """When it was written, by the worker's clock. Unset: when it arrived."""
+    """When it was written, by the worker's clock. Unset means when it arrived."""
     level: LogLevel = "UNSPECIFIED"
-    """Default INFO."""
+    """The severity of the line. The default is INFO."""
     message: str = ""
-    """At most 2,048 characters; truncated, not refused."""
+    """The text of the line. At most 2,048 characters; anything longer is truncated."""
     attempt_number: int = 0
     """The attempt that wrote it."""
 
@@ -1461,17 +1510,18 @@ class AwaitedTask:
     task_id: str = ""
     """Its id."""
     state: TaskState = "UNSPECIFIED"
-    """Terminal, unless the wait was ended by RunTask, or it was redriven since."""
+    """The task's state. It is terminal, unless RunTask ended the wait early or the task has been
+    redriven since."""
     end_reason: EndReason = "UNSPECIFIED"
     """Why it is terminal."""
     result: Optional[TaskResult] = None
-    """COMPLETED: what it returned."""
+    """The task's result, if it is COMPLETED."""
     last_error: Optional[AttemptError] = None
-    """As in Task."""
+    """The error of the task's last failed attempt."""
     handler: str = ""
     """Its worker's handler; empty for other targets."""
     payload: bytes = b""
-    """Its payload. Not for callers with a `report_token`."""
+    """The task's payload. It is omitted for callers that use a `report_token`."""
     content_type: str = ""
     """Media type of the payload."""
 
@@ -1481,11 +1531,12 @@ class GroupPolicy:
     """How a parent waits for its children."""
 
     tolerated_failures: int = 0
-    """How many children may fail, expire or be cancelled. With more, the parent fails with
-    DEPENDENCY_FAILED once all are over. Default 0. -1: all."""
+    """How many children may fail, expire or be cancelled. If more do, the parent fails with
+    DEPENDENCY_FAILED once all children have finished. The default is 0, and -1 tolerates any
+    number."""
     timeout: Optional[timedelta] = None
-    """Still waiting this long after its own time, the parent fails with WAIT_TIMEOUT. Unset: 30
-    days. 1 second to 366 days."""
+    """If the parent is still waiting this long after its due time, it fails with WAIT_TIMEOUT. The
+    default is 30 days. The range is 1 second to 366 days."""
 
 
 @dataclass(frozen=True)
@@ -1493,53 +1544,54 @@ class TimeRange:
     """A range of time, half open."""
 
     from_: Optional[datetime] = None
-    """From this time on, included. Unset: no bound."""
+    """From this time on, included. Unset means no bound."""
     until: Optional[datetime] = None
-    """Up to this time, excluded. Unset: no bound."""
+    """Up to this time, excluded. Unset means no bound."""
 
 
 class TaskFilter(TypedDict, total=False):
-    """Which tasks are meant. Fields are joined by AND, the values of a repeated field by OR. Empty:
-    all."""
+    """A filter that selects tasks. Fields are joined by AND, the values of a repeated field by OR.
+    An empty filter matches all."""
 
     states: Sequence[TaskState]
-    """Any of these states."""
+    """Matches any of these states."""
     queues: Sequence[str]
-    """Any of these queues. At most 100."""
+    """Matches any of these queues. At most 100."""
     label_selector: str
-    """`key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key`, `!key`, joined by
-    commas. At most 4096 characters."""
+    """A selector on labels: a comma-separated list of `key=value`, `key!=value`, `key in (a,b)`,
+    `key notin (a,b)`, `key` or `!key`. At most 4096 characters."""
     schedule_id: str
     """The occurrences of this schedule."""
     task_id_prefix: str
-    """`task_id` begins with this."""
+    """Matches if `task_id` begins with this text."""
     trigger_sources: Sequence[TriggerSource]
-    """Any of these sources."""
+    """Matches any of these sources."""
     schedule_time: TimeRange
-    """`schedule_time` in the range."""
+    """Matches if `schedule_time` is in this range."""
     create_time: TimeRange
-    """`create_time` in the range."""
+    """Matches if `create_time` is in this range."""
     end_time: TimeRange
-    """`end_time` in the range."""
+    """Matches if `end_time` is in this range."""
     nominal_time: TimeRange
-    """`nominal_time` in the range."""
+    """Matches if `nominal_time` is in this range."""
     next_attempt_time: TimeRange
-    """`next_attempt_time` in the range."""
+    """Matches if `next_attempt_time` is in this range."""
     target: str
-    """The webhook's host, or the connection of a queue target, or a worker's handler. A name with a
-    dot or a port is a handler's only if no task has it as its host, or `target_kinds` has
+    """Matches a webhook's host, a broker connection or a worker's handler. A name with a dot or a
+    port matches a handler only if no task has it as its host, or if `target_kinds` includes
     `worker`."""
     error_contains: str
-    """Part of the last error's message or type, case ignored; for callers who may read results,
-    also of the response or the stack. At most 256 characters."""
+    """Matches tasks whose last error contains this text in its message or type, ignoring case. For
+    callers who may read results, the response and the stack trace are searched too. At most 256
+    characters."""
     failure_kinds: Sequence[FailureKind]
     """The kind of the last failure is any of these."""
     http_statuses: Sequence[HttpStatusRange]
     """The last HTTP status is any of these."""
     dead_letter_reasons: Sequence[DeadLetterReason]
-    """Any of these dead letter reasons."""
+    """Matches any of these dead letter reasons."""
     skip_reasons: Sequence[SkipReason]
-    """Any of these reasons to be skipped."""
+    """Matches any of these reasons to be skipped."""
     concurrency_key: str
     """The concurrency key."""
     ordering_key: str
@@ -1549,47 +1601,48 @@ class TaskFilter(TypedDict, total=False):
     min_attempt_count: int
     """At least this many attempts."""
     overdue_by: timedelta
-    """Due for longer than this and not terminal."""
+    """Matches unfinished tasks that have been due for longer than this."""
     cause_id: str
     """The `cause_id` of a FailureGroup."""
     parent_id: str
     """The children of this task."""
     include_descendants: bool
-    """With `parent_id`: their children too, at every depth. Not for events. Default false."""
+    """If true, `parent_id` matches descendants at every depth. It is not supported for events."""
 
 
 class ScheduleFilter(TypedDict, total=False):
-    """Which schedules are meant. Fields are joined by AND, the values of a repeated field by OR.
-    Empty: all."""
+    """A filter that selects schedules. Fields are joined by AND, the values of a repeated field by
+    OR. An empty filter matches all."""
 
     states: Sequence[ScheduleState]
-    """Any of these states."""
+    """Matches any of these states."""
     label_selector: str
-    """As in TaskFilter."""
+    """A selector on labels, such as `key=value`. TaskFilter describes the syntax."""
     schedule_id_prefix: str
-    """`schedule_id` begins with this."""
+    """Matches if `schedule_id` begins with this text."""
     queues: Sequence[str]
-    """The queue of the template."""
+    """Matches schedules whose template has any of these queues."""
     target: str
-    """As in TaskFilter."""
+    """Matches the webhook's host, the broker connection or the worker's handler, as in
+    TaskFilter."""
     next_run_from: datetime
-    """`next_run_time` in the range given by these two. Unset: no bound."""
+    """If set, matches schedules whose `next_run_time` is at or after this time."""
     next_run_until: datetime
-    """The end of the range, excluded."""
+    """If set, matches schedules whose `next_run_time` is before this time."""
     min_consecutive_failures: int
     """At least this many failures in a row."""
     overdue_by: timedelta
-    """The next run should have been longer ago than this."""
+    """Matches schedules whose next run is overdue by more than this."""
     schedule_id_contains: str
-    """Any part of `schedule_id`, case ignored."""
+    """Matches schedules whose `schedule_id` contains this text, ignoring case."""
 
 
 class QueueFilter(TypedDict, total=False):
-    """Which queues are meant. Fields are joined by AND. Empty: all."""
+    """A filter that selects queues. Fields are joined by AND. An empty filter matches all."""
 
     states: Sequence[QueueState]
-    """Any of these states."""
+    """Matches any of these states."""
     label_selector: str
-    """As in TaskFilter."""
+    """A selector on labels, such as `key=value`. TaskFilter describes the syntax."""
     queue_id_prefix: str
-    """`queue_id` begins with this."""
+    """Matches if `queue_id` begins with this text."""
