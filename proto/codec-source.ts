@@ -18,7 +18,7 @@ const coercions: Readonly<Record<string, (name: string) => string>> = {
   fixed32: (name) => `${name} >>> 0`,
 }
 
-/** Shared by the functions of one codec. A type's index in the list names its function. */
+/** The state that all functions of one codec share. The function for `types[i]` is named `f<i>`. */
 export interface Context {
   readonly types: readonly protobuf.Type[]
   readonly enums: readonly protobuf.Enum[]
@@ -38,7 +38,7 @@ export function codecContext(type: protobuf.Type, mode: CodecMode): Context {
   return { types: [...types], enums: [...enums], mode }
 }
 
-/** The names and numbers of enums, made once per codec. */
+/** Generates the lookup tables between the names and numbers of the codec's enums. */
 export function enumTables({ enums }: Context): string {
   return enums
     .map((each, at) => {
@@ -67,7 +67,7 @@ return m
 }`
 }
 
-/** Every field has a default value, except the members of a oneof. */
+/** Generates a message's initial properties. All fields but oneof members get a default value. */
 function initialFields(type: protobuf.Type, mode: CodecMode): string {
   return type.fieldsArray
     .filter((field) => field.partOf === null)
@@ -104,7 +104,10 @@ function decodeCases(field: protobuf.Field, context: Context): string {
 case ${packed}: { const e = R.end(r); while (r.pos < e) ${target}.push(${value}); break }`
 }
 
-/** The last member received wins. As in proto-loader, the oneof's own property names it. */
+/**
+ * Generates the code that clears a oneof's previous member, since the last one received wins. As in
+ * proto-loader, a property with the oneof's name says which member is set.
+ */
 function oneofLine(field: protobuf.Field): string {
   if (field.partOf === null) return ''
   const { name } = field.partOf
@@ -176,7 +179,7 @@ function encodeRepeated(field: protobuf.Field, context: Context): string {
   return `w.uint32(${(field.id << 3) | 2}).fork(); for (const x of v) { ${each} } w.ldelim()`
 }
 
-/** Zero values are not sent, except in a oneof, where presence matters. */
+/** Generates the condition that skips a zero value. It is not used for oneof members. */
 function zeroTest(field: protobuf.Field): string {
   if (field.resolvedType instanceof protobuf.Enum) {
     return ` && v !== 0 && v !== ${JSON.stringify(field.resolvedType.valuesById[0])}`

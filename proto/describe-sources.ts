@@ -1,7 +1,8 @@
-// Reads what the run-time schema leaves out from the public .proto files: comments, and file
-// descriptors as protoc makes them. Only generate.ts runs it.
-// The descriptors of protobufjs are not used: they merge a package's files into one, without
-// imports, and rename fields. buf makes exact ones, but it is no dependency of a running node.
+// Extracts comments and protoc-compatible file descriptors from the public .proto files, because
+// the run-time schema has neither. Only generate.ts runs this.
+//
+// The descriptors of protobufjs are unsuitable: they merge a package's files into one, omit
+// imports, and rename fields. buf makes exact ones, but a production install does not have it.
 
 import { createRequire } from 'node:module'
 import { relative } from 'node:path'
@@ -17,7 +18,7 @@ const healthProto = require.resolve('grpc-health-check/proto/health/v1/health.pr
 /** Field numbers in descriptor.proto; a comment's location is a path of them. */
 const at = { message: 4, enum: 5, service: 6, member: 2, nestedMessage: 3, nestedEnum: 4 }
 
-/** `root` is empty, and finds the files. */
+/** Loads and describes the files at `paths`. `root` must be empty, and able to resolve them. */
 export function describeSources(
   root: protobuf.Root,
   paths: readonly string[],
@@ -50,7 +51,7 @@ export function describeSources(
 
 const nameOf = ({ fullName }: protobuf.ReflectionObject): string => fullName.slice(1)
 
-/** By full name; those of fields are in lowerCamelCase, as in the run-time schema. */
+/** Maps full names to comments. Field names are in lowerCamelCase, as in the run-time schema. */
 function commentsOf(objects: readonly protobuf.ReflectionObject[]): Record<string, string> {
   const entries = objects.flatMap((object) => {
     const isField = object instanceof protobuf.Field
@@ -79,7 +80,7 @@ function fileOf({ filename, fullName, name }: protobuf.ReflectionObject): string
 const messagesIn = (all: readonly object[]) => all.filter((one) => one instanceof protobuf.Type)
 const enumsIn = (all: readonly object[]) => all.filter((one) => one instanceof protobuf.Enum)
 
-/** Custom options (`google.api`) are left out: no caller needs them to make a call. */
+/** Builds a file's descriptor, without the `google.api` options, which callers do not need. */
 function fileDescriptor(name: string, own: readonly Definition[]) {
   const services = own.filter((one) => one instanceof protobuf.Service)
   const used = own.flatMap(withMembers).flatMap((member) => {
@@ -100,7 +101,7 @@ function fileDescriptor(name: string, own: readonly Definition[]) {
     messageType: messagesIn(own).map(messageDescriptor),
     enumType: enumsIn(own).map(enumDescriptor),
     service: services.map(serviceDescriptor),
-    // Tools print definitions in the order of their lines.
+    // The line numbers are made up. Tools use them only to order the definitions.
     sourceCodeInfo: { location: location.map((one, line) => ({ ...one, span: [line, 0, 0] })) },
     syntax: 'proto3',
   }
@@ -131,7 +132,7 @@ const isOptional = (field: protobuf.Field | undefined): boolean =>
   field?.options?.['proto3_optional'] === true
 
 function messageDescriptor(type: protobuf.Type): Plain {
-  // The oneofs that stand for `optional` have to follow the real ones.
+  // Protobuf represents `optional` as a synthetic oneof, and those must follow the real ones.
   const rank = (oneof: protobuf.OneOf): number => Number(isOptional(oneof.fieldsArray[0]))
   const oneofs = type.oneofsArray.toSorted((a, b) => rank(a) - rank(b))
   const maps = type.fieldsArray.filter(({ map }) => map)
@@ -169,7 +170,7 @@ function typeOf({ type, resolvedType }: protobuf.Field): Plain {
 const entryName = ({ name }: protobuf.Field): string =>
   `${protobuf.util.ucFirst(protobuf.util.camelCase(name))}Entry`
 
-/** Every map here has strings as keys. */
+/** Builds the entry message of a map field. All maps in this schema have string keys. */
 function mapEntry(field: protobuf.Field): Plain {
   const label = 'LABEL_OPTIONAL'
   return {

@@ -1,10 +1,10 @@
-// What describes the public API to people and tools: its comments and its file descriptors.
-// Both are generated (describe-sources.ts), and read only when somebody asks for them.
+// Reads the comments and file descriptors of the public API, for OpenAPI and gRPC reflection.
+// describe-sources.ts generates both, and they are loaded only on demand.
 
 import { readFileSync } from 'node:fs'
 
 export type ApiFiles = readonly {
-  /** As it is imported: `sched/v1/task.proto`. */
+  /** The file's import path, such as `sched/v1/task.proto`. */
   readonly name: string
   readonly imports: readonly string[]
   /** The full names of its services, methods, messages, fields and enums. */
@@ -19,7 +19,7 @@ export function readApiFiles(): ApiFiles {
   return JSON.parse(text) as ApiFiles
 }
 
-/** By full name, such as `sched.v1.Task.taskId`. */
+/** Returns the comments of the .proto files, keyed by full name, such as `sched.v1.Task.taskId`. */
 export function readApiComments(): Readonly<Record<string, string>> {
   const text = readFileSync(new URL('./gen/comments.json', import.meta.url), 'utf8')
   return JSON.parse(text) as Record<string, string>

@@ -2,9 +2,10 @@
 //   PROTO-2. In 'string' mode (the API) a decoded object is deep-equal to proto-loader's with our
 //       options, and proto-loader decodes the encoded bytes to the same object.
 //   PROTO-3. In 'number' mode (internal) a long beyond 2^53 is an error; it is never rounded.
-//   PROTO-4. Malformed bytes throw; they never read past the message or loop.
-// Why: proto-loader builds a message, then an object from it; measured 2.6 µs to decode a task of
-// 265 bytes against 1.2 µs here, 2.4 µs to encode one against 0.7 µs.
+//   PROTO-4. Malformed bytes make the decoder throw. It never reads past the message or loops.
+//
+// proto-loader is slower, because it builds a message and then an object from it. It decodes a task
+// of 265 bytes in 2.6 µs and encodes it in 2.4 µs. These codecs take 1.2 µs and 0.7 µs.
 
 import protobuf from 'protobufjs'
 import {
@@ -17,7 +18,7 @@ import {
 } from './codec-source.ts'
 
 export interface Codec<Input extends object = object, Output extends object = object> {
-  /** The bytes of a message; fields that are absent, null or zero cost nothing. */
+  /** Encodes a message. Fields that are absent, null or zero are omitted. */
   readonly encode: (message: Input) => Buffer
   /** Fields of type `bytes` are views of the input: copy them before retaining them. */
   readonly decode: (bytes: Uint8Array) => Output
@@ -26,12 +27,14 @@ export interface Codec<Input extends object = object, Output extends object = ob
 type EncodeFunction = (message: object, writer: protobuf.Writer) => void
 type DecodeFunction = (reader: protobuf.Reader, end: number) => object
 
-/** A new writer grows by doubling, and leaves three times the message's size as garbage. */
+/**
+ * The writer is reused: a new one grows by doubling, and leaves three times its size as garbage.
+ */
 let idleWriter: protobuf.Writer | undefined
 /** The writer of a larger message is not used again, so that its memory is freed. */
 const keptBytesMax = 1 << 20
 
-/** Compiles `type` and what it contains. Costs some milliseconds: once per type and mode. */
+/** Compiles a codec for `type`. That takes a few milliseconds, so cache the result. */
 export function compileCodec<Input extends object, Output extends object>(
   type: protobuf.Type,
   mode: CodecMode,
@@ -41,7 +44,7 @@ export function compileCodec<Input extends object, Output extends object>(
   const decode = link(context, decoderSource) as DecodeFunction
   return {
     encode: (message) => {
-      // Taken while in use, because a getter of the message may encode too, or throw.
+      // Take the writer exclusively, because a getter of the message may encode too, or throw.
       const writer = idleWriter ?? protobuf.Writer.create()
       idleWriter = undefined
       encode(message, writer)
@@ -62,7 +65,8 @@ function link(
   source: (type: protobuf.Type, context: Context) => string,
 ): unknown {
   const functions = context.types.map((type) => source(type, context)).join('\n')
-  // The text is made of the schema's names and numbers only, as protobufjs itself does it.
+  // This is safe, since the code contains only the schema's names and numbers. protobufjs does the
+  // same.
   // oxlint-disable-next-line typescript/no-implied-eval
   const make = new Function(
     'R',
@@ -82,7 +86,7 @@ export const codecRuntime = {
 
   longNumber(reader: protobuf.Reader, signed: boolean): number {
     const value = readLong(reader, signed)
-    // Negative ones come as bigint, and Number() rounds what is beyond: it cannot become safe.
+    // Negative values arrive as bigint too. Rounding cannot turn an unsafe value into a safe one.
     const number = Number(value)
     if (Number.isSafeInteger(number)) return number
     throw new RangeError(`64-bit value ${value} is not a safe integer`)
@@ -139,12 +143,12 @@ export const codecRuntime = {
     value instanceof Uint8Array ? value : Buffer.from(String(value), 'base64'),
 }
 
-/** Zero, the most common value, skips the number formatter. */
+/** Formats a number, with a shortcut for zero, which is the most common value. */
 function numberText(value: number): string {
   return value === 0 ? '0' : `${value}`
 }
 
-/** A varint of up to 64 bits: a number while it is exact, a bigint beyond. */
+/** Reads a varint of up to 64 bits. Returns a number if that is exact, and otherwise a bigint. */
 function readLong(reader: protobuf.Reader, signed: boolean): number | bigint {
   const { buf, len } = reader
   let low = 0

@@ -18,8 +18,9 @@ export function withField(
 }
 
 /**
- * The kind of value expected at a path: text (a YAML reader then keeps a number as it was typed),
- * free-form JSON (below `payloadJson`), or another value. List elements have their list's kind.
+ * Returns the kind of value that is expected at a path: text, free-form JSON (below `payloadJson`),
+ * or any other value. For text, a YAML reader keeps a number as it was typed. List elements have
+ * their list's kind.
  */
 export function meantAt(name: MessageName, names: readonly string[]): 'text' | 'json' | 'value' {
   let type: protobuf.Type | undefined = messageType(name)
@@ -37,8 +38,8 @@ export function meantAt(name: MessageName, names: readonly string[]): 'text' | '
 }
 
 /**
- * The same as a table, for a reader without the schema. Paths are in camel case, `*` stands for
- * any key of a map, and a path that is not listed is a `value`.
+ * Returns the expected kinds of all paths as a table, for a reader that has no schema. Paths are in
+ * camel case, `*` matches any key of a map, and a path that is not listed is a `value`.
  */
 export function meantByPath(name: MessageName): Record<string, 'text' | 'json'> {
   return Object.fromEntries(meaningsIn(messageType(name), ''))

@@ -1,5 +1,5 @@
-// Sets of a message's fields, chosen by what the schema says of them, so that a new field needs no
-// entry in a list. What runs for each task is compiled once, as the codecs are.
+// Selects sets of a message's fields by their annotations in the schema, so that nobody has to add
+// a new field to a list. The functions that run for each task are compiled once, for speed.
 
 import protobuf from 'protobufjs'
 import type { MessageOutputs } from './gen/types.ts'
@@ -12,7 +12,7 @@ export function behaviorOf({ options }: protobuf.Field): unknown {
   return options?.['(google.api.field_behavior)']
 }
 
-/** The fields that a caller defines, in the schema's order. An etag only guards a change. */
+/** Returns the fields that a caller sets, in schema order. The etag is only a precondition. */
 function callerFields(name: MessageName): protobuf.Field[] {
   const { fieldsArray } = messageType(name)
   return fieldsArray.filter((field) => behaviorOf(field) !== 'OUTPUT_ONLY' && field.name !== 'etag')
@@ -30,7 +30,7 @@ export function mutableFields(name: MessageName): string[] {
 export interface FieldSet {
   /** Whether one of the fields differs from its default. */
   readonly isAnySet: (message: object) => boolean
-  /** A message with these fields only. */
+  /** Returns a copy of the message with only these fields. */
   readonly pick: (message: object) => object
 }
 
@@ -55,13 +55,13 @@ function isSetSource(field: protobuf.Field): string {
   if (field.partOf !== null || resolvedType instanceof protobuf.Type) return `${value} != null`
   if (type === 'bytes') return `${value}?.length > 0`
   if (type === 'string') return `Boolean(${value})`
-  // Enums and 64-bit integers are text, also when they are zero.
+  // Enums and 64-bit integers are strings, so their zero values are truthy.
   const zero = resolvedType?.valuesById[0] ?? '0'
   return `(Boolean(${value}) && ${value} !== '${zero}')`
 }
 
 function compile<Result>(expression: string): (message: object) => Result {
-  // The text is made of the schema's names only.
+  // This is safe, since the code contains only names from the schema.
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function('m', `return ${expression}`) as (message: object) => Result
 }

@@ -42,9 +42,9 @@ export function problemText({ field, description }: JsonProblem): string {
   return field === '' ? description : `${field}: ${description}`
 }
 
-/** A longer list would not be read. */
+/** Parsing stops after this many problems, since nobody would read a longer list. */
 const problemsMax = 20
-/** As deep as protobufjs decodes. */
+/** The deepest nesting that protobufjs can decode. */
 const depthMax = 100
 
 type Members = Readonly<Record<string, JsonValue>>
@@ -105,7 +105,7 @@ function settled<T>(position: Position, reading: Reading<T>): T | null {
   return reading.ok ? reading.value : wrong(position, reading.wrong, reading.mend)
 }
 
-/** By its name in JSON or in the .proto file. */
+/** Finds a field by its name in JSON or in the .proto file. */
 function fieldOf(type: protobuf.Type, key: string): protobuf.Field | undefined {
   const name = [camelCase(key), key].find((one) => Object.hasOwn(type.fields, one))
   return name === undefined ? undefined : type.fields[name]
@@ -129,7 +129,7 @@ function fieldValue(field: protobuf.Field, value: JsonValue, position: Position)
     return Object.fromEntries(entries)
   }
   if (!field.repeated) return single(field, value, position)
-  // One value stands for a list of one: `cron: "0 3 * * *"`.
+  // A single scalar is accepted as a list of one, as in `cron: "0 3 * * *"`.
   if (!Array.isArray(value)) {
     if (field.resolvedType instanceof protobuf.Type) {
       return wrong(position, `${shown(value)} is not a list`, 'write [ … ]')
@@ -199,7 +199,7 @@ function numberIn(value: JsonValue, position: Position, type: string): Plain {
   if (!isFloat && !Number.isInteger(number))
     return wrong(position, `${shown(value)} is not ${what}`)
   if (!(number >= min && number <= max)) return wrong(position, `${shown(value)} is out of range`)
-  // 64-bit numbers keep all their digits.
+  // Keep a string as it is, so that a 64-bit number loses no digits.
   return typeof value === 'string' ? value.trim() : value
 }
 
@@ -211,7 +211,7 @@ function rangeOf(type: string): readonly [number, number] {
 }
 
 const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) => Plain>> = {
-  // Error details are never written by hand.
+  // `Any` holds only error details, which nobody writes by hand, so strict parsing is enough.
   '.google.protobuf.Any': (value, position) => {
     try {
       return protojson.fromJson(schemaRoot().lookupType('google.protobuf.Any'), value)
@@ -237,7 +237,10 @@ const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) 
 const isMask = ({ resolvedType }: protobuf.Field): boolean =>
   resolvedType?.fullName === '.google.protobuf.FieldMask'
 
-/** A mask refers to the request's resource, whose type shows which steps are keys (PROTO-8). */
+/**
+ * Parses an update mask. Its paths refer to the request's resource, whose type shows which steps
+ * are map keys and so must not be renamed (PROTO-8).
+ */
 function maskIn(value: JsonValue, request: protobuf.Type, position: Position): Plain {
   const list = isObject(value) ? value['paths'] : value
   const paths = typeof list === 'string' ? list.split(',') : list
@@ -259,7 +262,7 @@ const textForms = (path: string): string => {
   return `write ${name}Text: "…" for text or ${name}Json: {…} for JSON`
 }
 
-/** `payloadText` and `payloadJson` are shorthands for `payload` and its content type. */
+/** Expands shorthands such as `payloadText` and `payloadJson` to `payload` and a content type. */
 function withReadableBytes(type: protobuf.Type, given: Members, position: Position): Members {
   const bytes = type.fieldsArray.filter((field) => field.type === 'bytes' && !field.repeated)
   const json = bytes.reduce(inCamelCase, given)
@@ -284,7 +287,7 @@ function withReadableBytes(type: protobuf.Type, given: Members, position: Positi
   return members
 }
 
-/** Like fields, the shorthands may be spelled in snake_case. */
+/** Renames `payload_text` and `payload_json` to camel case, since fields allow both spellings. */
 function inCamelCase(json: Members, { name }: protobuf.Field): Members {
   const { [`${name}_text`]: text, [`${name}_json`]: value, ...others } = json
   if (text === undefined && value === undefined) return json

@@ -7,7 +7,7 @@ export interface Span {
   readonly nanos: number
 }
 
-/** Milliseconds are enough for people; programs that write nanoseconds get them back. */
+/** Parses a time. `readTime` rounds to milliseconds, so the fraction is parsed separately. */
 export function timestampIn(text: string): Reading<Span> {
   const reading = readTime(text)
   if (!reading.ok) return reading

@@ -1,6 +1,6 @@
-// ProtoJSON of public messages: what `schedctl -o json` prints and the REST gateway speaks.
-// Canonical: lowerCamelCase names, RFC 3339 times, "1.5s" durations, 64-bit integers as strings,
-// base64 bytes, unset fields left out. Reading takes more (json-input.ts).
+// Converts public messages to and from ProtoJSON, for the REST gateway and `schedctl -o json`. The
+// output is canonical: lowerCamelCase names, RFC 3339 times, "1.5s" durations, 64-bit integers as
+// strings, base64 bytes, and no unset fields. Input is parsed more leniently (json-input.ts).
 
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
 import { type JsonProblem, JsonProblems, type JsonValue, messageIn } from './json-input.ts'

@@ -14,7 +14,7 @@ export const namePatterns = {
   existingTaskId: /^[A-Za-z0-9_.:~-]{1,200}(?:@[A-Za-z0-9_.:~-]{1,100})?$/,
   scheduleId: /^[A-Za-z0-9_.:~-]{1,160}$/,
   queueId: /^[A-Za-z0-9_.-]{1,100}$/,
-  /** Calendars, secrets, credentials, connections. */
+  /** The id of a calendar, secret, credential or connection. */
   resourceId: /^[A-Za-z0-9_.-]{1,100}$/,
   workerId: /^[A-Za-z0-9_.:~-]{1,128}$/,
   handler: /^[A-Za-z0-9_.:~-]{1,128}$/,
@@ -34,11 +34,11 @@ export const apiLimits = {
   resourceIdCharsMax: 100,
   workerIdCharsMax: 128,
   handlerCharsMax: 128,
-  /** The caller's idempotency key: a UUID fits three times. */
+  /** A request id has room for three UUIDs. */
   requestIdCharsMax: 128,
 
   // ---------------------------------------------------------------------------------------- tasks
-  /** The operator may raise it. Larger data belongs in a store, with a reference here. */
+  /** The operator may raise this limit. Larger data belongs elsewhere, with a reference to it. */
   payloadBytesDefaultMax: 256 * 1024,
   /** The hard limit: a payload is in every replica's log, and in memory while it is due. */
   payloadBytesMax: 1024 * 1024,
@@ -51,7 +51,7 @@ export const apiLimits = {
   metadataKeyCharsMax: 63,
   metadataValueCharsMax: 4_096,
   metadataBytesMax: 16 * 1024,
-  /** Ordering, concurrency and fairness keys. */
+  /** The size of an ordering, concurrency or fairness key. */
   keyBytesMax: 128,
   dedupeKeyBytesMax: 200,
   dedupeWindowMsMin: secondMs,
@@ -62,7 +62,7 @@ export const apiLimits = {
   consecutiveFailuresMax: 1_000,
   traceparentCharsMax: 128,
   tracestateCharsMax: 512,
-  /** How far ahead a task may be. */
+  /** How far in the future a task may be due. */
   horizonMs: 3_653 * dayMs,
   startDeadlineMsMin: secondMs,
   startDeadlineMsMax: 366 * dayMs,
@@ -93,14 +93,14 @@ export const apiLimits = {
   routingKeyBytesMax: 255,
 
   // -------------------------------------------------------------------------------------- retries
-  /** As `attemptsUnlimited`: the age decides. */
+  /** By default the attempts are unlimited, and only the maximum age ends the retries. */
   attemptsDefault: -1,
-  /** The first attempt included. */
+  /** This count includes the first attempt. */
   attemptsMax: 1_000,
-  /** As `max_attempts`: no bound but `max_age`. */
+  /** The value of `max_attempts` which means that only `max_age` limits the retries. */
   attemptsUnlimited: -1,
   retryAgeMsDefault: 3 * dayMs,
-  /** For runs that block later ones, however soon those are due. */
+  /** A schedule's run that blocks later runs is retried for at least this long by default. */
   retryAgeOfRunsMsMin: 10 * minuteMs,
   retryAgeMsMin: secondMs,
   retryAgeMsMax: 366 * dayMs,
@@ -125,7 +125,7 @@ export const apiLimits = {
   errorTypeCharsMax: 128,
   attemptTimeoutMsDefault: 30 * secondMs,
   attemptTimeoutMsMin: secondMs,
-  /** Webhooks and brokers: a connection is held all the while. */
+  /** Webhooks and brokers have a lower limit, because their attempt holds a connection. */
   attemptTimeoutPushMsMax: 30 * minuteMs,
   attemptTimeoutWorkerMsMax: dayMs,
 
@@ -159,7 +159,7 @@ export const apiLimits = {
   singleTimeCountMax: 1_000,
   calendarUseCountMax: 16,
   concurrentRunsMax: 1_000,
-  /** Three quarters of a day, every minute: longer waits are a fault that should be seen. */
+  /** A run every minute fills this in about 17 hours. A longer backlog should be noticed. */
   bufferLimitDefault: 1_000,
   bufferLimitMax: 10_000,
   /**
@@ -169,25 +169,25 @@ export const apiLimits = {
   catchupWindowMsDefault: dayMs,
   catchupWindowMsMin: 10 * secondMs,
   catchupWindowMsMax: 366 * dayMs,
-  /** Enough for a day of quarter hours; a larger burst would delay tasks that are due now. */
+  /** This covers a day of runs every 15 minutes. More would delay the tasks that are due now. */
   catchupRunsDefault: 100,
   catchupRunsMax: 10_000,
-  /** A failover or a restart takes less: the runs it delays are late, not missed. */
+  /** A failover or a restart takes less time, so the runs that it delays do not count as missed. */
   misfireGraceMsDefault: minuteMs,
   misfireGraceMsMin: secondMs,
   misfireGraceMsMax: hourMs,
   nextTimesCount: 10,
   matchingTimesDefault: 10,
   matchingTimesMax: 1_000,
-  /** Slow enough for an operator to notice a mistake and stop it. */
+  /** The default is slow enough for an operator to notice a mistake and stop the backfill. */
   backfillPerSecondDefault: 10,
   backfillPerSecondMax: 1_000,
-  /** A week of minutes; more must be requested explicitly. */
+  /** This covers about a week of runs every minute. More must be requested explicitly. */
   backfillCountDefault: 10_000,
   backfillCountMax: 1_000_000,
   calendarDayCountMax: 3_660,
   calendarIcsBytesMax: 1024 * 1024,
-  /** Of `ics_only`, and of `ics_except`. */
+  /** The number of texts in each of `ics_only` and `ics_except`. */
   calendarIcsFilterCountMax: 16,
 
   // --------------------------------------------------------------------------------------- queues
@@ -206,11 +206,13 @@ export const apiLimits = {
   // ---------------------------------------------------------------------------------------- calls
   /** Tasks in one batch call. */
   batchCountMax: 1_000,
-  /** One message on the wire; the body of a batch. */
+  /** The size of one request on the wire, which also bounds a batch. */
   requestBytesMax: 4 * 1024 * 1024,
-  /** Of a list or map that has no limit of its own. */
+  /** The number of entries in a list or map that has no limit of its own. */
   listEntriesMax: 10_000,
-  /** Of all lists and maps of a request: a full batch with 250 labels and headers on each task. */
+  /**
+   * The entries in all lists and maps of a request. It allows 250 for each task of a full batch.
+   */
   requestEntriesMax: 256_000,
   /** Levels of JSON in a REST request, such as those of `payloadJson`. */
   jsonDepthMax: 1_000,
@@ -225,7 +227,7 @@ export const apiLimits = {
   waitMsMax: 5 * minuteMs,
   /** How long the `request_id` of a task's deletion or replacement is remembered. */
   requestIdMemoryMs: dayMs,
-  /** For this long a late retry cannot recreate a deleted task or schedule; no call is longer. */
+  /** For this long, a retry cannot recreate a deleted task or schedule. No call lasts longer. */
   creationMemoryMs: 10 * minuteMs,
   applyResourceCountMax: 1_000,
   applyDeletionsDefault: 10,

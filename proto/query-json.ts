@@ -7,7 +7,7 @@ import { type MessageName, messageType } from './schema.ts'
 
 type Target = Record<string, JsonValue>
 
-/** Throws an error that names the parameter if it matches no field. */
+/** Converts the query to JSON. A parameter that matches no field throws an error that names it. */
 export function fromQuery(name: MessageName, query: URLSearchParams): Target {
   const type = messageType(name)
   const json: Target = {}
@@ -15,7 +15,7 @@ export function fromQuery(name: MessageName, query: URLSearchParams): Target {
   return withLists(type, json)
 }
 
-/** Parameters can name the fields of one message of a list: `httpStatuses.first=500`. */
+/** Wraps a message in a list where its field is repeated, as for `httpStatuses.first=500`. */
 function withLists(type: protobuf.Type, json: Target): Target {
   for (const [name, value] of Object.entries(json)) {
     const { resolvedType: inner, repeated = false } = type.fields[name] ?? {}
@@ -26,7 +26,7 @@ function withLists(type: protobuf.Type, json: Target): Target {
   return json
 }
 
-/** The value at a path in either spelling, if any. */
+/** Returns the value at a path, which may be in snake case or camel case. */
 export function valueAt(json: Target, path: string): JsonValue | undefined {
   let within: JsonValue | undefined = json
   for (const part of path.split('.')) {
@@ -36,7 +36,7 @@ export function valueAt(json: Target, path: string): JsonValue | undefined {
   return within
 }
 
-/** Writes a value at a path in either spelling, creating the objects on the way. */
+/** Writes a value at a path in snake case or camel case, and creates the objects on the way. */
 export function putAt(json: Target, path: string, value: JsonValue): void {
   const parts = path.split('.').map(camelCase)
   let within = json

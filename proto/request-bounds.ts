@@ -1,6 +1,6 @@
-// Counts the entries of a request before anything is built from them. An empty message is two bytes
-// on the wire and hundreds in memory, so the size of a request does not bound its cost.
-// Does not: enforce the exact limit of each list. The services do, with all other violations.
+// Counts the list and map entries of a request before it is decoded. An empty message is two bytes
+// on the wire and hundreds in memory, so the size of a request does not bound its cost. This is
+// only a coarse check. The services enforce the exact limit of each list.
 //   PROTO-9. A request that is decoded has a bounded number of entries, in each list and in all.
 
 import protobuf from 'protobufjs'
@@ -35,7 +35,7 @@ const ownLimits: Readonly<Record<string, number>> = {
   heldLeases: 2 * apiLimits.workerCapacityMax,
 }
 
-/** A list that is a little too long reaches its service: in a batch it fails only its own task. */
+/** Lists up to this length always pass, so that in a batch a long list fails only its own task. */
 const toleratedCount = 2_000
 
 const { listEntriesMax, requestEntriesMax, jsonDepthMax } = apiLimits
@@ -48,21 +48,24 @@ interface Budget {
 /** The steps to a field, such as `['tasks', 3, 'labels']`; joined only for a refusal. */
 type Path = (string | number)[]
 
-/** Throws {@link JsonProblems}. */
+/** Throws {@link JsonProblems} if an encoded request has too many entries. */
 export function checkWireBounds(name: MessageName, bytes: Uint8Array): void {
-  // An entry takes at least a byte.
+  // Every entry takes at least one byte, so a short request cannot have too many.
   if (bytes.length <= toleratedCount) return
   const reader = protobuf.Reader.create(bytes)
   try {
     scan(wireFieldsOf(messageType(name)), reader.len, { reader, path: [], left: requestEntriesMax })
   } catch (error) {
     if (error instanceof JsonProblems) throw error
-    // The decoder would build everything that stands before the fault.
+    // Refuse malformed bytes here. The decoder would first build every entry before the defect.
     refuse([], `is no ${name}: ${(error as Error).message}`)
   }
 }
 
-/** Throws {@link JsonProblems}. JSON that does not fit the schema passes: `fromJson` refuses it. */
+/**
+ * Throws {@link JsonProblems} if a JSON request has too many entries or levels. JSON that does not
+ * fit the schema passes, and is refused by `fromJson`.
+ */
 export function checkJsonBounds(name: MessageName, json: JsonValue): void {
   walk(messageType(name), json, { path: [], left: requestEntriesMax })
 }
@@ -86,7 +89,7 @@ function scan(fields: WireFields, end: number, state: Scan): void {
     else {
       const until = reader.uint32() + reader.pos
       if (until > end) throw new RangeError('field reaches beyond its message')
-      // Past a bound only the counting goes on, so that the refusal can name the list.
+      // Once the budget is spent, keep counting without descending, so the error can name the list.
       if (field.fields !== undefined && state.left >= 0) {
         path.push(field.name)
         scanElement(field.fields, until, state, isList ? before : undefined)
@@ -103,14 +106,17 @@ function scan(fields: WireFields, end: number, state: Scan): void {
   if (path.length === 0) checkBudget(state)
 }
 
-/** `position` is that in a list; a message that stands alone has none. */
+/** Scans a nested message. `position` is its index if it is in a list. */
 function scanElement(fields: WireFields, end: number, state: Scan, position?: number): void {
   if (position !== undefined) state.path.push(position)
   scan(fields, end, state)
   if (position !== undefined) state.path.pop()
 }
 
-/** proto-loader reads a field by its number alone, and would find entries that were not counted. */
+/**
+ * Refuses a field with the wrong wire type. proto-loader reads a field by its number alone, and
+ * could find entries in it that were not counted here.
+ */
 function checkWireType({ wireType, declared }: WireField, given: number): void {
   if (given === wireType || (given === 2 && declared.repeated)) return
   throw new RangeError(`field ${declared.id} has the wire type ${given}`)
@@ -156,7 +162,7 @@ function walkValue(type: unknown, value: JsonValue, state: Budget & { readonly p
   }
 }
 
-/** For JSON of any shape, such as `payloadJson`: writing it as text recurses. */
+/** Limits the depth of free-form JSON such as `payloadJson`, because serializing it recurses. */
 function checkDepth(json: JsonValue, path: Path, depth = 1): void {
   if (typeof json !== 'object' || json === null) return
   if (depth > jsonDepthMax) {
@@ -179,7 +185,7 @@ function checkBudget({ left }: Budget): void {
   refuse([], `${what}: send it in several parts`)
 }
 
-/** With the names of the .proto files, like the violations of the services. */
+/** Throws a problem whose path is in snake case, like the errors of the services. */
 function refuse(path: Path, description: string): never {
   const steps = path.map((step) => (typeof step === 'string' ? snakeCase(step) : step))
   throw problem(pathText(steps) || 'request', description)

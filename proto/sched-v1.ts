@@ -30,7 +30,7 @@ export const hotMethods: ReadonlySet<string> = new Set([
 
 let loaded: PackageDefinition | undefined
 
-/** Every service and message of sched.v1, as proto-loader gives it, hot methods made fast. */
+/** Loads the services and messages of sched.v1, with the fast codecs for `hotMethods`. */
 export function loadSchedV1(): PackageDefinition {
   if (loaded === undefined) {
     const plain = loadPlain()
@@ -42,7 +42,7 @@ export function loadSchedV1(): PackageDefinition {
   return loaded
 }
 
-/** The same without fast codecs: the reference that these are compared to. */
+/** Loads sched.v1 with only proto-loader's codecs. Tests compare the fast codecs with these. */
 export function loadPlain(): PackageDefinition {
   const files = readdirSync(`${protoDirectory}sched/v1`).filter((name) =>
     name.endsWith('_service.proto'),
@@ -76,7 +76,7 @@ function fastMethod(method: Method): Method {
   }
 }
 
-/** Requests and responses are always of the package itself (buf's STANDARD rules). */
+/** Returns the full name of a request or response. buf's lint rules keep them all in sched.v1. */
 function messageName(definition: Method['requestType']): string {
   return `sched.v1.${(definition.type as { readonly name: string }).name}`
 }
@@ -102,6 +102,6 @@ export interface HttpBinding {
   readonly delete?: string
   readonly patch?: string
   readonly body?: string
-  /** One object, or a list if there are several: as the parser gives it. */
+  /** The parser gives a single binding as an object, and several as a list. */
   readonly additional_bindings?: HttpBinding | readonly HttpBinding[]
 }

@@ -34,7 +34,10 @@ export function messageType(name: MessageName): protobuf.Type {
   return type
 }
 
-/** Codecs by the name after `prefix`, each compiled on first use. A lookup builds no text. */
+/**
+ * Creates a cache of codecs, each compiled on first use. It is keyed by the name without `prefix`,
+ * so that a lookup concatenates no strings.
+ */
 function codecsIn(prefix: string, mode: CodecMode): (name: string) => Codec {
   const codecs = new Map<string, Codec>()
   return (name) => {

@@ -6,10 +6,10 @@
 //     hash  = murmur3's 32-bit finalizer of hash
 //     shard = hash mod shardCount + 1
 //
-// FNV alone leaves the low bits of similar ids alike, hence the finalizer.
-// An occurrence `schedule@nominal` is therefore on its schedule's shard, and ids that the server
-// makes for dedupe and ordering keys (`route@unique`) are where the key is.
-//   PROTO-5. Never allocates; lone surrogates count as U+FFFD, as in every UTF-8 encoder.
+// The finalizer is needed because FNV alone gives similar ids similar low bits. Since only the
+// route is hashed, an occurrence `schedule@nominal` is on its schedule's shard. Likewise, the ids
+// that the server makes for dedupe and ordering keys (`route@unique`) are on the key's shard.
+//   PROTO-5. Hashing never allocates. Lone surrogates count as U+FFFD, as in every UTF-8 encoder.
 
 const fnvOffset = 0x811c9dc5
 const fnvPrime = 0x01000193

@@ -38,7 +38,7 @@ export interface RichStatus {
 
 const typeUrlPrefix = 'type.googleapis.com/google.rpc.'
 
-/** For a `google.rpc.Status` field of a response. */
+/** Converts a status to the value of a `google.rpc.Status` field in a response. */
 export function statusObject(status: RichStatus): Status__Output {
   const details = status.details.map(encodeDetail)
   return { code: status.code, message: status.message.slice(0, messageCharsMax), details }
@@ -49,7 +49,7 @@ export function richStatus({ code = 0, message = '', details = [] }: Status): Ri
   return { code, message, details: packed.map(decodeDetail) }
 }
 
-/** The value of {@link statusDetailsKey}. */
+/** Encodes a status for the trailer {@link statusDetailsKey}, dropping details until it fits. */
 export function encodeStatus(status: RichStatus): Buffer {
   const object = statusObject(status)
   const codec = apiCodecByFullName('google.rpc.Status')
@@ -61,7 +61,7 @@ export function encodeStatus(status: RichStatus): Buffer {
   return bytes
 }
 
-/** Undefined if the bytes are not a google.rpc.Status: an error must not hide behind another. */
+/** Decodes a status. Bad bytes give undefined, since throwing would hide the original error. */
 export function decodeStatus(bytes: Uint8Array): RichStatus | undefined {
   try {
     return richStatus(apiCodecByFullName('google.rpc.Status').decode(bytes))

@@ -1,4 +1,5 @@
-// The rows of fields.ts for the messages of target.proto.
+// The part of the field table (fields.ts) that covers the messages of target.proto. Each row
+// defines a field's option in schedctl and its place in the dashboard's forms.
 
 import type { FieldTable } from './field-row.ts'
 

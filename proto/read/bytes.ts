@@ -1,8 +1,8 @@
-// Parses base64 in either alphabet, padded or not.
+// Parses base64 in the standard or the URL-safe alphabet, with or without padding.
 
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
-/** The same bytes in the standard alphabet, padded. */
+/** Validates base64, and returns it in the standard alphabet with padding. */
 export function readBytes(text: string): Reading<string> {
   const compact = text.replaceAll(/\s+/g, '')
   const mend = 'write text as …Text: "…" and JSON as …Json: {…} instead'

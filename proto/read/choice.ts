@@ -2,7 +2,7 @@
 
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
-/** Ignores case, word separators, and a prefix that all names share (`TASK_STATE_`). */
+/** Finds the name, ignoring case, word separators and a common prefix such as `TASK_STATE_`. */
 export function readChoice<Name extends string>(
   text: string,
   names: readonly Name[],
@@ -22,7 +22,7 @@ export function readChoice<Name extends string>(
   return unreadable(`${shown(text)} is not known`, `use ${known.join(', ')}${guess}`)
 }
 
-/** Up to the last `_` that all have in common. */
+/** Returns the prefix that all names share, up to and including its last `_`. */
 export function sharedPrefix(names: readonly string[]): string {
   const [first = '', ...others] = names
   if (others.length === 0) return ''

@@ -22,7 +22,7 @@ const mend = 'write a number with its unit (ms, s, m, h, d, w), for example 90s,
 /** 10,000 years: what google.protobuf.Duration can hold. */
 const msMax = 315_576_000_000_000
 
-/** `90s`, `1m30s`, `1h 30m`, `1.5h`, `2 weeks`, `PT10M` → milliseconds, never negative. */
+/** Parses `90s`, `1m30s`, `1h 30m`, `1.5h`, `2 weeks` or `PT10M` to non-negative milliseconds. */
 export function readDuration(text: string): Reading<number> {
   const trimmed = text.trim()
   if (/^\d+(?:\.\d+)?$/.test(trimmed)) {

@@ -8,7 +8,7 @@ export function readJson(text: string): Reading<unknown> {
     value = JSON.parse(text)
   } catch (error) {
     const why = `is not JSON: ${(error as Error).message}`
-    return unreadable(why, 'names and texts stand in "double quotes", and no comma is the last')
+    return unreadable(why, 'put names and strings in "double quotes", and remove trailing commas')
   }
   const rounded = /\d{16}/.test(text) ? roundedNumber(text) : undefined
   if (rounded === undefined) return readAs(value)
@@ -16,7 +16,10 @@ export function readJson(text: string): Reading<unknown> {
   return unreadable(wrong, `write "${rounded}", in quotes`)
 }
 
-/** Skips strings with `indexOf`, because one may be a payload of several MiB. */
+/**
+ * Finds the first integer that would be rounded. It skips strings with `indexOf`, because one may
+ * be a payload of several MiB.
+ */
 function roundedNumber(json: string): string | undefined {
   let from = 0
   while (from < json.length) {

@@ -16,7 +16,7 @@ function rangeOf({ min, max }: Bounds): string {
   return max === undefined ? '' : ` of at most ${max}`
 }
 
-/** A decimal number; neither hexadecimal nor infinite. */
+/** Parses a finite decimal number. Hexadecimal is refused. */
 export function readNumber(text: string, bounds: Bounds = {}): Reading<number> {
   const value = /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?\s*$/.test(text)
     ? Number(text)

@@ -3,7 +3,7 @@
 
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
-  /** `wrong` shows the text; `mend` lists what is valid, with an example. */
+  /** The input was refused. The two texts say what is wrong with it, and how to fix it. */
   | { readonly ok: false; readonly wrong: string; readonly mend: string }
 
 export function readAs<T>(value: T): Reading<T> {

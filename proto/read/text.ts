@@ -1,8 +1,8 @@
-// Decodes text files. Encodings are never guessed: Latin-1 looks like any other bytes.
+// Decodes text files. The encoding is never guessed, because any bytes are valid Latin-1.
 
 import { readAs, type Reading, unreadable } from './reading.ts'
 
-/** UTF-8 with or without a byte-order mark, UTF-16 with one; the mark is not part of the text. */
+/** Decodes UTF-8, or UTF-16 if a byte-order mark says so. The mark is removed. */
 export function readText(bytes: Uint8Array): Reading<string> {
   const [first, second] = bytes
   const isBigEndian = first === 0xfe && second === 0xff
@@ -36,7 +36,7 @@ function firstWrong(bytes: Uint8Array): number {
   return good
 }
 
-/** Whether more bytes could make it UTF-8. */
+/** Returns whether the bytes are valid UTF-8, allowing an incomplete last character. */
 function isUtf8Start(bytes: Uint8Array): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true })
@@ -50,9 +50,9 @@ function lineOf(bytes: Uint8Array, at: number): number {
   return bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1
 }
 
-/** RFC 5545 folds lines by bytes, even inside a character, so they are unfolded before decoding. */
+/** Decodes an iCalendar file. RFC 5545 may fold a line inside a character, so it unfolds first. */
 export function readIcalText(bytes: Uint8Array): Reading<string> {
-  // Folding never splits UTF-16 characters.
+  // A zero byte indicates UTF-16, in which folding never splits a character.
   const read = readText(bytes.includes(0) ? bytes : unfolded(bytes))
   // An empty file would clear the calendar, and schedules would run on holidays.
   const isEmpty = read.ok && read.value.trim() === ''

@@ -26,7 +26,7 @@ const pattern = new RegExp(
 
 const example = 'for example 2027-01-31T09:00:00Z or 2027-01-31T09:00:00+02:00'
 
-/** RFC 3339 and its near relatives → milliseconds since 1970. */
+/** Parses an RFC 3339 time, or a close variant of one, to milliseconds since 1970. */
 export function readTime(text: string, { timeZone }: TimeOptions = {}): Reading<number> {
   const found = pattern.exec(text.trim())
   if (found === null)
@@ -126,7 +126,7 @@ function readEpoch(text: string): Reading<Moment> {
   )
 }
 
-/** {@link readTime}, and `now`, `in 5m`, `+90s`, `5m`, `2h ago`, `1767225600`. */
+/** Parses like {@link readTime}, plus `now`, `in 5m`, `+90s`, `5m`, `2h ago` and `1767225600`. */
 export function readMoment(text: string, options: TimeOptions = {}): Reading<Moment> {
   const trimmed = text.trim()
   if (/^now$/i.test(trimmed)) return readAs({ delayMs: 0 })

@@ -10,7 +10,7 @@ export interface WallTime {
   readonly ms: number
 }
 
-/** The same numbers read in UTC; undefined: there is no such date or hour. */
+/** Interprets a local time as UTC. Returns undefined if there is no such date or time of day. */
 export function utcMsOf(wall: WallTime): number | undefined {
   const { year, month, day, hour, minute, second, ms } = wall
   const date = new Date(0)
@@ -26,7 +26,7 @@ export function utcMsOf(wall: WallTime): number | undefined {
   return isSame ? date.getTime() : undefined
 }
 
-/** A day: no two clock changes of a zone are nearer, and no offset is larger. */
+/** Searching a day each way is enough: no offset is larger, and no two clock changes are closer. */
 const dayMs = 86_400_000
 
 /** The UTC offsets, in ms, at which a zone shows this time; undefined for an unknown zone. */
@@ -39,7 +39,7 @@ export function offsetsOf(wallUtcMs: number, timeZone: string): readonly number[
   return offsets.filter((offset) => offsetAt(format, wallUtcMs - offset) === offset)
 }
 
-/** Making a format takes far longer than using it, and a file has many times in one zone. */
+/** The last formatter is cached: creating one is slow, and a file has many times in one zone. */
 let last:
   | { readonly timeZone: string; readonly format: Intl.DateTimeFormat | undefined }
   | undefined
@@ -65,7 +65,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat | undefined {
 
 function offsetAt(format: Intl.DateTimeFormat, atMs: number): number {
   const wholeMs = Math.floor(atMs / 1_000) * 1_000
-  // "3/14/2027, 03:00:00", numbers in a fixed order.
+  // The format is "3/14/2027, 03:00:00", so the numbers come in a fixed order.
   const [month = 0, day = 0, year = 0, hour = 0, minute = 0, second = 0] = format
     .format(wholeMs)
     .split(/\D+/)

@@ -1,7 +1,7 @@
-// Three-letter zone names that Intl accepts because Java has them. They are no IANA names, and many
-// do not mean what their readers think: BST is Bangladesh.
+// Detects the three-letter zone names that Intl accepts because Java has them. They are not IANA
+// names, and many do not mean what users expect: BST is Bangladesh, not British Summer Time.
 
-/** The zone that Intl takes a name for, then the others that people write it for. */
+/** For each abbreviation, the zone that Intl uses, followed by others that people may mean. */
 const abbreviations: Readonly<Record<string, string>> = {
   ACT: 'Australia/Darwin Australia/Sydney America/Rio_Branco',
   AET: 'Australia/Sydney Australia/Brisbane',
@@ -30,7 +30,7 @@ const abbreviations: Readonly<Record<string, string>> = {
   VST: 'Asia/Ho_Chi_Minh',
 }
 
-/** What is wrong with the name, and what to write; undefined: it is no such abbreviation. */
+/** Returns the problem and its fix if `name` is such an abbreviation, and otherwise undefined. */
 export function abbreviatedZone(name: string): { wrong: string; mend: string } | undefined {
   const zones = abbreviations[name.toUpperCase()]?.split(' ')
   if (zones === undefined) return undefined

@@ -1,6 +1,5 @@
-// Random messages of any type by reflection, for tests of codecs and JSON.
-// Owns: what may be in a message.  Does not: import fast-check, which is no dependency of the
-// package.
+// Generates random messages of any protobuf type, for tests of the codecs and of JSON. The caller
+// passes fast-check in, because it is not a run-time dependency of the package.
 
 import type * as FastCheck from 'fast-check'
 import type { Arbitrary } from 'fast-check'
@@ -12,10 +11,10 @@ type Message = Record<string, unknown>
 
 /** Messages nested deeper than this are empty. */
 const depthMax = 4
-/** Entries of lists and maps. */
+/** The maximum number of entries in a list or map. */
 const countMax = 3
 
-/** What may be given to an encoder: anything may be absent, one member of each oneof at most. */
+/** Generates valid encoder input: any field may be absent, and a oneof has at most one member. */
 export function messageArbitrary(fc: Fc, type: protobuf.Type, depth = 0): Arbitrary<Message> {
   const known = wellKnown(fc, type.fullName)
   if (known !== undefined) return known
@@ -82,12 +81,15 @@ function scalar(fc: Fc, type: string): Arbitrary<unknown> {
   }
 }
 
-/** JSON has no -0; and a test that looks for unsafe longs takes whole doubles for longs. */
+/**
+ * Limits whole doubles to 31 bits and avoids -0. JSON has no -0, and a test that looks for unsafe
+ * 64-bit integers would mistake a large whole double for one.
+ */
 function smallWhole(value: number): number {
   return Number.isInteger(value) ? (value % 2 ** 31) + 0 : value
 }
 
-/** Types whose JSON is not that of their fields: only what they may contain. */
+/** Generates valid values of the well-known types, which have a JSON notation of their own. */
 function wellKnown(fc: Fc, fullName: string): Arbitrary<Message> | undefined {
   const nanos = fc.integer({ min: 0, max: 999_999_999 })
   switch (fullName) {
