@@ -94,9 +94,9 @@ export const isObject = (json: JsonValue | undefined): json is Members =>
 const joined = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`)
 
 /** Records a problem and returns a placeholder for the value. */
-function wrong({ path, problems }: Position, what: string, mend?: string): null {
+function wrong({ path, problems }: Position, what: string, advice?: string): null {
   if (problems.length < problemsMax) {
-    problems.push({ field: path, description: mend === undefined ? what : `${what}: ${mend}` })
+    problems.push({ field: path, description: advice === undefined ? what : `${what}: ${advice}` })
   }
   return null
 }

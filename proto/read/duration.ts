@@ -17,7 +17,7 @@ const units: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(?:w|weeks?)$/i, 7 * dayMs],
 ]
 
-const mend = 'write a number with its unit (ms, s, m, h, d, w), for example 90s, 1m30s or 7d'
+const advice = 'write a number with its unit (ms, s, m, h, d, w), for example 90s, 1m30s or 7d'
 
 /** 10,000 years: what google.protobuf.Duration can hold. */
 const msMax = 315_576_000_000_000
@@ -32,8 +32,8 @@ export function readDuration(text: string): Reading<number> {
     )
   }
   const ms = /^P/i.test(trimmed) ? iso8601Ms(trimmed) : partsMs(trimmed)
-  if (ms === undefined) return unreadable(`${shown(text)} is not a duration`, mend)
-  if (ms > msMax) return unreadable(`${shown(text)} is longer than 10,000 years`, mend)
+  if (ms === undefined) return unreadable(`${shown(text)} is not a duration`, advice)
+  if (ms > msMax) return unreadable(`${shown(text)} is longer than 10,000 years`, advice)
   return readAs(ms)
 }
 

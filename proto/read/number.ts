@@ -30,8 +30,8 @@ export function readNumber(text: string, bounds: Bounds = {}): Reading<number> {
 
 export function readInteger(text: string, bounds: Bounds = {}): Reading<number> {
   const read = readNumber(text, bounds)
-  const mend = `write a whole number${rangeOf(bounds)}`
-  if (!read.ok) return unreadable(read.wrong, mend)
+  const advice = `write a whole number${rangeOf(bounds)}`
+  if (!read.ok) return unreadable(read.wrong, advice)
   if (Number.isSafeInteger(read.value)) return read
-  return unreadable(`${shown(text)} is not a whole number`, mend)
+  return unreadable(`${shown(text)} is not a whole number`, advice)
 }

@@ -22,10 +22,10 @@ const valueOf = <T>(reading: Reading<T>): T => {
   return reading.value
 }
 
-const refused = (reading: Reading<unknown>, wrong: RegExp, mend: RegExp): void => {
+const refused = (reading: Reading<unknown>, wrong: RegExp, advice: RegExp): void => {
   assert.ok(!reading.ok, JSON.stringify(reading))
   assert.match(reading.wrong, wrong)
-  assert.match(reading.mend, mend)
+  assert.match(reading.mend, advice)
 }
 
 describe('durations', () => {

@@ -10,8 +10,8 @@ export function readAs<T>(value: T): Reading<T> {
   return { ok: true, value }
 }
 
-export function unreadable(wrong: string, mend: string): Reading<never> {
-  return { ok: false, wrong, mend }
+export function unreadable(wrong: string, advice: string): Reading<never> {
+  return { ok: false, wrong, mend: advice }
 }
 
 const shownCharsMax = 60

@@ -332,10 +332,10 @@ export const raftCoreMutants: readonly Mutant[] = [
     find: `    for (const write of this.#writes) if (write.claim > kept) write.claim = kept
   }
 
-  /** The log now`,
+  /** Records that the log now`,
     replace: `  }
 
-  /** The log now`,
+  /** Records that the log now`,
     effect: 'a write of replaced entries counts as the new ones being on disk',
   },
   {

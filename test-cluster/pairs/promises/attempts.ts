@@ -95,7 +95,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'the attempts asked for',
-    cites: ['proto/sched/v1/policy.proto', 'The first limit that is reached ends the task'],
+    cites: ['proto/sched/v1/policy.proto', 'The task fails as soon as it reaches either'],
     *judge(h) {
       const { c } = h
       for (const run of h.runs) {
@@ -109,7 +109,7 @@ export const attemptPromises: readonly ManualPromise[] = [
   },
   {
     name: 'the maximum age',
-    cites: ['proto/sched/v1/policy.proto', 'No retry is planned for later than this'],
+    cites: ['proto/sched/v1/policy.proto', 'How long the task is retried'],
     *judge(h) {
       if (h.c.maxAge === 0) return
       for (const [run, last, , at] of successions(h)) {

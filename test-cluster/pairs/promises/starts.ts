@@ -107,7 +107,7 @@ export const startPromises: readonly ManualPromise[] = [
   },
   {
     name: 'expiry in time',
-    cites: ['proto/sched/v1/task.proto', 'Not started this long after it was due: EXPIRED'],
+    cites: ['proto/sched/v1/task.proto', 'EXPIRED if it has not started this long after'],
     *judge(h) {
       const { c, event } = h
       // "A start deadline is checked when it is the task's turn."
