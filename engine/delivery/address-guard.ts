@@ -71,7 +71,7 @@ export class AddressRefused extends Error {
   constructor(host: string, addresses: readonly string[], port = 0) {
     const is = addresses.length === 1 && addresses[0] === host ? '' : `${host} is `
     const why = refusedPorts.includes(port)
-      ? `not a public address, or port ${port}, which is none of webhooks`
+      ? `not a public address, or port ${port}, which webhooks may not use`
       : 'not a public address'
     super(
       `${is}${addresses.join(', ')}: ${why}; ` +

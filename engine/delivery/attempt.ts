@@ -164,6 +164,7 @@ export interface WebhookLimits {
   readonly allowNetworks: readonly string[]
 }
 
+/** Runs attempts. `Carried` restricts an executor to one kind of attempt. */
 export interface Executor<Carried extends AttemptBase = Attempt> {
   readonly inFlight: number
   /** The number of attempts that may be started now. */

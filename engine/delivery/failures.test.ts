@@ -38,7 +38,7 @@ test('certificates fail for now, and are named', () => {
     const failure = failureOf(coded(code, 'why'), { place, wasSent: false })
     assert.equal(failure.outcome, 'FAILED_RETRYABLE')
     assert.equal(failure.kind, 'TLS')
-    assert.match(failure.error, /^never sent: receiver\.example:443 and we agree on no TLS/)
+    assert.match(failure.error, /^never sent: the TLS handshake with receiver\.example:443 failed/)
     assert.ok(failure.error.includes(code))
   }
 })

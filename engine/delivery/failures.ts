@@ -64,15 +64,14 @@ function whyUnsent(place: string, code: string, cause: Error): string {
   if (isTimeout(code)) return `no connection to ${place} in time (${cause.message})`
   if (code === 'ERR_ADDRESS_REFUSED') return cause.message
   if (code === 'UND_ERR_INVALID_ARG') return `the request can not be made (${cause.message})`
-  if (isTls(code)) return `${place} and we agree on no TLS connection (${code}: ${cause.message})`
+  if (isTls(code)) return `the TLS handshake with ${place} failed (${code}: ${cause.message})`
   return `no connection to ${place} (${described(code, cause)})`
 }
 
 function whyUnanswered(place: string, code: string, cause: Error): string {
   // Use the parser error's message. Only some versions of undici name the violated rule in the
   // error code.
-  if (cause.name === 'HTTPParserError')
-    return `${place} did not keep to HTTP/1.1 (${cause.message})`
+  if (cause.name === 'HTTPParserError') return `${place} sent invalid HTTP/1.1 (${cause.message})`
   if (code === 'UND_ERR_HEADERS_OVERFLOW') return `${place} sent too many headers (${code})`
   return `${place} ended the connection (${described(code, cause)})`
 }

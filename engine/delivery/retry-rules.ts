@@ -110,6 +110,6 @@ function withAction(report: AttemptReport, action: RetryAction): AttemptReport {
  */
 function errorOf({ error, status }: AttemptReport): string {
   return error === ''
-    ? `the receiver answered ${status}, which a retry rule takes for a failure`
+    ? `the receiver answered ${status}, which a retry rule treats as a failure`
     : error
 }

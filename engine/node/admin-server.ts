@@ -84,7 +84,7 @@ export function adminRoutes(
 }
 
 const knownPaths =
-  'there are / (the dashboard), /livez, /readyz, /servingz, /caughtupz, /metrics and /v1/…\n'
+  'not found; try / (the dashboard), /livez, /readyz, /servingz, /caughtupz, /metrics and /v1/…\n'
 
 interface Reply<Body = string | Buffer> {
   readonly status: number

@@ -135,7 +135,7 @@ test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, 
   const { location, parts } = await backUp(t, await sourceOf(t))
   assert.deepEqual(await listBackups(storeAt(location)), [backupId])
   assert.equal(await readManifest(storeAt(location), backupId), undefined)
-  await assert.rejects(restore(t, location), /is not whole/)
+  await assert.rejects(restore(t, location), /was never completed/)
   await completeBackup(storeAt(location), { ...begun, completedMs: 8, parts })
   const path = join(location, backupId, 'manifest.json')
   const text = readFileSync(path, 'utf8')

@@ -77,7 +77,7 @@ export class HealthMonitor {
   }
 
   whyNotServing(): string | undefined {
-    if (this.isStopped) return 'it stops'
+    if (this.isStopped) return 'it is shutting down'
     if (!this.outages.hasMajority) return 'it reaches no majority'
     return this.node.isReady ? undefined : 'not ready'
   }

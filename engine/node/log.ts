@@ -123,7 +123,7 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
       logger.warn({ event: type, ...event.fields }, event.message)
       return
     case 'restart':
-      logger.warn({ event: type }, 'the node starts again, to go on without a lost majority')
+      logger.warn({ event: type }, 'the node restarts to recover from a lost majority')
       return
     case 'removed':
       logger.warn({ event: type }, event.message)

@@ -150,7 +150,7 @@ async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
   )
   page.gauge(
     'schedd_queue_oldest_ready_seconds',
-    'How long the oldest of them has been due',
+    'How long the oldest due task has waited',
     most.map(([name, { sinceMs }]) => [labelsOf(name), Math.max(0, nowMs - sinceMs) / 1_000]),
   )
   page.gauge(

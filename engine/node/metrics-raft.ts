@@ -128,7 +128,7 @@ function addStorage(page: MetricsPage, node: NodeParts): void {
   const { leaderships, shards } = node
   const replicas = [...shards.locals.values()].map(({ replica }) => replica)
   page.counter('schedd_log_writes_total', 'Synced writes of the Raft log', node.host.stats().writes)
-  page.histogram('schedd_log_write_duration_seconds', 'Time that such a write took', [
+  page.histogram('schedd_log_write_duration_seconds', 'Duration of synced Raft log writes', [
     [{}, leaderships.disk.times.sinceStart],
   ])
   page.counter(

@@ -98,14 +98,14 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   page.gauge('schedd_leases', 'Attempts under way, in the shards led here', leases)
   page.gauge(
     'schedd_leases_elsewhere',
-    'Those of them that other nodes and workers run',
+    'Attempts of the shards led here that other nodes and workers run',
     leases - own,
   )
   page.gauge('schedd_executor_slots', 'Attempts that this node can run at the same time', slots)
   page.gauge('schedd_executor_in_flight', 'Attempts that this node runs', running)
   page.gauge(
     'schedd_executor_in_flight_for_others',
-    'Those of them whose shards are led elsewhere',
+    'Attempts that this node runs for shards led elsewhere',
     forOthers,
   )
   page.counter(

@@ -61,7 +61,7 @@ function securityOf(
     peers: mutualTlsPeers(certificate, {
       mode: tls.peers,
       refused: (from) =>
-        environment.warn('a certificate that names no node came to the peer port', { from }),
+        environment.warn('the peer port refused a certificate that names no node', { from }),
     }),
     clients: { ...common, protocols: ['h2'] },
     admin: { ...common, protocols: ['http/1.1'] },

@@ -285,7 +285,7 @@ function refuseUnfit({ node, cluster }: NodeConfig, manifest: Manifest): void {
   if (cluster.shards !== manifest.shards) {
     throw new RestoreError(
       `cluster.shards is ${cluster.shards}, the backup has ${manifest.shards}: the number of ` +
-        'shards is for life, so set it to that of the backup',
+        'shards cannot change, so set it to that of the backup',
     )
   }
   if (cluster.name === manifest.clusterName) {
@@ -339,7 +339,7 @@ async function copyPart(
   await verifyPart(source, point.manifest, part, { identities, take })
   await store.write(batch)
   if (store.get(keys.metaKey(raftGroup)) !== undefined) return part.rows
-  throw new RestoreError(`the part of group ${raftGroup} has no head`)
+  throw new RestoreError(`the backup of Raft group ${raftGroup} has no meta row`)
 }
 
 /** Makes the restored state the first snapshot of the new cluster's Raft group. */

@@ -83,7 +83,7 @@ export async function verifyByRestoring(request: VerifyRequest): Promise<Verifie
   const { entries, point, lackedKeys: uncheckedKeys } = await restoreBackup(restore)
   const problems = point.archive?.problems ?? []
   if (problems.length > 0) {
-    throw new BackupDamageError(`backup ${backupId} is whole, but ${problems.join('; ')}`)
+    throw new BackupDamageError(`backup ${backupId} is intact, but ${problems.join('; ')}`)
   }
   const archive = { entries, completeTime: timeText(point.completeMs) }
   return { ...contents, uncheckedKeys, archive }

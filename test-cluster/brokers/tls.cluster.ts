@@ -207,7 +207,7 @@ async function started(
 
 for (const [name, kind] of Object.entries(kinds)) {
   const { credential } = kind
-  const refused = /^FAILED_RETRYABLE TLS never sent: .*agree on no TLS connection/
+  const refused = /^FAILED_RETRYABLE TLS never sent: .*the TLS handshake with .* failed/
 
   test(`${name}: an authority of its own, and a password`, async (t) => {
     const settings = { certificate: 'issued', asksForCertificate: false } as const

@@ -45,7 +45,7 @@ function ofBroken(on: On): Record<string, Expected> {
     ),
     'half-closed': on('/half-closed', before, /^outcome unknown: .* ended .* before its answer$/),
     'endless-headers': on('/endless-headers', before, /^outcome unknown: .* too many headers/),
-    'not-http': on('/not-http', before, /^outcome unknown: .* not keep to HTTP/),
+    'not-http': on('/not-http', before, /^outcome unknown: .* sent invalid HTTP/),
     'two-lengths': on('/two-lengths', before, /^outcome unknown: .*CONTENT_LENGTH/),
   }
 }
@@ -81,7 +81,7 @@ function expectations(receivers: FaultyReceivers): Record<string, Expected> {
     ...ofAnswers(http, on),
     refuses: one('http://127.0.0.1:9/', `${unsent} CONNECT 0`, /^never sent: .* refused the/),
     secure: { url: secure, attempts: [done] },
-    expired: one(expired, tls, /^never sent: .* no TLS connection \(CERT_HAS_EXPIRED/),
+    expired: one(expired, tls, /^never sent: the TLS handshake .* failed \(CERT_HAS_EXPIRED/),
     'other-name': one(otherName, tls, /^never sent: .*ERR_TLS_CERT_ALTNAME_INVALID/),
     'tls-to-plain': one(
       http.replace('http:', 'https:'),

@@ -183,7 +183,7 @@ const methods: Methods<'AccessService', AccessContext> = {
 function checkKey(context: AccessContext, v: Violations, key: ApiKeyMessage): void {
   checkText({ v, field: 'api_key.description' }, key.description, apiLimits.descriptionCharsMax)
   checkGrants(context, v, 'api_key.grants', key.grants)
-  if (key.grants.length === 0) v.add('api_key.grants', 'is required: say what it may do')
+  if (key.grants.length === 0) v.add('api_key.grants', 'is required: give the key a role')
   const endMs = timestampMs(key.expireTime)
   if (endMs !== undefined && endMs <= context.clock.wallMs()) {
     v.add('api_key.expire_time', 'has passed already')
@@ -226,7 +226,7 @@ function toWire(context: AccessContext, record: ResourceRecord): ApiKeyMessage {
 
 function callerOf({ caller }: CallContext): Caller {
   if (caller !== undefined) return caller
-  throw new SchedulerError('UNAUTHENTICATED', 'show an API key, or a client certificate')
+  throw new SchedulerError('UNAUTHENTICATED', 'send an API key or a client certificate')
 }
 
 /**
@@ -249,5 +249,5 @@ function assertMayGive(caller: Caller, grants: readonly Grant[]): void {
 }
 
 const notConfigured =
-  'this cluster lets everybody do everything, and so has no keys: name a file in ' +
+  'access control is off, so this cluster has no API keys: to turn it on, name a file in ' +
   'access.rootKeyFile of all nodes (docs/operate/access.md)'

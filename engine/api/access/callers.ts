@@ -76,8 +76,8 @@ export class Callers {
     const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? []
     if (text !== undefined) return this.#ofKey(text)
     if (authorization !== '')
-      throw unauthenticated('authorization has to be "Bearer", and an API key')
-    if (certificate === undefined) throw unauthenticated('show an API key, or a client certificate')
+      throw unauthenticated('authorization must be "Bearer" followed by an API key')
+    if (certificate === undefined) throw unauthenticated('send an API key or a client certificate')
     return this.#ofSubject(certificate)
   }
 

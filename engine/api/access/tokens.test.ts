@@ -56,11 +56,11 @@ test('ACCESS-4: a token counts if the provider signed it, for this cluster, unti
   assert.match(await who(await sign({ iss: 'them' })), /unexpected "iss"/)
   assert.match(await who(await sign({ aud: 'others' })), /unexpected "aud"/)
   assert.match(await who(await sign({ exp: undefined })), /missing required "exp"/)
-  assert.match(await who(await sign({ sub: '' })), /"sub" is no text/)
+  assert.match(await who(await sign({ sub: '' })), /"sub" is empty or not a string/)
   const [head, body] = token.split('.')
   const forged = Buffer.from('{"alg":"none"}').toString('base64url')
-  assert.match(await who(`${forged}.${body}.x`), /not taken/)
-  assert.match(await who(`${head}.${body}.${'A'.repeat(86)}`), /not taken/)
+  assert.match(await who(`${forged}.${body}.x`), /is invalid/)
+  assert.match(await who(`${head}.${body}.${'A'.repeat(86)}`), /is invalid/)
   clock.wall += 120_000
   assert.match(await who(token), /has expired/)
 })
@@ -94,7 +94,7 @@ test('a secret that both sides know is no signature', async () => {
   keys.push({ kty: 'oct', k: Buffer.alloc(32, 1).toString('base64url'), kid: 'x', alg: 'HS256' })
   const exp = Math.floor(clock.wall / 1_000) + 60
   const jwt = new SignJWT({ iss: 'us', aud: 'schedd', sub: 'alice', exp })
-  assert.match(await who(await jwt.setProtectedHeader({ alg: 'HS256' }).sign(secret)), /not taken/)
+  assert.match(await who(await jwt.setProtectedHeader({ alg: 'HS256' }).sign(secret)), /is invalid/)
 })
 
 test('a new key of the provider is found without a restart', async () => {
@@ -113,7 +113,7 @@ test('a key that the provider withdrew opens nothing any more', async () => {
   file.isHalfWritten = true
   clock.monotonic += 60_000
   assert.equal(await who(known), 'user/alice', 'a file that is being written changes nothing')
-  assert.deepEqual(warnings, ['the keys of tokens stay as they were'])
+  assert.deepEqual(warnings, ['cannot reload access.tokens.keysFile; keeping the old keys'])
   file.isHalfWritten = false
   keys.length = 0
   clock.monotonic += 60_000

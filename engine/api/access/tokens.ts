@@ -93,7 +93,7 @@ export class Tokens {
       if (this.#rules.keysUrl === undefined || isOfToken(error)) throw refusal(error)
       // An outage of the provider does not lock out callers whose tokens were verified before.
       if (known !== undefined) return this.#remember(token, { ...known, checkedMs })
-      const reason = `the keys of the provider can not be had now: ${messageOf(error)}`
+      const reason = `the identity provider's signing keys cannot be fetched: ${messageOf(error)}`
       throw new SchedulerError('CONNECTION_FAILED', reason, { cause: error })
     }
   }
@@ -124,7 +124,7 @@ export class Tokens {
     })
     const subject = payload[subjectClaim]
     if (typeof subject !== 'string' || subject === '') {
-      throw new errors.JWTInvalid(`its claim "${subjectClaim}" is no text`)
+      throw new errors.JWTInvalid(`its claim "${subjectClaim}" is empty or not a string`)
     }
     const doubt = doubtAboutEmail(payload, this.#rules)
     if (doubt !== undefined) throw new errors.JWTInvalid(doubt)
@@ -148,7 +148,9 @@ export class Tokens {
     try {
       this.#keys = this.#readKeys()
     } catch (error) {
-      this.#options.warn('the keys of tokens stay as they were', { reason: String(error) })
+      this.#options.warn('cannot reload access.tokens.keysFile; keeping the old keys', {
+        reason: String(error),
+      })
     }
     return true
   }
@@ -173,6 +175,6 @@ function isOfToken(error: unknown): boolean {
 }
 
 function refusal(cause: unknown): SchedulerError {
-  const message = `this token is not taken: ${messageOf(cause)}`
+  const message = `this token is invalid: ${messageOf(cause)}`
   return new SchedulerError('UNAUTHENTICATED', message, { cause })
 }

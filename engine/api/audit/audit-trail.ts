@@ -132,7 +132,10 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
         }
       } catch (mistake) {
         // The change is made, so a failure to record it must not fail the call.
-        context.warn('a change is not on record', { path: of.method, error: String(mistake) })
+        context.warn('a change could not be written to the audit log', {
+          path: of.method,
+          error: String(mistake),
+        })
       }
     }
     try {

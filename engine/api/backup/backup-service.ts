@@ -99,7 +99,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const requestId = checkRequestId(v, request.requestId)
     const { backupId } = request
     const location = checkLocation(v, context, request.location)
-    if (!isBackupId(backupId)) v.add('backup_id', 'is none; ListBackups names them')
+    if (!isBackupId(backupId)) v.add('backup_id', 'is not a backup id; ListBackups lists them')
     v.check()
     if (bucketOf(location)) context.store.assertKnown?.('backup_storage')
     if ((await reading(context, location, (store) => readBegun(store, backupId))) === undefined) {

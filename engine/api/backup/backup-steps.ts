@@ -203,7 +203,7 @@ async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: s
   const manifest = await readManifest(store, backupId)
   if (manifest === undefined) {
     const isBegun = (await readBegun(store, backupId)) !== undefined
-    const why = isBegun ? 'is not whole: it was never completed' : 'is not there'
+    const why = isBegun ? 'was never completed' : 'is not there'
     throw new SchedulerError('BACKUP_FAILED', `backup ${backupId} at ${location} ${why}`)
   }
   const at = cursor === '' ? 0 : Number(cursor)

@@ -80,7 +80,7 @@ interface Known {
   readonly scans: Map<RaftGroupId, Scans>
 }
 
-const failure = 'schedules could not be planned by a changed calendar; the next round does'
+const failure = 'schedules could not be replanned after a calendar changed; retrying'
 
 export class CalendarChanges {
   private readonly options: CalendarChangesOptions

@@ -190,12 +190,12 @@ test('ICAL-1: whatever is wrong with the file, its days stay; it is tried again'
   const follower = await Fixture.start(t)
   await follower.create()
   const wrong: readonly (readonly [Serve, RegExp])[] = [
-    [(_, response) => response.end('<html>'), /no iCalendar text/],
+    [(_, response) => response.end('<html>'), /not valid iCalendar text/],
     [(_, response) => response.writeHead(500).end(), /answered 500/],
     [(_, response) => response.destroy(), /127\.0\.0\.1/],
     [(_, r) => r.end(' '.repeat(apiLimits.calendarIcsBytesMax + 1)), /more than \d+ bytes/],
     [(_, r) => r.writeHead(302, { location: 'http://127.0.0.2/' }).end(), /not a public address/],
-    [(_, r) => r.writeHead(302, { location: 'file:///etc/hosts' }).end(), /no URL of http/],
+    [(_, r) => r.writeHead(302, { location: 'file:///etc/hosts' }).end(), /not an http: or/],
     [(_, r) => r.writeHead(302, { location: '/again' }).end(), /redirected more than/],
   ]
   for (const [serve, why] of wrong) {

@@ -87,7 +87,7 @@ describe('days of an iCalendar file', () => {
         },
       )
     }
-    refused('hello', /no iCalendar text|no events/)
+    refused('hello', /not valid iCalendar text|no events/)
     refused(file(), /has no events/)
     refused(
       file('DTSTART:20270101T090000Z\nDTEND:20270101T100000Z'),

@@ -85,7 +85,7 @@ export class IcalDownloads {
   private async get(file: FileAt, signal: AbortSignal): Promise<Answer> {
     const url = URL.parse(file.url)
     if (url === null || !/^https?:$/.test(url.protocol)) {
-      return failed(`${file.url} is no URL of http: or https:`)
+      return failed(`${file.url} is not an http: or https: URL`)
     }
     const refusal = disallowedHost(this.view, file.namespace, url.hostname)
     if (refusal !== undefined) return failed(refusal)
@@ -125,7 +125,7 @@ async function answerOf(
   if (redirects.includes(statusCode)) {
     const next = URL.parse(textOf(headers['location']), url.href)
     return next === null
-      ? failed(`${url.host} redirects it to no URL`)
+      ? failed(`${url.host} redirects to an invalid URL`)
       : { type: 'elsewhere', url: next.href }
   }
   if (statusCode !== 200) return failed(`${url.host} answered ${statusCode}`)

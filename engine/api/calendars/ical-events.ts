@@ -60,7 +60,7 @@ export function eventsOf(text: string): IcalEvent[] {
     parsed = ICAL.parse(withRawTimes(cleanLines(text))) as unknown[]
   } catch (error) {
     const why = (error as Error).message.slice(0, 200)
-    throw new IcalError(`is no iCalendar text: ${why}`, { cause: error })
+    throw new IcalError(`is not valid iCalendar text: ${why}`, { cause: error })
   }
   if (parsed.length === 0) return []
   // The parser returns a list if the text has several calendars, or an event after END:VCALENDAR.

@@ -95,7 +95,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
 
   async CompareShardDigests({ node }, { shardId }) {
     if (shardId === metadataGroupId) {
-      throw invalid('shard_id', 'the metadata group keeps no digests; give a shard from 1 on')
+      throw invalid('shard_id', 'must be 1 or higher: the metadata group has no state hash')
     }
     return await compareStateHashes(node, shardId, (await viewShard(node, shardId)).replicas)
   },

@@ -120,7 +120,7 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
       return ended
     }
     if (drainOf(state, node)?.leaves !== true) {
-      const why = `node ${node} is not to leave any more: it was undrained`
+      const why = `the removal of node ${node} has stopped because it was undrained`
       throw new SchedulerError('RESOURCE_BUSY', why)
     }
     // Move one replica at a time, because each move costs the other nodes disk and network

@@ -22,10 +22,13 @@ export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
     checkRequestId(v, request.requestId)
     const { nodes } = node.topology
     const strangers = lostNodeIds.filter((id) => !nodes.some((each) => each.id === id))
-    if (lostNodeIds.length === 0) v.add('lost_node_ids', 'name the nodes that never come back')
+    if (lostNodeIds.length === 0) v.add('lost_node_ids', 'must name the permanently lost nodes')
     if (strangers.length > 0) v.add('lost_node_ids', `there is no node ${strangers.join(', ')}`)
     if (!dryRun && !acceptLoss) {
-      v.add('accept_loss', 'must be true: what only the lost nodes knew is gone; see it by dry_run')
+      v.add(
+        'accept_loss',
+        'must be true: data that only the lost nodes had is gone; preview it with dry_run',
+      )
     }
     v.check()
     const reports = await survivorReports(node, lostNodeIds)
@@ -56,7 +59,7 @@ async function survivorReports(node: ApiNode, lost: readonly number[]): Promise<
   const silent = survivors.filter((id) => !reports.has(id))
   if (silent.length === 0) return reports
   throw unfit(
-    `node ${silent.join(', ')} does not answer, and may know more than the others: start it, or ` +
+    `node ${silent.join(', ')} does not answer, and may have the newest data: start it, or ` +
       'name it among the lost ones if it never comes back',
   )
 }

@@ -213,7 +213,10 @@ function partOf(requestId: string, { kind, id }: GivenResource | Deletion): stri
   return requestId && `apply-${hash53(`${requestId}\n${kind.field}\n${id}`).toString(36)}`
 }
 
-const stays = new SchedulerError('RESOURCE_BUSY', 'it stays, since not everything else was made')
+const stays = new SchedulerError(
+  'RESOURCE_BUSY',
+  'it was not deleted, because another resource could not be applied',
+)
 
 function statusOf(error: unknown): Status {
   const { code, message } = richStatusOf(error)

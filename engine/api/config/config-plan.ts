@@ -114,8 +114,8 @@ function hasNoTime(draft: Message): boolean {
 }
 
 const hasNoTimes =
-  'has no time to come, so it is not made; "state: SCHEDULE_STATE_COMPLETED" makes it'
-const hasTimes = 'is COMPLETED though it has times to come; leave out "state" for it to run'
+  'has no future runs, so it is not created; set "state: SCHEDULE_STATE_COMPLETED" to create it'
+const hasTimes = 'is COMPLETED although it has future runs; leave out "state" for it to run'
 
 function completionOf(before: Message | undefined): MessageOutputs['FieldChange'] {
   const state = textOf(before, 'state')

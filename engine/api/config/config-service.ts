@@ -36,7 +36,7 @@ export const configMethods: Methods<'ConfigService', Context> = {
     const requestId = checkRequestId(v, request.requestId)
     const given = givenOf(v, request.resources, namespace)
     if (request.resources.length + request.declaredKinds.length === 0) {
-      v.add('resources', 'is required: give what is to be')
+      v.add('resources', 'is required: list the resources to apply')
     }
     const selector = parseSelector(v, 'prune_label_selector', request.pruneLabelSelector)
     if (request.pruneLabelSelector !== '' && selector.length === 0) {
@@ -145,7 +145,7 @@ export function givenOf(
     if (id === '') v.add(`${path}.${snakeCase(kind.idField)}`, 'is required')
     const own = textOf(message, 'namespace')
     if (kind.field !== 'namespace' && own !== '' && own !== namespace) {
-      v.add(`${path}.namespace`, `is ${own}, but ${namespace} is what the call is for`)
+      v.add(`${path}.namespace`, `is ${own}, but the request is for namespace ${namespace}`)
     }
     const name = `${kind.field} ${id}`
     if (named.has(name)) v.add(path, `${name} is given twice`)

@@ -29,7 +29,7 @@ test('a schedule that is over keeps no other from being applied', async (t) => {
   const past = schedule('past', { times: [toTimestamp(fixture.nowMs - 1_000)] })
   const changes = await apply(fixture, [past, schedule('daily', daily)])
   assert.deepEqual(told(changes), ['past NONE', 'daily CREATE'])
-  assert.match(changes[0]?.warnings[0] ?? '', /no time to come/)
+  assert.match(changes[0]?.warnings[0] ?? '', /no future runs/)
   const soon = schedule('soon', { times: [toTimestamp(fixture.nowMs + 1_000)] })
   assert.deepEqual(told(await apply(fixture, [soon])), ['soon CREATE'])
   await fixture.pass(2_000)

@@ -28,7 +28,7 @@ export function tlsOptions({ endpoint, credential, options }: PublisherOptions):
 
 /** Builds the error for a broker that rejected the credential or denied it permission. */
 export function notAdmitted(place: string, why: string, cause: unknown): OpenError {
-  return new OpenError('CONFIGURATION', `${place} does not let us in (${why})`, cause)
+  return new OpenError('CONFIGURATION', `${place} denied access (${why})`, cause)
 }
 
 /** Builds the error for a failed connection, classified and worded as for a webhook. */

@@ -278,7 +278,7 @@ test('who times out within the driver was never sent, and never is (DELIVERY-2, 
   const patient = run(executor, attemptThrough('a'))
   const { outcome, error, details } = await late.report
   assert.deepEqual([outcome, details?.kind], ['FAILED_RETRYABLE', 'CONNECT'])
-  assert.equal(error, 'never sent: it had no turn at the broker within 100 ms')
+  assert.equal(error, 'never sent: it was still queued for the broker after 100 ms')
   const [first, second] = broker.published
   assert.deepEqual([first?.message.isWanted(), first?.message.tryLeave()], [false, false])
   assert.deepEqual([second?.message.isWanted(), second?.message.tryLeave()], [true, true])

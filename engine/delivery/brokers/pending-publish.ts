@@ -169,7 +169,7 @@ export class PendingPublish implements RunningAttempt {
       const why = `no confirmation from the broker within ${timeoutMs} ms`
       this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT')
     } else if (this.stage === 'IN_DRIVER') {
-      this.failed('UNSENT', `it had no turn at the broker within ${timeoutMs} ms`, 'CONNECT')
+      this.failed('UNSENT', `it was still queued for the broker after ${timeoutMs} ms`, 'CONNECT')
     } else {
       const { error, kind } = this.holder?.whyWaiting() ?? { error: 'it waited', kind: 'CONNECT' }
       this.failed('UNSENT', error, kind)

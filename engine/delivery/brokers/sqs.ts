@@ -263,7 +263,10 @@ function textOf(body: Uint8Array): Buffer {
   if (bytes.length === 0) throw new PublishError('IMPOSSIBLE', 'SQS takes no empty message')
   const text = bytes.toString()
   if (!isText.test(text) || !Buffer.from(text).equals(bytes)) {
-    throw new PublishError('IMPOSSIBLE', 'SQS takes text only; encode the payload, as base64 say')
+    throw new PublishError(
+      'IMPOSSIBLE',
+      'SQS takes text only; encode the payload, for example as base64',
+    )
   }
   return bytes
 }

@@ -67,7 +67,7 @@ function refusalOf(
   if (allowedHosts.length > 0 && !allowedHosts.some((allowed) => isWithin(host, allowed))) {
     return `must not be sent to ${host}: its allowed_hosts are ${allowedHosts.join(', ')}`
   }
-  if (material.type === 'aws') return 'is an access key of AWS, which proves nothing to a webhook'
+  if (material.type === 'aws') return 'is an AWS access key, which webhooks cannot use'
   const isPlain = !origin.startsWith('https:')
   if (material.type === 'tls' && isPlain) return 'is a client certificate: the URL has to be https:'
   return ''

@@ -123,7 +123,7 @@ function remoteRefusal(
   const far = socket.remoteAddress
   // The socket has already closed. Its address cannot be checked, so it must not be used
   // (EGRESS-2).
-  if (far === undefined) return new Error('the connection was closed as soon as it was there')
+  if (far === undefined) return new Error('the connection was closed right after it was opened')
   return guard.refuses(far, port) ? new AddressRefused(host, [far], port) : undefined
 }
 

@@ -138,7 +138,7 @@ function parseResponse(client: OauthClient, status: number, text: string): Cache
   }
   const { token_type: type = 'bearer' } = answer
   if (typeof type !== 'string' || type.toLowerCase() !== 'bearer')
-    return failure(client, 'its token is no bearer token')
+    return failure(client, 'its token is not a bearer token')
   const lifeMs = Number(answer.expires_in) * 1_000 || unnamedLifeMs
   // A short-lived token is used for half of its lifetime.
   return { answer: { token }, untilMs: Math.max(lifeMs - renewedBeforeMs, lifeMs / 2) }

@@ -74,7 +74,7 @@ test('connections that end within the exchange: the outcome is unknown', async (
     '/not-http': {
       text: 'SSH-2.0-OpenSSH_9.9\r\n',
       how: 'end',
-      error: /did not keep to HTTP\/1\.1 \(.*Expected HTTP/,
+      error: /sent invalid HTTP\/1\.1 \(.*Expected HTTP/,
     },
     '/headers': {
       text: `HTTP/1.1 200 OK\r\n${`x: ${'y'.repeat(1_000)}\r\n`.repeat(100)}\r\n`,
@@ -264,11 +264,14 @@ test('TLS: trusted, not trusted, for another name', async (t) => {
   )
   const other = await report(trusting, attemptOn(`https://other.example:${server.port}/`))
   assert.equal(other.outcome, 'FAILED_RETRYABLE')
-  assert.match(other.error, /^never sent: other\.example:.*TLS.*ERR_TLS_CERT_ALTNAME_INVALID/)
+  assert.match(other.error, /^never sent: .*TLS.*other\.example:.*ERR_TLS_CERT_ALTNAME_INVALID/)
   const strict = testExecutor(t, { resolve: resolve as never })
   const stranger = await report(strict, attemptOn(good))
   assert.equal(stranger.outcome, 'FAILED_RETRYABLE')
-  assert.match(stranger.error, /^never sent: receiver\.example:.*TLS.*DEPTH_ZERO_SELF_SIGNED_CERT/)
+  assert.match(
+    stranger.error,
+    /^never sent: .*TLS.*receiver\.example:.*DEPTH_ZERO_SELF_SIGNED_CERT/,
+  )
 })
 
 // If it broke, a node that stops would lose attempts without a report, or never end.

@@ -127,7 +127,7 @@ test('a credential that must not go there, or does not open, is not sent (EGRESS
   }
   const cases: readonly (readonly [SecretSource, string, RegExp])[] = [
     [secrets, 'elsewhere', /must not be sent to 127\.0\.0\.1: its allowed_hosts are example\.com/],
-    [secrets, 'aws', /access key of AWS/],
+    [secrets, 'aws', /AWS access key/],
     [secrets, 'tls', /has to be https/],
     [secrets, 'none', /there is no credential default\/none/],
     [closed, 'mail', /sealed under another key/],

@@ -73,7 +73,7 @@ export async function wholeBackup(source: BackupStore, backupId: string): Promis
   const isBegun = (await readBegun(source, backupId)) !== undefined
   throw new RestoreError(
     isBegun
-      ? `backup ${backupId} at ${location} is not whole: it was never completed; take another one`
+      ? `backup ${backupId} at ${location} was never completed; choose another one`
       : `there is no backup ${backupId} at ${location}; "schedctl backup list" shows them`,
   )
 }
@@ -123,7 +123,7 @@ async function pointOf(
     )
   }
   if (archive === undefined) {
-    throw new RestoreError(`${refusal}: no archive continues it, which takes backup.continuous`)
+    throw new RestoreError(`${refusal}: no archive continues it; that needs backup.continuous`)
   }
   if (toMs > completeMs) {
     const reach = `the archive is complete only until ${timeText(completeMs)}`
