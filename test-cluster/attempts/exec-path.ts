@@ -1,4 +1,5 @@
-// The path of `schedctl worker exec`. Its command asks this process what to do, over a socket.
+// Runs the attempt tests (the rows of table.ts) through `schedctl worker exec`. The shell command
+// that the worker starts connects to this process, which sends it an exit code and its output.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,7 +13,10 @@ import { queueOf, rows } from './table.ts'
 const name = 'exec'
 const schedctl = join(import.meta.dirname, '../../cli/main.ts')
 
-/** The payload is the port to ask. A signal interrupts `read`, with a status above 128. */
+/**
+ * The task's payload is the port to connect to. A signal interrupts `read` with a status above 128,
+ * and the script then reads again.
+ */
 const script = [
   'trap "echo told >&3" TERM',
   'exec 3<>/dev/tcp/127.0.0.1/$(cat)',
@@ -22,7 +26,7 @@ const script = [
 ].join('; ')
 
 export function execPath(t: TestContext): Path {
-  // A process for each row would cost a minute.
+  // Rows share one worker where they can, because a process for each row would cost a minute.
   const sharedQueues = rows.filter((row) => !row.worker?.isOwn).map((row) => queueOf({ name }, row))
   let shared: Promise<ChildProcess> | undefined
   return {

@@ -1,4 +1,5 @@
-// The paths of our client libraries' workers, through their drivers of clients/conformance.
+// Runs the attempt tests (the rows of table.ts) through the workers of our client libraries. Each
+// library is controlled through its driver program from the conformance suite.
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
@@ -20,7 +21,7 @@ export function nodePath(t: TestContext): Path {
   return libraryPath(t, 'Node', { command: process.execPath, args: [driver] })
 }
 
-/** Undefined: the test is skipped and has to return. */
+/** Skips the test and returns undefined if Python is not available. */
 export async function pythonPaths(t: TestContext): Promise<Path[] | undefined> {
   const [oldest, recent] = await Promise.all([pythonFor(t, 'oldest'), pythonFor(t, 'recent')])
   if (oldest === undefined || recent === undefined) return undefined
@@ -31,7 +32,7 @@ export async function pythonPaths(t: TestContext): Promise<Path[] | undefined> {
   ]
 }
 
-/** Undefined: the test is skipped and has to return. */
+/** Skips the test and returns undefined if Go is not available. */
 export async function goPath(t: TestContext): Promise<Path | undefined> {
   const go = await goFor(t)
   if (go === undefined) return undefined
@@ -39,7 +40,7 @@ export async function goPath(t: TestContext): Promise<Path | undefined> {
   t.after(() => rmSync(scratch, { recursive: true }))
   const command = join(scratch, 'driver')
   await go.run(`go build -o '${command}' ./internal/driver`, join(clients, 'go'))
-  // A data race ends the driver, and with it the rows.
+  // A data race terminates the driver, which fails the tests.
   return libraryPath(t, 'Go', { command, env: { ...go.env, GORACE: 'halt_on_error=1' } })
 }
 

@@ -1,4 +1,5 @@
-// Rows about tasks that run at most once: whatever ends their attempt, no other follows.
+// Test cases (rows of table.ts) for at-most-once tasks. However the attempt ends, no second attempt
+// may follow.
 
 import assert from 'node:assert/strict'
 import type { Run } from './path.ts'

@@ -1,4 +1,5 @@
-// Rows about what a handler answers, and about which task it gets.
+// Test cases (rows of table.ts) for the outcomes that a handler can report, and for the order in
+// which it receives tasks.
 
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
@@ -120,7 +121,8 @@ export const outcomeRows: readonly Row[] = [
     queue: { priorityAgingMs: 1_000 },
     worker: { concurrency: 1, isOwn: true },
     async run(s) {
-      // A worker's tasks wait for its only slot, the others for the queue's.
+      // Tasks must wait for a single slot. A worker has only one, and other targets need a queue
+      // limit.
       if (!s.isWorker) await s.admin.queues.update(s.queue, { limit: { concurrency: 1 } })
       const first = await s.begin()
       const old = await s.add({ priority: 0 })

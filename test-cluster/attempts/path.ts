@@ -1,5 +1,6 @@
-// A path is one way in which an attempt reaches the code that does its work. The table's rows see
-// every path through these types.
+// A path is one way in which an attempt reaches the user's code, such as a webhook or a Python
+// worker. Every path implements these types, so that the same test cases (the rows of table.ts) can
+// run on all of them.
 
 import type { ClusterNode } from '#cli/local-cluster'
 import type { SchedulerClient, TaskInput } from '#sdk'
@@ -8,13 +9,13 @@ import type { Outcome } from '../../clients/conformance/protocol.ts'
 
 export type { Outcome }
 
-/** `raw` speaks the workers' API itself, `library` through one of our clients. */
+/** A `raw` worker calls the worker API directly. A `library` worker uses one of our clients. */
 export type Kind = 'webhook' | 'broker' | 'raw' | 'library' | 'exec'
 
 export interface Path {
   readonly name: string
   readonly kind: Kind
-  /** For one row. */
+  /** Sets up the target for one row. */
   open(place: Place): Promise<Target>
 }
 
@@ -29,37 +30,37 @@ export interface Place {
 export interface WorkerNeeds {
   readonly concurrency: number
   readonly leaseTtlMs: number
-  /** The row stops its worker, or depends on its settings, so no other row can share it. */
+  /** True if the row stops its worker or depends on its settings, so that it cannot share it. */
   readonly isOwn: boolean
-  /** Nor its process. */
+  /** True if the row kills the worker, so that it cannot share the worker's process either. */
   readonly isKilled: boolean
 }
 
 export interface Target {
   readonly address: Pick<TaskInput, 'webhook' | 'message' | 'worker' | 'payload'>
-  /** Starts a worker, also after a stop or a kill. Other targets are always there. */
+  /** Starts a worker, or restarts it after a stop or a kill. Other targets need no start. */
   start?(): Promise<void>
-  /** A graceful stop whose time is up at once. Resolves when the worker has stopped. */
+  /** Stops the worker gracefully, with a timeout that expires immediately, and waits for it. */
   stop?(): Promise<void>
-  /** As a crash: connections are cut, and nothing more is said. */
+  /** Simulates a crash: connections are cut and nothing more is reported. */
   kill(): Promise<void> | void
   close(): Promise<void> | void
 }
 
-/** One call of a handler. It goes on, whatever it is told, until `finish`. */
+/** One call of a handler. It keeps running until `finish`, even if it is asked to stop. */
 export interface Run {
   readonly taskId: string
   readonly attempt: number
-  /** Undefined: the path does not say. */
+  /** Whether this is the task's last attempt, or undefined if the path does not report that. */
   readonly isLast: boolean | undefined
   readonly finish: (outcome: Outcome) => Promise<unknown> | void
 }
 
-/** What has happened at a row's target. */
+/** Records the events at a row's target. */
 export class Seen {
   readonly runs = new EventLog<Run>()
   /** Requests to stop. A closed connection and a signal have no cause. */
   readonly stops = new EventLog<{ readonly run: Run; readonly cause?: string | undefined }>()
-  /** What a worker has logged, or was warned of. */
+  /** The worker's log lines and the warnings that it received. */
   readonly said = new EventLog<string>()
 }

@@ -1,5 +1,5 @@
-// The paths of workers that speak the API themselves, as the comments of worker_service.proto say:
-// on a stream, and by polls over gRPC and REST.
+// Minimal workers for the attempt tests (table.ts). They use the worker API directly, as documented
+// in worker_service.proto: over a stream, or by polling over gRPC or REST.
 
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,7 +24,7 @@ const json: Encoding = { span: (ms) => `${ms / 1_000}s`, bytes: btoa }
 class Handlers {
   readonly ended = new AbortController()
   readonly stopping = new AbortController()
-  /** With the cause for which each was told to stop. */
+  /** Maps each running handler to the reason why it was asked to stop, if it was. */
   readonly running = new Map<Run, string | undefined>()
   private readonly place: Place
   private readonly encoding: Encoding
@@ -38,7 +38,9 @@ class Handlers {
     return this.stopping.signal.aborted
   }
 
-  /** Of a call: a stop hangs up on a poll, and a kill on everything. */
+  /**
+   * Returns the abort signal for a call. A stop aborts only polls, and a kill aborts every call.
+   */
   signalOf(verb: Verb): AbortSignal {
     const stopping = verb === 'Lease' ? [this.stopping.signal] : []
     return AbortSignal.any([this.ended.signal, ...stopping])
@@ -56,7 +58,7 @@ class Handlers {
     const run: Run = {
       taskId: task.taskId,
       attempt: attempt.attemptNumber,
-      // REST leaves out what is false.
+      // REST responses omit fields that are false.
       isLast: lastAttempt === true,
       finish: async (outcome) => {
         await report(this.reportOf(outcome, this.running.get(run)))
@@ -163,7 +165,7 @@ interface Answer {
 type Verb = 'Lease' | 'Heartbeat' | 'Complete' | 'Fail' | 'Snooze'
 type Call = (verb: Verb, request: object, taskId?: string) => Promise<Answer>
 
-/** Ends, by rejecting, when the worker is killed. */
+/** Polls for tasks and starts their handlers. Rejects when the worker is killed. */
 async function poll(
   call: Call,
   { span }: Encoding,
@@ -178,7 +180,7 @@ async function poll(
     const answer = await call('Lease', { ...worker, wait, maxTasks: room || -1, overdueCount })
     for (const { message } of answer.warnings ?? []) seen.said.add(message)
     for (const assigned of answer.assignments ?? [])
-      void attend(call, assigned, handlers).catch(ended)
+      void attend(call, assigned, handlers).catch(ignoreAbort)
     if (room === 0) await sleep(beatMs)
   }
 }
@@ -198,8 +200,8 @@ async function attend(call: Call, assigned: Assigned, handlers: Handlers): Promi
   }
 }
 
-/** The calls of a killed worker fail. Any other error is the test's. */
-function ended(error: Error): void {
+/** Ignores the aborted calls of a killed worker. Any other error fails the test. */
+function ignoreAbort(error: Error): void {
   if (error.name !== 'AbortError') throw error
 }
 
@@ -226,7 +228,7 @@ function overRest({ node }: Place, handlers: Handlers): Call {
     const signal = handlers.signalOf(verb)
     const task = taskId === undefined ? '' : `/${encodeURIComponent(taskId)}`
     const url = `http://${node.admin}/v1/namespaces/default/tasks${task}:${verb.toLowerCase()}`
-    // A kept connection may be closed just as it is used, and this worker repeats nothing.
+    // A keep-alive connection may be closed just as it is reused, and this worker never retries.
     const headers = { 'content-type': 'application/json', connection: 'close' }
     const response = await fetch(url, {
       method: 'POST',
@@ -246,7 +248,7 @@ function overRest({ node }: Place, handlers: Handlers): Call {
 
 function polling(name: string, encoding: Encoding, over: typeof overRest): Path {
   return rawPath(name, encoding, (place, handlers) => {
-    void poll(over(place, handlers), encoding, place, handlers).catch(ended)
+    void poll(over(place, handlers), encoding, place, handlers).catch(ignoreAbort)
   })
 }
 

@@ -1,4 +1,5 @@
-// The path of brokers: a real Redis behind a relay that holds each message until it is let go.
+// Runs the attempt tests (the rows of table.ts) against a message broker. A relay in front of a
+// real Redis holds each message until the test decides the outcome of the attempt.
 
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -39,21 +40,24 @@ export function redisPath(port: number): Path {
   }
 }
 
-/** No row sends two messages at once, so each is one chunk. */
+/**
+ * Holds back an XADD and forwards everything else. No row sends two messages at once, so each
+ * message is one chunk.
+ */
 function hold(chunk: Buffer, to: { broker: Socket; redis: Redis }, { seen, queue }: Place): void {
   const words = chunk.toString().split('\r\n')
   if (!words.some((word) => word.toLowerCase() === 'xadd')) {
     to.broker.write(chunk)
     return
   }
-  // Between a field's name and its value stands the value's length.
+  // In the Redis protocol, the value's length comes between a field's name and its value.
   const field = (name: string): string => words[words.indexOf(name) + 2] ?? ''
   seen.runs.add({
     taskId: field('idempotency-key'),
     attempt: Number(field('task-attempt')),
     isLast: undefined,
     async finish({ type }: Outcome) {
-      // Redis refuses to add to a key that is no stream.
+      // To make the attempt fail, store a string under the key. Redis then refuses the XADD.
       await (type === 'return' ? to.redis.del(queue) : to.redis.set(queue, 'text'))
       to.broker.write(chunk)
     },

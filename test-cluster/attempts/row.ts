@@ -1,22 +1,23 @@
-// The form of the table's rows, and what several of them have in common.
+// Defines a row, which is one test case of the attempt tests (table.ts), and values that rows
+// share.
 
 import type { QueueSettings } from '#sdk'
 import type { Kind, WorkerNeeds } from './path.ts'
 import type { Fields, Trial } from './trial.ts'
 
 export interface Row {
-  /** As in docs/reference/attempts.md, from which the expectations come. */
+  /** The row's name in docs/reference/attempts.md, which specifies the expected behaviour. */
   readonly name: string
-  /** Why the row has no meaning on a kind of path. */
+  /** The kinds of delivery path to which the row does not apply, each with the reason. */
   readonly without?: Readonly<Partial<Record<Kind, string>>>
   readonly task?: Fields
-  /** Null: the queue does not exist. */
+  /** The settings of the row's queue. If null, the queue is not created. */
   readonly queue?: QueueSettings | null
   readonly worker?: Partial<WorkerNeeds>
   readonly run: (trial: Trial) => Promise<void>
 }
 
-/** The shortest that a node grants. */
+/** The shortest lease that a node grants. */
 export const shortLeaseMs = 5_000
 
 export const done = { type: 'return', text: 'done' } as const

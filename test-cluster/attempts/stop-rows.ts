@@ -1,4 +1,5 @@
-// Rows about attempts that are ended from outside: by the clock, a user, a schedule or a deploy.
+// Test cases (rows of table.ts) for attempts that are stopped by a timeout, a user, a schedule or a
+// deployment.
 
 import assert from 'node:assert/strict'
 import { sessionLifeMs } from '#engine/api/workers/session-life'
@@ -20,7 +21,10 @@ async function assertTimedOut(s: Trial, run: Run): Promise<void> {
   await s.waits(run, backoffMs)
 }
 
-/** Our libraries keep an attempt open until its handler has ended, so this ends the handler. */
+/**
+ * Starts an attempt that will time out. Our libraries keep an attempt open until its handler
+ * returns, so for them this also finishes the handler.
+ */
 export async function timeOut(s: Trial): Promise<Run> {
   const run = await s.begin()
   if (s.kind !== 'library') return run
@@ -37,7 +41,7 @@ function awaitOverrun(s: Trial, { taskId }: Run): Promise<true> {
   return eventually('the overrun', look, { timeoutMs: waitMsMax, everyMs: 500 })
 }
 
-/** Cancels a running task that another waits for, and lets its handler go on for `busyMs`. */
+/** Cancels a running task that another task waits for. The handler keeps running for `busyMs`. */
 async function cancelBeforeAnother(s: Trial, busyMs?: number): Promise<void> {
   const run = await s.begin()
   const next = await s.add()
@@ -49,7 +53,7 @@ async function cancelBeforeAnother(s: Trial, busyMs?: number): Promise<void> {
   }
   assert.equal((await s.run(2)).taskId, next)
   assert.equal((await s.task(run)).state, 'CANCELLED')
-  // The node refuses the outcome of a cancelled task, which is no reason to complain.
+  // The node refuses the outcome of a cancelled task. The library must not log that as a problem.
   if (s.kind === 'library') assert.doesNotMatch(s.seen.said.all.join(), /not in force/)
 }
 
@@ -159,7 +163,8 @@ export const stopRows: readonly Row[] = [
     name: 'is cancelled with an ordering key',
     task: { orderingKey: 'customer' },
     worker: { leaseTtlMs: shortLeaseMs },
-    // Longer than a lease that is not renewed; but a command is killed after five seconds.
+    // The handler stays busy for longer than a lease would last without renewal. A shell command
+    // cannot, because it is killed after five seconds.
     run: (s) =>
       cancelBeforeAnother(s, s.kind === 'exec' ? 1_500 : sessionLifeMs(shortLeaseMs) + 1_500),
   },

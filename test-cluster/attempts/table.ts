@@ -1,5 +1,6 @@
-// The table of an attempt's behaviours, and its run: every row on every path, all at the same time
-// on one real node. docs/reference/attempts.md is the same table for readers.
+// Tests that attempts behave the same however they are delivered. A row is a test case, and a path
+// is a way of delivery, such as a webhook or a Go worker. Every row runs on every path,
+// concurrently on one real node. docs/reference/attempts.md documents the same table.
 
 import type { TestContext } from 'node:test'
 import { waitMsMax } from '../../clients/conformance/event-log.ts'
@@ -13,7 +14,7 @@ import { queueDefaults, Trial } from './trial.ts'
 
 export const rows: readonly Row[] = [...outcomeRows, ...stopRows, ...onceRows]
 
-/** A lease outlasts every wait of a row, so that its end cannot stand in for a missing report. */
+/** The lease outlasts every wait in a row, so that its expiry cannot hide a missing report. */
 const defaultNeeds = {
   concurrency: 4,
   leaseTtlMs: 2 * waitMsMax,
@@ -27,7 +28,7 @@ export const queueOf = (path: Pick<Path, 'name'>, row: Row): string =>
     .match(/[a-z]+/g)
     ?.join('-') ?? ''
 
-/** The folder of an earlier release, and the rows that hold for it instead. */
+/** The folder of an earlier release, and the rows to run against it instead of the usual ones. */
 interface OlderNode {
   readonly program: string
   readonly rows: readonly Row[]

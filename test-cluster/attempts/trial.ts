@@ -1,4 +1,5 @@
-// What one row works with on one path: a queue of its own, a target, and a client for its checks.
+// A trial is the run of one test case (a row of table.ts) on one delivery path. It has its own
+// queue and target, and offers the steps and assertions in which the cases are written.
 
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
@@ -9,10 +10,10 @@ import type { Kind, Place, Run, Seen, Target } from './path.ts'
 
 export const minuteMs = 60_000
 export const dayMs: number = 1_440 * minuteMs
-/** So long that an attempt which follows at once stands out. */
+/** The backoff is long, so that a retry that skips it is easy to recognise. */
 export const backoffMs: number = 10 * minuteMs
 
-/** What the tasks of all rows inherit. */
+/** The settings that the tasks of all rows inherit. */
 export const queueDefaults: QueueSettings = {
   retry: { maxAttempts: 5, minBackoffMs: backoffMs, jitter: 0 },
   attemptTimeoutMs: 10 * minuteMs,
@@ -26,7 +27,7 @@ export class Trial {
   readonly admin: SchedulerClient
   readonly queue: string
   readonly seen: Seen
-  /** Of every task of the row. */
+  /** The fields that all tasks of the row share. */
   readonly fields: Fields
 
   constructor(kind: Kind, target: Target, { admin, queue, seen }: Place, more: Fields) {
@@ -53,13 +54,16 @@ export class Trial {
     return await this.run(1)
   }
 
-  /** Waits for the call of a handler, counted from 1. */
+  /** Waits for the nth call of the handler, counting from 1. */
   run(position: number): Promise<Run> {
     const { runs } = this.seen
     return runs.find(`call ${position} of the handler`, (run) => run === runs.all[position - 1])
   }
 
-  /** Waits until the handler is told to stop. A message that has left cannot be called back. */
+  /**
+   * Waits until the handler is asked to stop. Does nothing for a broker, because a published
+   * message cannot be recalled.
+   */
   async told(run: Run, expected: string): Promise<void> {
     if (this.kind === 'broker') return
     const { cause } = await this.seen.stops.find('the request to stop', (stop) => stop.run === run)
@@ -70,13 +74,13 @@ export class Trial {
     await this.seen.said.find(`the words ${pattern}`, (text) => pattern.test(text))
   }
 
-  /** Even after this time, there have been no more than `count` calls of the handler. */
+  /** Waits for `waitMs`, then asserts that the handler has been called exactly `count` times. */
   async staysAt(count: number, waitMs = 1_500): Promise<void> {
     await pause(systemClock, waitMs)
     assert.equal(this.seen.runs.all.length, count, 'another handler was called')
   }
 
-  /** The task once it has ended, or is in one of these states. */
+  /** Waits until the task has ended or is in one of `states`, and returns it. */
   task({ taskId }: Run, ...states: TaskState[]): Promise<Task> {
     return this.admin.waitTask(taskId, { states, timeoutMs: waitMsMax })
   }
@@ -87,7 +91,7 @@ export class Trial {
     assert.equal(actual, expected, `${actual} instead of ${expected}: ${lastError?.message}`)
   }
 
-  /** The record of an attempt, once it has ended. */
+  /** Waits until the attempt has ended, and returns its record. */
   record({ taskId, attempt }: Run): Promise<Attempt> {
     const find = async (): Promise<Attempt | string> => {
       const all = await this.admin.listAttempts(taskId)
@@ -96,7 +100,10 @@ export class Trial {
     return eventually('the end of the attempt', find, { timeoutMs: waitMsMax, everyMs: 500 })
   }
 
-  /** The next attempt is planned so long after the task's creation, plus what a row may last. */
+  /**
+   * Asserts that the next attempt is planned `expectedMs` after the task's creation, with three
+   * minutes of tolerance for the duration of the test.
+   */
   async waits(run: Run, expectedMs: number): Promise<Task> {
     const task = await this.task(run, 'RETRYING', 'PENDING')
     const waitMs = Number(task.nextAttemptTime) - Number(task.createTime)

@@ -1,4 +1,5 @@
-// The path of webhooks: a receiver of its own for each row, so that no circuit breaker is shared.
+// Runs the attempt tests (the rows of table.ts) through webhooks. Each row gets its own receiver,
+// so that rows do not share a circuit breaker.
 
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'

@@ -1,4 +1,5 @@
-// What an operator does in tests of backups: edits configurations, runs schedctl, reads metrics.
+// Helpers with which backup tests act as an operator: they edit configurations, run schedctl and
+// read metrics.
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -36,7 +37,7 @@ export function schedctlWith(
   })
 }
 
-/** For the next start of its nodes. */
+/** Sets the `backup` section of every node's configuration. It takes effect at the next start. */
 export function configure(cluster: ProcessCluster, backup: object): void {
   for (const { configPath } of cluster.processes) {
     const config = JSON.parse(readFileSync(configPath, 'utf8')) as object
@@ -63,7 +64,7 @@ export async function keyFor(t: TestContext): Promise<{ recipient: string; flag:
   return { recipient: await identityToRecipient(identity), flag: ['--identity', file] }
 }
 
-/** '' when it succeeded; else why not. */
+/** Waits for an operation to end. Returns its error message, or '' if it succeeded. */
 export async function finished(client: SchedulerClient, operationId = ''): Promise<string> {
   for (;;) {
     const { operation } = await client.call('WaitOperation', { operationId })

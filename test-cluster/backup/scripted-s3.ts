@@ -1,4 +1,4 @@
-// An S3 server with scripted answers, for what a real one does too rarely.
+// A fake S3 server with scripted responses, for testing errors that a real server rarely returns.
 
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// Real brokers for tests, with a way to look into them.
-// Owns: the queues and streams that tests publish to, and reading them.  Does not: publish.
+// Starts message brokers for tests, creates the queues and streams that the tests publish to, and
+// reads back the messages that arrived.
 
 import type { TestContext } from 'node:test'
 import type { MessageDestination } from '#engine/delivery/attempt'
@@ -13,12 +13,15 @@ import type { ServerProcess } from '../servers/server-process.ts'
 import { sqsKey, startSqs } from '../servers/sqs.ts'
 
 export interface Arrived {
-  /** In lower case. */
+  /** The message's headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
 }
 
-/** Ends with the test; undefined: it can not be had here, and the test is skipped. */
+/**
+ * Starts a broker that stops with the test. Skips the test and returns undefined if the broker is
+ * not available on this machine.
+ */
 export async function brokerFor(
   t: TestContext,
   start: () => Promise<Broker>,
@@ -29,17 +32,17 @@ export async function brokerFor(
 export interface Broker {
   readonly kind: MessageDestination['type']
   readonly port: number
-  /** As it has to be given; undefined: it lets everybody in. */
+  /** The credential that the broker requires, or undefined if it requires none. */
   readonly credential: BrokerCredential | undefined
-  /** Takes every message. */
+  /** A destination that accepts every message. */
   readonly good: MessageDestination
-  /** Nobody takes these. */
+  /** Destinations that do not exist or cannot receive messages. */
   readonly missing: readonly MessageDestination[]
-  /** Takes one message and no more; undefined: this kind has no such thing. */
+  /** A destination that is full after one message, if this kind of broker supports that. */
   readonly small?: MessageDestination
-  /** Everything that `good` has taken. */
+  /** Returns all messages that `good` has received. */
   read(): Promise<Arrived[]>
-  /** Keeps what it has over a crash; undefined: it can not be had so. */
+  /** The broker's process, if the broker keeps its messages across a crash. */
   readonly process?: ServerProcess
   stop(): Promise<void>
 }
@@ -90,7 +93,7 @@ export async function startRabbitmqBroker(): Promise<Broker> {
         const own = headers as Readonly<Record<string, string>>
         found.push({ headers: { ...own, 'content-type': contentType }, body: text })
       }
-      // They were not acknowledged: the queue has them again.
+      // The messages were not acknowledged, so closing the channel returns them to the queue.
       await channel.close()
       await connection.close()
       return found
@@ -173,7 +176,7 @@ export async function startKafkaBroker(): Promise<Broker> {
     credential: undefined,
     kind: 'KAFKA',
     good: { type: 'KAFKA', topic: 'orders', key: '' },
-    // It makes every topic.
+    // This broker creates topics on demand, so no topic is ever missing.
     missing: [],
     async read() {
       const lines = (await read('orders', '%h\t%s\n')).split('\n').slice(0, -1)

@@ -1,5 +1,5 @@
-// Attempts through a node's executor of messages, to brokers that a test started.
-// Owns: the connection that they go through.  Does not: start brokers.
+// Publishes messages through the real `MessageExecutor`, without a node, to a broker that the test
+// has started.
 
 import type { TestContext } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
@@ -10,7 +10,7 @@ import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 
 export interface TestConnection {
   readonly kind: MessageDestination['type']
-  /** On this machine, in the order in which they are tried. */
+  /** The broker's loopback ports, in the order in which they are tried. */
   readonly ports: readonly number[]
   readonly credential?: BrokerCredential
   readonly options?: Readonly<Record<string, string>>
@@ -25,7 +25,7 @@ export interface TestMessage {
 }
 
 export interface Delivery {
-  /** What the attempt's history has of it. */
+  /** Runs one attempt and returns the report that would be stored in the task's history. */
   send(message: TestMessage): Promise<AttemptReport>
 }
 
@@ -70,7 +70,7 @@ export function deliveryTo(
   }
 }
 
-/** Outcome and error, for one comparison. */
+/** Joins the outcome and the error, so that a test can compare both at once. */
 export function told({ outcome, error }: AttemptReport): string {
   return `${outcome} ${error}`.trim()
 }

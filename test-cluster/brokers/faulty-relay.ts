@@ -3,12 +3,12 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-/** CLOSE and RESET: the broker's process died. SILENCE: it hangs, or its machine vanished. */
+/** CLOSE and RESET simulate a broker that died. SILENCE simulates a hang or a lost machine. */
 export type RelayFault = 'CLOSE' | 'RESET' | 'SILENCE'
 
 export interface FaultyRelay {
   readonly port: number
-  /** False while the conversation is shorter than the chosen step. */
+  /** True once the chosen step has been reached. */
   readonly isBroken: boolean
   close(): void
 }

@@ -1,4 +1,4 @@
-// Ports for `schedctl dev`, which takes a hundred in a row.
+// Finds ports for tests of `schedctl dev`, which needs a hundred consecutive ones.
 
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -6,10 +6,13 @@ import type { TestContext } from 'node:test'
 
 /** The demo uses ports up to 90 above its first one. */
 const blockSize = 100
-/** Below the blocks of `freePorts`, and above the ports of a developer's own `npm start`. */
+/** This range is below that of `freePorts`, and above the ports of a developer's `npm start`. */
 const ports = { from: 8_200, until: 10_000 }
 
-/** The first of a block of free ports. Other tests see the claim just below it. */
+/**
+ * Returns the first port of a free block. The port just below it stays bound until the test ends,
+ * so that other tests skip the block.
+ */
 export async function claimPorts(t: TestContext): Promise<number> {
   for (let claim = ports.from; claim < ports.until; claim += blockSize) {
     const servers = Array.from({ length: blockSize }, () => createServer())

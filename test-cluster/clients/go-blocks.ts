@@ -1,10 +1,11 @@
-// Reads the code blocks of the Go guide, and makes one program of those that are only statements.
+// Extracts the code blocks of the Go guide, and combines the blocks that consist only of statements
+// into one program.
 
 export interface Block {
   readonly code: string
   /** False for a block that is only compiled. */
   readonly isRun: boolean
-  /** A shell command to run while the block does. */
+  /** A shell command to run while the block is running. */
   readonly trigger: string
   readonly output: string
 }
@@ -42,7 +43,7 @@ const imports = {
   webhook: 'schedd.invalid/schedd.git/clients/go/webhook',
 }
 
-/** Its arguments are the position of the block to run, and an endpoint. */
+/** Builds the source of a program that takes the index of the block to run and an endpoint. */
 export function programOf(blocks: readonly Block[]): string {
   const functions = blocks.map(
     ({ code }, at) =>

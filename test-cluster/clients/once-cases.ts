@@ -1,12 +1,14 @@
-// What the outbox's writer and the worker's dedupe of each language have to do, with PostgreSQL, a
-// real node, and TypeScript's relay and dedupe as their partners.
-// A program finds them by DATABASE_URL and ENDPOINT, and has one of these as its last argument:
-//   write             makes the outbox, rolls a task back, tries wrong ones, commits the three of
-//                     `expected`, and prints their ids
-//   work              runs the handler `charge` once per task, in the scope `shop/`: it inserts the
-//                     payload into `effects`, and returns `{ by: ARGUMENT }`
-//   die-in-handler    the same, with a SIGKILL after the insert
-//   die-after-commit  the same, with a SIGKILL before the report
+// Shared tests for each language's outbox writer and worker-side deduplication. They run against
+// PostgreSQL, a real node, and the TypeScript outbox relay and deduplication.
+//
+// Each language supplies a program that reads DATABASE_URL and ENDPOINT. Its last argument is one
+// of these modes:
+// - `write` creates the outbox, rolls one task back, tries invalid tasks, commits the three tasks
+//   in `expected`, and prints their ids.
+// - `work` runs the handler `charge` once per task, in the scope `shop/`. The handler inserts the
+//   payload into `effects` and returns `{ by: MODE }`.
+// - `die-in-handler` is like `work`, but dies by SIGKILL after the insert.
+// - `die-after-commit` is like `work`, but dies by SIGKILL before it reports the outcome.
 
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
@@ -46,7 +48,7 @@ const expected: readonly TaskInput[] = [
     webhook: { url, method: 'PUT', headers: { x_one: '1' }, unsigned: true },
     payload: Buffer.from(String.raw`{"id":1234567890123456789,"text":"é\u0000%s"}`),
     contentType: 'application/json',
-    // The programs give a part of a millisecond.
+    // The programs pass a fraction of a millisecond, which must be rounded up.
     at: Date.UTC(new Date().getUTCFullYear() + 2, 0, 1) + 1,
     priority: 3,
     labels: { snake_case: 'kept' },
@@ -101,7 +103,7 @@ export async function checkOnce(t: TestContext, program: Program): Promise<void>
 }
 
 async function checkOutbox({ command, args, env, client, pool }: Setting): Promise<void> {
-  // The row replaces it.
+  // The outbox row with the same id will replace this task.
   await client.createTask({ taskId: 'full', worker: { handler: 'earlier' } })
   const { stdout } = await promisify(execFile)(command, [...args, 'write'], { env })
   const [fullId = '', keyedId, textId = ''] = stdout.trim().split(',')
@@ -122,7 +124,7 @@ async function checkOutbox({ command, args, env, client, pool }: Setting): Promi
       return Object.fromEntries(fields.filter(([name]) => isKept(name)))
     }
     const forwarded = await definitionOf(taskId)
-    // This frees its dedupe key.
+    // Deleting the task frees its dedupe key for the copy below.
     await client.deleteTask(taskId, { force: true })
     assert.deepEqual(forwarded, await definitionOf((await client.createTask(input)).taskId))
   }
@@ -154,7 +156,8 @@ async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
   assert.deepEqual(await effects(), ['killed'])
   await whileNodeWorks(setting, async () => {
     assert.equal(await authorOf('killed'), 'die-after-commit')
-    // The second task of an id has a key of its own. Node commits it, and does not complete it.
+    // A task that reuses an id gets its own dedupe key. The Node.js worker commits its effect, but
+    // does not complete the task.
     await client.deleteTask('killed')
     await create('killed', 'reused by Node')
     await client.waitTask('killed', { timeoutMs, states: ['RETRYING'] })
@@ -177,7 +180,10 @@ async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
 
 const quickly = { minBackoffMs: 100, maxBackoffMs: 100 }
 
-/** The worker fails a task that it has done itself, and puts its retry off. */
+/**
+ * Runs `body` while a Node.js worker is active. If that worker commits a task's effect itself, it
+ * fails the attempt and delays the retry, as if its report had been lost.
+ */
 async function whileNodeWorks({ client, pool }: Setting, body: () => Promise<void>): Promise<void> {
   const charge = dedupe<PoolClient, string, { by: string }>(
     async ({ payload }, _, transaction) => {

@@ -1,4 +1,5 @@
-// Checks that the dashboard's changes have commands, and that schedctl reads these commands.
+// Checks that the dashboard shows an equivalent schedctl command for every change that it can make,
+// and that schedctl accepts these commands.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -8,7 +9,7 @@ import type { Command } from 'commander'
 import type { Page } from 'playwright-core'
 import { createProgram } from '../../cli/program.ts'
 
-/** The real parser, with commands that do nothing. */
+/** Creates schedctl's real parser, with every action replaced by a no-op. */
 function parser(): Command {
   const program = createProgram()
   const disarm = (command: Command): void => {
@@ -36,7 +37,7 @@ export async function assertParsed(commands: readonly string[]): Promise<void> {
   }
 }
 
-/** In the page: the fields of the open form that a user can change, and how to change one. */
+/** A script for the browser. It finds the editable fields of the open form and defines helpers. */
 const fieldTools = `
   const form = document.querySelector('dialog form')
   const fields = [...form.querySelectorAll('input, textarea, select')].filter(
@@ -50,14 +51,17 @@ const fieldTools = `
     return drawn()
   }`
 
-/** Changes each field of the open form by itself; resolves to the command for each, by label. */
+/**
+ * Changes the fields of the open form one at a time. Returns a map from each field's label to the
+ * command that the form showed.
+ */
 export function commandsByField(page: Page): Promise<Record<string, string>> {
   return page.evaluate(`(async () => { ${fieldTools}
     const command = () => form.querySelector('.command code')?.textContent ?? ''
     const samples = ['7', 'a=b', 'mon', '2031-01-31 15:00']
     const found = {}
     for (const { name } of fields) {
-      // A field that was out of sight meanwhile is a new element.
+      // Look the field up again, because hiding and showing it creates a new element.
       const field = form.elements.namedItem(name)
       const [label, before] = [field.labels[0].textContent, field.value]
       if (field.type === 'checkbox') {
@@ -68,7 +72,7 @@ export function commandsByField(page: Page): Promise<Record<string, string>> {
         await drawn()
         continue
       }
-      // Another kind of target is a change of several fields.
+      // Skip the kind of target, because changing it affects several fields.
       if (field.name === 'kind' || label === 'Target') continue
       const others = field.options
         ? [...field.options].map(({ value }) => value).filter((value) => value !== before)
@@ -83,11 +87,11 @@ export function commandsByField(page: Page): Promise<Record<string, string>> {
   })()`)
 }
 
-/** Empties every text of the open form that may be empty, but for those with these labels. */
+/** Clears every optional text field of the open form, except those whose labels are in `kept`. */
 export function clearFields(page: Page, kept: readonly string[]): Promise<void> {
   return page.evaluate(`(async () => { ${fieldTools}
     for (const field of fields.filter(({ type }) => type === 'text' || type === 'textarea')) {
-      // Emptying a key takes the fields that depend on it out of sight.
+      // Clearing a key field removes the fields that depend on it.
       if (!field.isConnected) continue
       const label = field.labels[0].textContent
       const isKept = isRequired(field) || ${JSON.stringify(kept)}.includes(label)
@@ -97,10 +101,13 @@ export function clearFields(page: Page, kept: readonly string[]): Promise<void> 
 }
 
 const web = join(import.meta.dirname, '..', '..', 'web')
-/** They call with POST, and change nothing. */
+/** These files send POST requests that change nothing. */
 const readers = ['api.ts', 'schedules/times-preview.ts']
 
-/** The types of `Form` and `Action` demand a command. This covers calls that use neither. */
+/**
+ * Asserts that every source file that changes something also shows a command. The types `Form` and
+ * `Action` already require one, so this catches calls that use neither.
+ */
 export function assertCallersHaveCommands(): void {
   const names = globSync('**/*.ts', { cwd: web }).filter((name) => !name.endsWith('.test.ts'))
   const sources = names.map((name) => ({ name, text: readFileSync(join(web, name), 'utf8') }))

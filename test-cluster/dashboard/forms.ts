@@ -1,8 +1,8 @@
-// Working a dialog as a person does, and checking the command that it shows.
+// Helpers for browser tests that fill in a dialog and read the schedctl command that it shows.
 
 import type { Locator, Page } from 'playwright-core'
 
-/** By label. `true` and `false` tick a checkbox; a select takes the value of an option. */
+/** Maps labels to values. A checkbox takes a boolean, and a select takes an option's value. */
 export type Entries = Readonly<Record<string, string | boolean>>
 
 export const button = (within: Page | Locator, name: string): Locator =>
@@ -27,7 +27,10 @@ export async function openForm(page: Page, name: string, entries: Entries = {}):
   return dialog
 }
 
-/** A failure's notice stays, and may cover a button. Others may vanish at any moment. */
+/**
+ * Closes all notices, because an error notice stays and may cover a button. This runs inside the
+ * page, since other notices may disappear at any moment.
+ */
 export function dismissNotices(page: Page): Promise<void> {
   const closers = `document.querySelectorAll('.notice > button:last-of-type')`
   return page.evaluate(`for (const closer of ${closers}) closer.click()`)

@@ -1,6 +1,6 @@
 // A resource file in which most options are set, with two equal resources of each kind.
 
-/** Their ids are `full-a` and `full-b`. It needs the channel `ops`. */
+/** Returns the file, with the ids `full-a` and `full-b`. The channel `ops` must already exist. */
 export const fullResources = (url: string): string =>
   ['full-a', 'full-b'].map((id) => resourcesOf(id, url)).join('\n---\n')
 

@@ -1,4 +1,5 @@
-// A cluster with access control behind a load balancer, and people with a browser each.
+// Starts a cluster with access control behind a load balancer, and opens a separate browser session
+// for each test user.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -16,11 +17,11 @@ export type Guarded = NonNullable<Awaited<ReturnType<typeof startGuarded>>>
 
 export interface GuardedOptions {
   readonly nodes: number
-  /** More of the section `access`, given the address of the dashboard. */
+  /** Returns additional `access` settings for the nodes, given the dashboard's URL. */
   readonly access?: (url: string) => Promise<object>
 }
 
-/** Undefined, and the test is skipped: there is no browser. */
+/** Skips the test and returns undefined if no browser is available. */
 export async function startGuarded(t: TestContext, { nodes, access }: GuardedOptions) {
   const browser = await browserFor(t)
   if (browser === undefined) return undefined
@@ -33,7 +34,7 @@ export async function startGuarded(t: TestContext, { nodes, access }: GuardedOpt
     client: { apiKey: rootKey },
   })
   behind.push(...fixture.cluster.nodes.map(({ admin }) => admin))
-  /** The browser of one more person. It is closed with the test that it is opened for. */
+  /** Opens a browser session for another user. It is closed when the given test ends. */
   const newBrowser = async (of: TestContext): Promise<Page> => {
     const context = await browser.newContext({ baseURL: url, timezoneId: 'Europe/Zurich' })
     of.after(async () => {
@@ -53,7 +54,10 @@ export async function startGuarded(t: TestContext, { nodes, access }: GuardedOpt
   return { ...fixture, url, behind, newBrowser, keyFor }
 }
 
-/** Requests may fail here, since nodes die. Any other complaint of the page fails the test. */
+/**
+ * Opens a tab in which any page or console error fails the test. Failed requests are tolerated,
+ * because these tests kill nodes.
+ */
 export async function newTab(t: TestContext, context: BrowserContext): Promise<Page> {
   const page = await context.newPage()
   page.setDefaultTimeout(60_000)

@@ -1,4 +1,5 @@
-// A small shop's tasks, for pages to show: most succeed, some wait, and two receivers are broken.
+// Sample data of a small shop for the dashboard's tests. Most tasks succeed, some wait, and two
+// receivers are broken.
 
 import type { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
@@ -6,11 +7,11 @@ import { type Answer, startReceiver } from '../receiver/receiver.ts'
 import type { Shown } from './support.ts'
 
 export interface Sample {
-  /** Answers 500, and has 12 dead letters named `invoice-…`. */
+  /** A receiver that responds with 500. It has 12 dead letters named `invoice-…`. */
   readonly billingUrl: string
-  /** Resets connections, and has 8 tasks named `sync-contact-…` that wait for their next try. */
+  /** A receiver that resets connections. Its 8 tasks, `sync-contact-…`, are waiting for a retry. */
   readonly crmUrl: string
-  /** From now on, both answer 200. */
+  /** Makes both receivers respond with 200. */
   readonly repair: () => void
 }
 

@@ -1,4 +1,5 @@
-// What the browser tests share: a cluster with a tab on it, and the checks that every page passes.
+// Shared code of the browser tests: a cluster with its dashboard open in a tab, and the checks that
+// every page must pass.
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -17,7 +18,10 @@ export interface Shown extends Fixture {
   readonly page: Page
 }
 
-/** One node unless the options say otherwise. Undefined, and the test is skipped: no browser. */
+/**
+ * Starts a cluster, by default with one node, and opens its dashboard. Skips the test and returns
+ * undefined if no browser is available.
+ */
 export async function startDashboard(
   t: TestContext,
   options: FixtureOptions = {},
@@ -41,7 +45,7 @@ export async function settled(page: Page): Promise<void> {
   )
 }
 
-/** All rules of axe-core that are on by default; those about colours in both themes. */
+/** Runs axe-core's default rules. The colour rules run in both themes. */
 export async function assertAccessible(page: Page): Promise<void> {
   await settled(page)
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
@@ -61,12 +65,12 @@ export async function assertAccessible(page: Page): Promise<void> {
   assert.deepEqual(faults, [], `${page.url()}\n${faults.join('\n')}`)
 }
 
-/** The page, its tables and dialogs, if they are wider than their place. */
+/** A browser expression that lists the page, tables and dialogs that overflow horizontally. */
 const overflowing = `[...document.querySelectorAll('html, .scroll, dialog')]
   .filter((one) => one.scrollWidth > one.clientWidth + 1)
   .map((one) => one.scrollWidth + ' px: ' + one.localName + ' ' + one.innerText.slice(0, 80))`
 
-/** Nothing has to be scrolled sideways, on a phone, a tablet or a large screen. */
+/** Asserts that nothing scrolls horizontally on a phone, a tablet or a large screen. */
 export async function assertFits(page: Page): Promise<void> {
   await atEachWidth(page, [...widths, 1_440], async (width) => {
     assert.deepEqual(await page.evaluate(overflowing), [], `${page.url()} at ${width} px`)

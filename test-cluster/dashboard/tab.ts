@@ -1,4 +1,4 @@
-// A tab of a real browser on a dashboard. What it complains of fails the test.
+// Opens the dashboard in a real browser. Page errors and console errors fail the test.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -6,14 +6,14 @@ import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { startBrowser } from '../servers/browser.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 
-/** Undefined, and the test is skipped: this machine has none and can not get one. */
+/** Skips the test and returns undefined if no browser is installed or can be downloaded. */
 export async function browserFor(t: TestContext): Promise<Browser | undefined> {
   const browser = await orSkip(t, startBrowser())
   if (browser !== undefined) t.after(() => browser.close())
   return browser
 }
 
-/** The page of a node. Whatever it complains of fails the test in the end. */
+/** Opens a tab for a node's dashboard in a new browser session. */
 export async function open(t: TestContext, browser: Browser, address: string): Promise<Page> {
   const context = await browser.newContext({
     baseURL: `http://${address}`,
@@ -22,16 +22,16 @@ export async function open(t: TestContext, browser: Browser, address: string): P
   return await openTab(t, context)
 }
 
-/** One more page of the same browser. */
+/** Opens another tab in an existing browser session. */
 export async function openTab(t: TestContext, context: BrowserContext): Promise<Page> {
   const page = await context.newPage()
   page.setDefaultTimeout(30_000)
-  // From sources the bundle is made at the first request: on a busy machine that lasts.
+  // A node that runs from source builds the bundle on the first request, which can be slow.
   page.setDefaultNavigationTimeout(60_000)
   const complaints: string[] = []
   page.on('pageerror', (error) => complaints.push(String(error)))
   page.on('console', (message) => {
-    // What the API refuses by name is shown on the page, and told here as well.
+    // The browser also logs 4xx responses. They are expected, and the page displays them.
     if (message.type() !== 'error' || message.text().includes('status of 4')) return
     const isOfOutage = /net::ERR_(CONNECTION_|EMPTY_RESPONSE)|status of 50[34]/.test(message.text())
     if (!(isOfOutage && inOutage.has(page))) complaints.push(message.text())
@@ -42,7 +42,7 @@ export async function openTab(t: TestContext, context: BrowserContext): Promise<
 
 const inOutage = new WeakSet<Page>()
 
-/** From now on, calls of this page may go unanswered: the test is about to kill a node. */
+/** Tolerates failed requests from this page from now on. Call it before killing a node. */
 export function expectOutage(page: Page): void {
   inOutage.add(page)
 }

@@ -1,14 +1,17 @@
-// What Raft allows a leader and a follower to send, whether or not the core sends it.
-// Owns: those messages.  Does not: know which were sent.
-//   EXPLORE-11. Every append, heartbeat and acknowledgement that the core sends is among them, or
-//       does
-//        what some of them do one after the other; one that is not (a bug would do that) is kept.
+// Lists every replication message that Raft allows a leader or follower to send, whether or not our
+// Raft core would send it. The model checker (explorer.ts) uses these in scopes with `flow: 'any'`.
+//   EXPLORE-11. Every append, heartbeat and acknowledgement that the core sends is either listed
+//       here or equivalent to a sequence of listed messages. Any other message, which a bug could
+//       produce, is kept and explored as well.
 
 import { logIndex, type LogIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { AppendEntries, PeerMessage } from '../../raft/core/index.ts'
 import type { Raft } from '../../raft/core/raft.ts'
 
-/** Of a leader, to `to`: every entry behind its predecessor, every commit index up to its own. */
+/**
+ * Returns all messages that a leader may send to node `to`: an append for each entry, combined with
+ * every commit index up to the leader's own, and heartbeats.
+ */
 export function leaderMessages(raft: Raft, to: number): readonly PeerMessage[] {
   const head = { from: raft.self, to: nodeId(to), term: raft.term }
   const messages: PeerMessage[] = []
@@ -29,7 +32,7 @@ export function leaderMessages(raft: Raft, to: number): readonly PeerMessage[] {
   return messages
 }
 
-/** True if {@link leaderMessages} can stand for it. */
+/** Returns true if the messages from {@link leaderMessages} already cover `message`. */
 export function isAllowed(raft: Raft, message: PeerMessage): boolean {
   if (raft.role !== 'leader' || message.term !== raft.term) return false
   if (message.type === 'Heartbeat') {
@@ -47,7 +50,7 @@ function isOwnLog({ log }: Raft, message: AppendEntries): boolean {
   })
 }
 
-/** An acknowledgement, and those of less that the same follower might have sent. */
+/** Expands an acknowledgement into acknowledgements of every index up to its own. */
 export function withLesser(message: PeerMessage): readonly PeerMessage[] {
   if (message.type !== 'AppendEntriesReply' || !message.accepted) return [message]
   const messages: PeerMessage[] = []

@@ -1,11 +1,11 @@
-// Every state in which one replica was ever seen, under a number, and what each input makes of it.
-// Owns: the numbers, and the memory of transitions: the core runs once for each state and input.
-// Does not: know what is under way (locals.ts), or which states occur together (explorer.ts).
-//   EXPLORE-7. A state is known by all fields of the replica, and by what it ever knew to be
-//       committed: by SHA-1 of that text, which no two of a few million texts share.
-//   EXPLORE-8. A state is brought to life by its inputs, from the start, on the real core. Where it
-//       came about by renaming the nodes of another one, that must lead to the same text: it shows
-//       that the core treats all nodes alike, which the reduction by symmetry rests on.
+// Assigns an id to every state of a single replica that the model checker reaches, and caches the
+// transitions, so that the Raft core runs only once for each state and input. locals.ts adds the
+// messages in flight, and explorer.ts combines replicas into states of the Raft group.
+//   EXPLORE-7. A state is identified by the SHA-1 hash of all the replica's fields and of the
+//       entries that it has ever known to be committed. A few million states do not collide.
+//   EXPLORE-8. A state is rebuilt by replaying its inputs on the real core. If it was derived by
+//       renaming the nodes of another state, the replay must produce the same hash. This verifies
+//       that the core treats all nodes alike, which the symmetry reduction relies on.
 
 import { createHash } from 'node:crypto'
 import { assert } from '#base/assert'
@@ -21,7 +21,7 @@ import type { Core } from './open-core.ts'
 import { compose, permutations, picture, type Renaming } from './picture.ts'
 import type { Scope } from './scope.ts'
 
-/** What the core did is wrong. */
+/** Thrown when the Raft core violates an invariant. */
 export class Violation extends Error {}
 
 export interface CoreState {
@@ -31,36 +31,38 @@ export interface CoreState {
   readonly isCandidate: boolean
   readonly mayCampaign: boolean
   readonly knowsLeader: boolean
-  /** Another one leads, and it would make a difference not to know. */
+  /**
+   * True if another node is the leader, and forgetting that would change the replica's behaviour.
+   */
   readonly mayForget: boolean
   readonly durableTerm: number
   readonly durableVote: number
   readonly writesCount: number
   readonly knownCount: number
   readonly mayRecall: boolean
-  /** Of a leader, by node. */
+  /** A leader's match index for each node id. */
   readonly match: readonly number[]
   readonly facts: number
-  /** By receiver: what it may be thought to have sent at every moment. */
+  /** For each receiver, the ids of the messages that are assumed to be in flight in this state. */
   readonly flow: readonly (readonly number[])[]
-  /** What stays of that when it leads no more. */
+  /** The leader's messages from `flow`, which stay in flight after it steps down. */
   readonly legacy: readonly number[]
-  /** By renaming. */
+  /** The id of the equivalent state under each renaming of the nodes. */
   readonly images: readonly number[]
-  /** The input that led here, or the renaming that did. */
+  /** The input or renaming that produced this state. */
   readonly origin:
     | { readonly from: number; readonly input: number }
     | { readonly from: number; readonly renaming: Renaming }
     | undefined
 }
 
-/** What an input does to one replica. */
+/** The result of applying an input to one replica. */
 export interface Effect {
   readonly core: number
   readonly sent: readonly number[]
-  /** The terms in which it led meanwhile. */
+  /** The terms in which the replica was leader during the step. */
   readonly led: readonly number[]
-  /** Writes that it asks for: a crash may come before each. */
+  /** The number of disk writes in the step. A crash may happen before each of them. */
   readonly writes: number
 }
 
@@ -102,7 +104,7 @@ export class Cores {
     return this.#intern(this.#newLife(self), undefined)
   }
 
-  /** Undefined if it can not be. */
+  /** Returns the effect of `input`, or undefined if the input is impossible in this state. */
   effect(state: number, input: number): Effect | undefined {
     const key = state * inputsMax + input
     const known = this.#transitions.get(key)
@@ -137,7 +139,7 @@ export class Cores {
     return new Life(this.#core, this.#scope, this.messages, self)
   }
 
-  /** Lives it again, input by input (EXPLORE-8). */
+  /** Rebuilds the replica in state `id` by replaying its inputs from the start (EXPLORE-8). */
   revive(id: number): Life {
     const inputs: number[] = []
     let at = id
@@ -172,7 +174,7 @@ export class Cores {
   #text(life: Life, renaming: number): string {
     const names = this.renamings[renaming] as Renaming
     const { known, commits, reads } = life
-    // Whose vote is given asks for no leader, see voting.ts.
+    // Once a replica has voted, it no longer matters which leader it knows (see voting.ts).
     const leader = life.raft.vote === 0 ? names[life.raft.leader] : -1
     const facts = JSON.stringify([known, commits, [...reads], leader])
     const whole = picture(life.replica, names, this.#leftOut)
@@ -183,7 +185,7 @@ export class Cores {
     const text = this.#text(life, 0)
     const known = this.#ids.get(text)
     if (known !== undefined) return known
-    // The whole orbit at once: each is the image of the first.
+    // Register all renamings of the state (its orbit) at once, each derived from the first.
     const first = this.#states.length
     const byText = new Map<string, number>([[text, first]])
     const orbit = this.renamings.map((_, i) => {
@@ -234,10 +236,10 @@ export class Cores {
   }
 
   /**
-   * A replica may be told at every moment that another one is in a later term, what that one knows
-   * to be committed, and that it has no vote for it. More can happen with these than without them,
-   * never less; in return no message of a term that its receiver has left behind can do anything
-   * that they can not, and it is forgotten (locals.ts).
+   * Returns refusals that node `to` may receive at any time. They carry the sender's term and
+   * commit index, and deny a vote or an append. Assuming them only adds behaviours. In return, a
+   * message from a term that its receiver has left can cause nothing that these refusals cannot, so
+   * locals.ts can drop it.
    */
   #refusals(life: Life, self: number, to: number): readonly number[] {
     if (this.#scope.flow === 'real' || to === 0 || to === self) return []
@@ -256,7 +258,9 @@ export class Cores {
     return ids
   }
 
-  /** Of a leader that may have sent anything. */
+  /**
+   * Returns every message that a leader is allowed to send to `to`, if the scope's flow is `any`.
+   */
   #flow(life: Life, names: Renaming, to: number): readonly number[] {
     const { raft } = life
     const before = names.indexOf(to)
@@ -286,11 +290,14 @@ function matchAt(raft: Life['raft'], node: number): number {
   return raft.leadership?.peers.find((peer) => peer.node === node)?.match ?? 0
 }
 
-/** What a scope can not make a difference of, beyond what never does (picture.ts). */
+/**
+ * Returns the fields that cannot affect behaviour in this scope. picture.ts lists those that never
+ * can.
+ */
 function leftOutIn(scope: Scope): ReadonlySet<string> {
-  // What is told to the host alone.
+  // These fields are only reported to the host.
   const names = ['Progress.answeredNow', 'Progress.answeredBefore']
-  // Only a check of the quorum asks for it, and a leader that has forgotten its log's start.
+  // Only quorum checks, and leaders that have compacted their log, read this field.
   if (!scope.checkQuorum && scope.compactionsMax === 0) names.push('Progress.recentActive')
   if (scope.readsMax === 0) names.push('PendingReads.private_nextRequestId')
   if (scope.flow === 'real') return new Set(names)
@@ -304,7 +311,8 @@ function leftOutIn(scope: Scope): ReadonlySet<string> {
   ]) {
     names.push(`Progress.${name}`)
   }
-  // The leader is written down where it matters; the commit index on the disk may lag at will.
+  // The state's hash includes the leader separately where it matters. The commit index on disk is
+  // allowed to lag arbitrarily.
   names.push('Leadership.appendsDue', 'Raft.leader', 'HardState.commit', 'Raft.private_reported')
   return new Set(names)
 }

@@ -1,5 +1,5 @@
-// Entries by a number: equal numbers, equal term, kind and payload.
-// Owns: the numbers.
+// Assigns ids to Raft log entries, so that the model checker can compare logs as arrays of numbers.
+// Two entries have the same id if their term, kind and payload are equal.
 
 import type { Entry } from '../../raft/core/index.ts'
 
@@ -16,7 +16,7 @@ export function entryText({ term, kind, payload }: Entry): number {
   return id
 }
 
-/** 0 for no entry. */
+/** Returns the term of the entry with this id, or 0 if there is no entry. */
 export function termOfText(text: number | undefined): number {
   return text === undefined ? 0 : (terms[text] as number)
 }

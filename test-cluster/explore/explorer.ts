@@ -1,11 +1,12 @@
-// All states that a group can reach within a scope, breadth first, and the checks in each.
-// Owns: which inputs are possible in a state, the visited states, the way back to a violation.
-// Does not: run the core (cores.ts).
+// A model checker for the real Raft core. It searches breadth first through all states that a Raft
+// group can reach within a scope (a set of bounds), checks safety in each state, and reconstructs
+// the steps that lead to a violation.
 //
-// A state of the group is three states of replicas and what is left of the budgets. What is under
-// way is all that the replicas ever sent, so it needs no place of its own. A step changes one
-// replica; that this is the step of the real core is looked up, not computed anew.
-//   EXPLORE-9. A scope is complete if its queue ran empty; else the share that was seen is named.
+// A state consists of three replica states (`locals`) and the used part of the budgets for crashes,
+// entries and so on (`used`). Every message that a replica has sent counts as in flight, so the
+// network needs no state of its own. A step changes one replica, and cores.ts caches its result.
+//   EXPLORE-9. A scope is complete only if the search queue ran empty. Otherwise the result reports
+//       how much was visited.
 
 import { assert, AssertionFailure } from '#base/assert'
 import { Cores, Violation } from './cores.ts'
@@ -26,14 +27,14 @@ export interface ExploreLimits {
 
 export interface ExploreResult {
   readonly states: number
-  /** States of the group if those that differ by the names of the nodes only were all counted. */
+  /** The number of states if those that differ only in their node ids were counted separately. */
   readonly unreducedStates: number
   readonly transitions: number
   readonly depth: number
   readonly coreStates: number
   readonly localStates: number
   readonly messages: number
-  /** The longest log that was committed anywhere. */
+  /** The length of the longest committed log. */
   readonly committed: number
   readonly stepsOfCore: number
   readonly ms: number
@@ -41,7 +42,7 @@ export interface ExploreResult {
   readonly violation: Found | undefined
 }
 
-/** Steps from the start, and what the last of them breaks. */
+/** A violated property, and the steps that lead to it from the initial state. */
 export interface Found {
   readonly message: string
   readonly steps: readonly Step[]
@@ -66,7 +67,7 @@ export class Explorer {
   #parents: Uint32Array<ArrayBuffer> = new Uint32Array(2 ** 16)
   readonly #checked = new TripleTable(16)
   readonly #voters: readonly number[] | undefined
-  /** By renaming: the place (node id - 1) that each place goes to. */
+  /** For each renaming of the nodes, the new position (node id - 1) of each replica. */
   readonly #places: readonly (readonly number[])[]
   readonly #canonical = [0, 0, 0]
   #orbit = 1
@@ -79,7 +80,8 @@ export class Explorer {
   constructor(core: Core, scope: Scope, limits: ExploreLimits) {
     const nodes = [...scope.voters, ...scope.blank]
     assert(nodes.length === 3, 'a group of three replicas')
-    // What RAFT-8 and RAFT-9 of raft.ts rest on: there the commit index must not lag at will.
+    // Membership changes depend on the stored commit index (RAFT-8 and RAFT-9 in raft.ts). The
+    // `any` flow discards that index at a crash, so it cannot be used for both together.
     const crashesAsItChanges = scope.changes.length > 0 && scope.crashesMax > 0
     assert(!crashesAsItChanges || scope.flow === 'real', 'members and crashes: the real flow')
     this.#scope = scope
@@ -132,7 +134,7 @@ export class Explorer {
     }
   }
 
-  // ------------------------------------------------------------------------------------- one state
+  // The following methods expand one state.
 
   #localsOf(at: number): number[] {
     const { first, second, third } = this.#visited.at(at)
@@ -160,10 +162,10 @@ export class Explorer {
     const then = this.#after(step)
     if (then === undefined) return
     this.#transitions++
-    if (this.#visit(then, step.used, at) && this.#isNews(then)) this.#check(then)
+    if (this.#visit(then, step.used, at) && this.#markChecked(then)) this.#check(then)
   }
 
-  /** The state of the group after a step, settled; undefined if it changes nothing. */
+  /** Returns the settled state after a step, or undefined if the step changes nothing. */
   #after({ locals, place, input }: Transition): readonly number[] | undefined {
     const before = locals[place] as number
     const after = this.locals.next(before, input)
@@ -175,14 +177,15 @@ export class Explorer {
   }
 
   /**
-   * What only sends more and changes nothing else is done at once: whatever was possible before is
-   * possible after it. Then what nobody listens to any more is forgotten.
+   * Immediately applies all inputs that only send more messages. This loses no behaviour, because
+   * everything that was possible before remains possible. Then drops the messages that can no
+   * longer have an effect.
    */
   #settle(locals: number[]): void {
     for (let quiet = 0, place = 0; quiet < 3; place = (place + 1) % 3) {
       quiet = this.#answerAll(locals, place) ? 0 : quiet + 1
     }
-    // Where nothing is added to what is really sent, nothing can stand for what is forgotten.
+    // The real flow has no assumed refusals that could replace dropped messages, so keep them all.
     if (this.#scope.flow === 'real') return
     const [a = 0, b = 0, c = 0] = locals
     locals[0] = this.locals.forget(a, [b, c])
@@ -216,7 +219,7 @@ export class Explorer {
     }
   }
 
-  /** True if nothing like it was seen before. */
+  /** Marks a state as visited. Returns true if no equivalent state was visited before. */
   #visit(locals: readonly number[], used: number, parent: number): boolean {
     this.#canonize(locals)
     const [a = 0, b = 0, c = 0] = this.#canonical
@@ -235,7 +238,7 @@ export class Explorer {
     return true
   }
 
-  /** Of all renamings the least one stands for all. */
+  /** Stores the smallest of the state's renamings in `#canonical`, to represent all of them. */
   #canonize(locals: readonly number[]): void {
     const least = this.#canonical
     const isAlone = this.#places.length === 1
@@ -267,8 +270,10 @@ export class Explorer {
     this.#orbit = this.#places.length / same
   }
 
-  /** Whether replicas with just these logs were not seen together before. */
-  #isNews(locals: readonly number[]): boolean {
+  /**
+   * Records this combination of replica logs, and returns true if it has not been checked before.
+   */
+  #markChecked(locals: readonly number[]): boolean {
     const [a = 0, b = 0, c = 0] = locals.map((local) => this.locals.coreOf(local).facts)
     return this.#checked.add(a, b, c)
   }
@@ -280,11 +285,11 @@ export class Explorer {
     checkFacts({ replicas, voters: this.#voters })
   }
 
-  // --------------------------------------------------------------------------------- the way there
+  // The following methods reconstruct the path to a violation.
 
   /**
-   * States are kept under the least of their names; going the same way again from the start, and
-   * naming what comes out, gives steps that follow from each other.
+   * Returns the steps to the violation. States are stored in canonical form, so node ids may differ
+   * between a state and its parent. Replaying the path from the start gives consistent ids.
    */
   #stepsTo(end: number): readonly Step[] {
     const way: number[] = []
@@ -294,7 +299,7 @@ export class Explorer {
     let used = 0
     for (const target of way.toReversed()) {
       const step = this.#stepTo(locals, used, target)
-      // A core that does not treat all nodes alike any more; what is wrong is told all the same.
+      // This happens if a bug makes the core treat nodes differently. Report the violation anyway.
       if (step === undefined) return steps
       steps.push({ node: step.place + 1, input: step.input })
       locals = step.locals

@@ -1,21 +1,21 @@
-// What must hold between replicas, whatever happened: the safety properties of the Raft paper
-// (figure 3), and those by which its authors prove them.
-// Owns: one check each.  Does not: look at what a replica does by itself
-// (raft/core/invariants.ts).
+// The safety properties that the model checker verifies across replicas: those of figure 3 in the
+// Raft paper, and the lemmas of their proof. raft/core/invariants.ts checks a single replica.
 
 import { assert } from '#base/assert'
 import { entryText, termOfText } from './entry-text.ts'
 import type { Life } from './life.ts'
 
-/** A log as texts of its entries, from the first one on. */
+/** A log as the ids of its entries (see entry-text.ts), starting at index 1. */
 type Log = readonly number[]
 
 export interface Facts {
   readonly term: number
   readonly isLeader: boolean
-  /** The longest committed log it ever knew. */
+  /** The longest committed log that the replica has ever known. */
   readonly known: Log
-  /** What it committed itself, as leader; kept only where the membership changes. */
+  /**
+   * The entries that it committed as leader. They are recorded only if the membership can change.
+   */
   readonly commits: readonly {
     readonly index: number
     readonly text: number
@@ -45,13 +45,13 @@ export function factsOf(life: Life): Facts {
 }
 
 export interface Situation {
-  /** By node id - 1. */
+  /** The replicas, indexed by node id - 1. */
   readonly replicas: readonly Facts[]
   /** The voters, if they never change. */
   readonly voters: readonly number[] | undefined
 }
 
-/** Throws what is violated. */
+/** Throws if a safety property is violated. */
 export function checkFacts({ replicas, voters }: Situation): void {
   for (const [i, one] of replicas.entries()) {
     for (const other of replicas.slice(i + 1)) checkPair(one, other)
@@ -79,7 +79,9 @@ function longest(logs: readonly Log[]): Log {
   return logs.reduce((best, log) => (log.length > best.length ? log : best), [])
 }
 
-/** Same index and term: same entry after the same entry (RAFT-6). */
+/**
+ * Checks that entries with the same index and term are equal and have equal predecessors (RAFT-6).
+ */
 function checkMatching(one: Log, other: Log): void {
   for (let i = Math.min(one.length, other.length) - 1; i >= 0; i--) {
     if (termAt(one, i) !== termAt(other, i)) continue
@@ -89,8 +91,8 @@ function checkMatching(one: Log, other: Log): void {
 }
 
 /**
- * A leader has all that leaders of earlier terms have committed. While no term is later than its
- * own, that is all there is, together with what it committed itself.
+ * Checks leader completeness: a leader has every entry that was committed in earlier terms. A
+ * leader of the latest term must therefore have all committed entries.
  */
 function checkComplete(known: Log, replicas: readonly Facts[]): void {
   const latest = Math.max(...replicas.map(({ term }) => term))
@@ -111,8 +113,9 @@ function checkDurable(
 }
 
 /**
- * Any replica that a majority's disks would elect has everything that is committed. It shows a
- * term before the election that something was committed too early (figure 8).
+ * Checks that every replica that could win an election, judging by the logs on disk, has all
+ * committed entries. This detects a premature commit (figure 8 of the paper) one term before an
+ * election would expose it.
  */
 function checkElectable(known: Log, replicas: readonly Facts[], voters: readonly number[]): void {
   for (const candidate of voters) {

@@ -1,10 +1,9 @@
-// What can happen to one replica, as one number.
-// Owns: the numbers.  Does not: carry them out (life.ts).
+// Encodes an input to one replica as a single number, for the model checker. life.ts executes it.
 //
 //   argument (22 bits) | kind (4 bits) | cut (2 bits)
 //
-// A cut is a crash in the midst of it: 1 before the first write that it asks for, 2 before the
-// second. What was sent by then is sent; what was not written is not there.
+// A cut is a crash in the middle of the input: 1 means before its first disk write, 2 before the
+// second. Messages sent by then stay in flight, and unwritten data is lost.
 
 export type InputKind =
   | 'deliver'
@@ -39,12 +38,15 @@ const kinds: readonly InputKind[] = [
 
 const argumentsMax = 2 ** 22
 const kindsMax = 2 ** 4
-/** Above every input. */
+/** An exclusive upper bound for encoded inputs. */
 export const inputsMax = 2 ** 28
 
 export interface Input {
   readonly kind: InputKind
-  /** deliver: a message; propose and change: which; read: what was committed; snapshot: target. */
+  /**
+   * The message id for `deliver`, the ordinal for `propose` and `change`, the current commit index
+   * for `read`, and the target node for `snapshot`.
+   */
   readonly argument: number
   readonly cut: number
 }

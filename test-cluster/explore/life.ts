@@ -1,8 +1,8 @@
-// One replica through its lives: the real core on its disk, and what it ever said and knew.
-// Owns: carrying out an input, whole or up to a crash.  Does not: choose inputs.
-//   EXPLORE-5. After an input the host has taken every output and applied what it was handed out.
-//   EXPLORE-6. What it sent, led and knew to be committed outlives its crashes: nobody can take it
-//       back.
+// Runs one replica for the model checker: the real Raft core on a simulated disk, across crashes.
+// It executes each input either completely or up to a crash, and records the replica's history.
+//   EXPLORE-5. After an input, the host has taken every output and applied all entries in it.
+//   EXPLORE-6. The record of sent messages, terms led and committed entries survives crashes,
+//       because a crash cannot undo any of them.
 
 import { assert } from '#base/assert'
 import { logIndex, nodeId, term } from '#base/brand'
@@ -17,21 +17,21 @@ import type { MessageTable, Sent } from './message-table.ts'
 import type { Core } from './open-core.ts'
 import type { Change, Scope } from './scope.ts'
 
-/** Small, so that a check of the quorum comes after two ticks. */
+/** The timeout is short, so that a quorum check happens after only two ticks. */
 const electionTicks = 2
 const bytesMax = 1 << 16
 const worksMax = 50
 const all = Number.MAX_SAFE_INTEGER
 const zero = logIndex(0)
 
-/** An input that can not be, here and now. */
+/** Thrown for an input that is impossible in the current state. */
 export class NotEnabled extends Error {}
 
 export class Life {
   readonly replica: Replica
   readonly sent = new Set<number>()
   readonly led = new Set<number>()
-  /** The longest committed log it ever knew, as texts. */
+  /** The longest committed log that the replica has ever known, as entry ids. */
   readonly known: number[] = []
   readonly commits: Facts['commits'][number][] = []
   readonly #reads = new Map<number, number>()
@@ -88,12 +88,12 @@ export class Life {
     return this.#lives
   }
 
-  /** Reads that were asked for and not answered yet, with what was committed then. */
+  /** Maps each unanswered read request to the commit index at the time of the request. */
   get reads(): ReadonlyMap<number, number> {
     return this.#reads
   }
 
-  /** Throws {@link NotEnabled}, or what is violated. */
+  /** Executes an encoded input. Throws {@link NotEnabled}, or an error for a violated invariant. */
   take(code: number): void {
     const input = decodeInput(code)
     this.writes = 0
@@ -153,7 +153,7 @@ export class Life {
     }
   }
 
-  /** It learns again what it knew to be committed before it crashed. */
+  /** Gives the replica back the commit index that it knew before it crashed. */
   #recall(): void {
     const { raft, known } = this
     const commitIndex = logIndex(known.length)
@@ -199,7 +199,7 @@ export class Life {
     const { replica } = this
     replica.crash()
     this.#lives++
-    // What is on the disk may lag behind as far as it likes; `recall` finds it again.
+    // The commit index on disk may lag arbitrarily, so reset it. The `recall` input restores it.
     if (this.#scope.flow === 'any') {
       replica.disk.hardState = { ...replica.disk.hardState, commit: zero }
     }
@@ -207,18 +207,22 @@ export class Life {
     this.#reads.clear()
   }
 
-  // ---------------------------------------------------------------------------- the host's work
+  // The following methods do the work of the Raft host.
 
-  /** Takes every output, and writes if writing is a part of the round; true if the crash came. */
+  /**
+   * Processes all outputs, including their writes in `round` mode. Returns true on reaching the
+   * write before which the replica is to crash.
+   */
   #work(): boolean {
     const { replica } = this
-    // Before anything is applied: what is committed now was so by the members of now.
+    // Record commits before applying anything, because applying may change the membership that
+    // committed them.
     this.#observe()
     for (let i = 0; i < worksMax; i++) {
       if (replica.node.hasOutput()) this.#takeOutput()
       this.#observe()
       const write = replica.writing[0]
-      if (write !== undefined && this.#mayLand(write.persistMark !== undefined)) {
+      if (write !== undefined && this.#completesImmediately(write.persistMark !== undefined)) {
         const isWrite = write.persistMark !== undefined
         if (isWrite && this.writes === this.#writesUntilCrash) return true
         if (isWrite) this.writes++
@@ -229,20 +233,20 @@ export class Life {
     throw new Error('the replica has no end of outputs')
   }
 
-  /** What waits for no write leaves by itself; writes land by themselves only in a round. */
-  #mayLand(isWrite: boolean): boolean {
+  /** An output without a write is released immediately. A write is only in `round` mode. */
+  #completesImmediately(isWrite: boolean): boolean {
     return !isWrite || this.#scope.writing === 'round'
   }
 
   #takeOutput(): void {
     const output = this.replica.take()
     this.#send(output.sendNow)
-    for (const read of output.readStates) this.#answered(read.requestId, read.index)
+    for (const read of output.readStates) this.#checkReadResult(read.requestId, read.index)
     for (const dropped of output.readsDropped) this.#reads.delete(dropped)
     this.replica.apply(all)
   }
 
-  #answered(requestId: number, index: number): void {
+  #checkReadResult(requestId: number, index: number): void {
     const atLeast = this.#reads.get(requestId)
     assert(atLeast !== undefined, 'a read is answered once, to who asked')
     assert(index >= atLeast, 'a read sees all that was committed when it was asked (READINDEX-2)')
@@ -264,7 +268,7 @@ export class Life {
 
   #sendAny(message: Sent): void {
     if (isAllowed(this.raft, message)) return
-    // A follower that refuses an append only tells the leader where to go on.
+    // A refused append only shows the leader where to resume, and the `any` flow tries every index.
     const isRefusal = message.type === 'AppendEntriesReply' && !message.accepted
     if (isRefusal && message.term === this.raft.term) return
     for (const one of withLesser(message)) this.sent.add(this.#messages.add(one))
@@ -294,7 +298,10 @@ export class Life {
     }
   }
 
-  /** Timers fire when the explorer says so; what they have counted up to is of no matter. */
+  /**
+   * Resets the timers. The explorer decides when they fire, so their counts must not distinguish
+   * states.
+   */
   #settleTimers(): void {
     const { raft } = this
     raft.electionTimeout = all
@@ -316,7 +323,7 @@ function changeOf(scope: Scope, at: number): MembershipChange {
   }
 }
 
-/** The core mixes its id into the seed; taken out here, replicas differ by name only. */
+/** The core mixes its node id into the seed. This cancels that, so replicas differ only by id. */
 function seedOf(self: number, lives: number): number {
   return (Math.imul(self, 0x9e3779b1) ^ (lives + 1)) >>> 0
 }

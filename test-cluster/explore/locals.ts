@@ -1,10 +1,10 @@
-// A replica with all that it has sent and that can still do something: the parts of a group.
-// Owns: which messages are forgotten.  Does not: run the core (cores.ts).
-// A message is under way from when it is sent, for ever: it may arrive never, once or as often as
-// it likes, in any order. So loss, repetition and reordering need no steps of their own.
-//   EXPLORE-10. A message is forgotten only if it can never again do anything that a refusal can
-//       not do:
-//        its receiver has a later term on its disk, and stale messages are at most refused.
+// Tracks local states for the model checker. A local state is the state of one replica's Raft core
+// (cores.ts) plus the messages that it has sent and that can still have an effect.
+//
+// A sent message stays in flight forever and may be delivered any number of times, in any order.
+// Loss, duplication and reordering therefore need no steps of their own.
+//   EXPLORE-10. A message is dropped only if it can never again cause anything but a refusal, for
+//       example because its receiver has a later term on disk.
 
 import type { PeerMessage } from '../../raft/core/index.ts'
 import type { Cores, CoreState, Effect } from './cores.ts'
@@ -15,34 +15,34 @@ import type { Renaming } from './picture.ts'
 /** One replica as others see it: the state of its core, its messages, the terms it led. */
 export interface Local {
   readonly core: number
-  /** A set of messages, under a number. */
+  /** The id of the set of sent messages. */
   readonly sent: number
-  /** Bit n: it has led in term n. */
+  /** A bit set, in which bit n means that the replica was leader in term n. */
   readonly led: number
 }
 
-/** What can come of the messages of one replica at another one. */
+/** The possible results of delivering one replica's messages to another replica. */
 export interface Meeting {
-  /** Numbers the answers, 0 for none. */
+  /** An id for `answers`, or 0 if there are none. */
   readonly id: number
-  /** Sent without any other change. */
+  /** The replies that the receiver sends without changing its state. */
   readonly answers: readonly number[]
-  /** Inputs that change something, each something else. */
+  /** The inputs that change the receiver's state, one for each distinct effect. */
   readonly moves: readonly number[]
-  /** Those that end in a crash. */
+  /** The inputs that are interrupted by a crash. */
   readonly cuts: readonly number[]
 }
 
 const noNumbers: readonly number[] = []
 const noMeeting: Meeting = { id: 0, answers: noNumbers, moves: noNumbers, cuts: noNumbers }
 
-/** What a replica still listens to, as far as that is for ever. */
+/** The part of a replica's state that determines which messages it will ignore forever. */
 interface Ear {
   readonly term: number
   readonly hasVoted: boolean
   readonly isCandidate: boolean
   readonly isLeader: boolean
-  /** By node: how far it is known to hold this leader's log. */
+  /** A leader's match index for each node id. */
   readonly match: readonly number[]
 }
 
@@ -56,7 +56,7 @@ export class Locals {
   readonly #earIds = new Map<string, number>()
   readonly #ears: Ear[] = []
   readonly #earOfCore: number[] = []
-  /** By set and receiver. */
+  /** Message ids, indexed by set id and then by receiver. */
   readonly #setsTo: (readonly (readonly number[])[])[] = []
   #images: Int32Array<ArrayBuffer> = new Int32Array(0)
   readonly #forgotten = new NumberTable(16)
@@ -66,7 +66,7 @@ export class Locals {
   readonly #meetings: Meeting[] = [noMeeting]
   readonly #cutsMax: number
 
-  /** `cutsMax`: crashes may come before so many of the writes of an input. */
+  /** A crash may happen before each of the first `cutsMax` writes of an input. */
   constructor(cores: Cores, cutsMax: number) {
     this.cores = cores
     this.#cutsMax = cutsMax
@@ -89,7 +89,7 @@ export class Locals {
     return this.#intern({ core: this.cores.start(self), sent: this.#set([]), led: 0 })
   }
 
-  /** The state after `input`; undefined if it can not be. */
+  /** Returns the state after `input`, or undefined if the input is impossible. */
   next(id: number, input: number): number | undefined {
     const core = this.#locals.first(id)
     const effect = this.cores.effect(core, input)
@@ -132,37 +132,43 @@ export class Locals {
     this.#images = grown
   }
 
-  /** Without the messages that can not do anything any more, `others` being what they are. */
+  /** Returns the state without the messages that can no longer affect the replicas in `others`. */
   forget(id: number, others: readonly number[]): number {
     let key = id
-    for (const other of others) key = key * earsMax + this.#earOf(this.#locals.first(other))
+    for (const other of others) key = key * earsMax + this.#internFilter(this.#locals.first(other))
     const known = this.#forgotten.get(key)
     if (known !== -1) return known
     const { core, sent, led } = this.at(id)
     const { self, durableTerm } = this.cores.at(core)
     const nodes = [1, 2, 3].filter((node) => node !== self)
-    const ears = others.map((other) => this.#ears[this.#earOf(this.#locals.first(other))] as Ear)
+    const ears = others.map(
+      (other) => this.#ears[this.#internFilter(this.#locals.first(other))] as Ear,
+    )
     const kept = (this.#sets[sent] as number[]).filter((message) => {
       const { to } = this.cores.messages.at(message)
       return hears(ears[nodes.indexOf(to)] as Ear, this.cores.messages.at(message))
     })
-    // Nobody can lead any more in a term that all have left.
+    // Forget leaderships in terms that all replicas have left, since no second leader can appear.
     const oldest = Math.min(durableTerm, ...ears.map(({ term }) => term))
     const local = this.#intern({ core, sent: this.#set(kept), led: (led >>> oldest) << oldest })
     this.#forgotten.set(key, local)
     return local
   }
 
-  /** What may come of all that `from` may have sent to a replica of this core. */
+  /**
+   * Returns the possible results of delivering the messages of `from` to a replica in state `core`.
+   */
   meetings(core: number, from: number): readonly [Meeting, Meeting] {
     const other = this.at(from)
     const { self } = this.cores.at(core)
-    // What any replica in the state of `from` may be thought to have sent, and what it did send.
+    // One cache key is for the messages that `from` is assumed to send, and one for those it did
+    // send.
     const any = core * 2 ** 26 + 2 * other.core
     const real = core * 2 ** 26 + 2 * other.sent + 1
     return [
-      this.#known(any) ?? this.#meeting(any, core, this.cores.at(other.core).flow[self] ?? []),
-      this.#known(real) ?? this.#meeting(real, core, this.#setsTo[other.sent]?.[self] ?? []),
+      this.#known(any) ??
+        this.#computeResults(any, core, this.cores.at(other.core).flow[self] ?? []),
+      this.#known(real) ?? this.#computeResults(real, core, this.#setsTo[other.sent]?.[self] ?? []),
     ]
   }
 
@@ -171,7 +177,7 @@ export class Locals {
     return known === -1 ? undefined : this.#meetings[known]
   }
 
-  #meeting(key: number, core: number, messages: readonly number[]): Meeting {
+  #computeResults(key: number, core: number, messages: readonly number[]): Meeting {
     const answers = new Set<number>()
     const moves = new Map<string, number>()
     for (const message of messages) {
@@ -192,13 +198,13 @@ export class Locals {
       moves: inputs.filter((input) => decodeInput(input).cut === 0),
       cuts: inputs.filter((input) => decodeInput(input).cut > 0),
     }
-    // Most have nothing to tell; they share one.
+    // Most deliveries have no effect, so they share one empty result.
     const isNothing = answers.size + inputs.length === 0
     this.#meetingIds.set(key, isNothing ? 0 : this.#meetings.push(meeting) - 1)
     return isNothing ? noMeeting : meeting
   }
 
-  /** With more sent. */
+  /** Returns the state with `more` added to its sent messages. */
   withSent(id: number, more: readonly number[]): number {
     const { core, sent, led } = this.at(id)
     const then = this.#union(sent, more)
@@ -215,14 +221,14 @@ export class Locals {
     return then
   }
 
-  #earOf(core: number): number {
+  #internFilter(core: number): number {
     const known = this.#earOfCore[core]
     if (known !== undefined) return known
     const { durableTerm, term, durableVote, isCandidate, isLeader, match } = this.cores.at(core)
     const ear = {
       term: durableTerm,
       hasVoted: durableVote !== 0,
-      // One that is not on disk yet may be forgotten again, and come another way.
+      // A term that is not on disk yet may be lost in a crash and reached again in another role.
       isCandidate: isCandidate || term !== durableTerm,
       isLeader: isLeader || term !== durableTerm,
       match: isLeader && term === durableTerm ? match : [],
@@ -269,19 +275,19 @@ export class Locals {
   }
 }
 
-/** Whether the receiver could still do more with it than with a refusal. */
+/** Returns true if the message could still affect the receiver more than a refusal would. */
 function hears(ear: Ear, message: PeerMessage): boolean {
   if (message.term < ear.term) return false
   if (message.term > ear.term || ('preVote' in message && message.preVote)) return true
   switch (message.type) {
     case 'RequestVote':
-      // Its vote in this term is on disk: it goes to nobody else, and the candidate was told.
+      // A vote that is on disk cannot go to another candidate, and its reply has already been sent.
       return !ear.hasVoted
     case 'RequestVoteReply':
       // A replica that stops campaigning or leading never resumes it in that term.
       return ear.isCandidate
     case 'AppendEntriesReply':
-      // Where it is known to match it matches for ever.
+      // The match index never decreases, so an acknowledgement at or below it has no effect.
       if (message.accepted && message.index <= (ear.match[message.from] ?? 0)) return false
       return ear.isLeader
     case 'HeartbeatReply':

@@ -1,8 +1,9 @@
-// `npm run explore [-- <scope> ...]`: explores whole scopes and says what was seen of each.
-//   --share            only the scopes of every test run
-//   --scope <json>     one that is not in the list, on top of the base: '{"termMax":2}'
-//   --states, --minutes  where to give up
-// Ends with 1 if something is violated, with 2 if a scope was not finished.
+// `npm run explore [-- <scope> ...]` model-checks the Raft core within each scope (a named set of
+// bounds) and prints statistics.
+//   --share              Explores only the quick scopes that every test run covers.
+//   --scope <json>       Explores the base scope with overrides, such as '{"termMax":2}'.
+//   --states, --minutes  Set the limits at which the search gives up.
+// The exit code is 1 for a violation, and 2 if a scope was not finished.
 
 import { parseArgs } from 'node:util'
 import { Explorer, type ExploreResult } from './explorer.ts'
@@ -71,7 +72,7 @@ async function explore(scope: Scope, bounds: Bounds): Promise<number> {
   return 1
 }
 
-/** With what the replicas do; without it if they stop at what is wrong. */
+/** Returns the scenario with the replicas' output, or the bare scenario if playing it throws. */
 function played(core: Core, scenario: string): string {
   try {
     return core.player.playScenario(scenario)

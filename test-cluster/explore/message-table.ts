@@ -1,13 +1,11 @@
-// Every message that was ever sent, under a number.
-// Owns: the numbers, and what a message is called when the nodes are renamed.
-// A message is in the network once it was sent, for ever: it may arrive never, once or as often as
-// it likes, in any order. So loss, repetition and reordering need no steps of their own.
+// Assigns an id to every Raft message that the model checker sees, and finds the equivalent message
+// when the nodes are renamed.
 
 import { nodeId } from '#base/brand'
 import type { PeerMessage } from '../../raft/core/index.ts'
 import { picture, type Renaming } from './picture.ts'
 
-/** The texts of what a snapshot stands for travel with the message, as its image would. */
+/** A snapshot message carries the ids of the entries that it covers, in place of real state. */
 export type Sent = PeerMessage & { readonly image?: readonly number[] }
 
 export class MessageTable {
@@ -32,7 +30,9 @@ export class MessageTable {
     return this.#messages[id] as Sent
   }
 
-  /** From and to are all the nodes that messages name, but for snapshots and membership entries. */
+  /**
+   * Renames the sender and receiver. Only snapshots and membership entries contain other node ids.
+   */
   renamed(id: number, renaming: Renaming): number {
     const message = this.at(id)
     return this.add({

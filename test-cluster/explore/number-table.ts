@@ -1,11 +1,11 @@
-// Open addressing on typed arrays: what a Map of numbers would be, at a quarter of its memory.
-// Owns: two tables. Does not: forget; nothing is taken out again.
-//   EXPLORE-4. Keys are compared whole: nothing is held for visited because of a hash.
+// Two insert-only hash tables for the model checker. They use open addressing on typed arrays,
+// which takes a quarter of the memory of a Map.
+//   EXPLORE-4. Whole keys are compared, so a hash collision never makes a state count as visited.
 
 const fullAt = 0.7
 const free = -1
 
-/** Safe integers from 0 on to integers from 0 on. */
+/** Maps non-negative safe integers to non-negative 32-bit integers. */
 export class NumberTable {
   #keys: Float64Array<ArrayBuffer>
   #values: Int32Array<ArrayBuffer>
@@ -18,7 +18,7 @@ export class NumberTable {
     this.#values = new Int32Array(2 ** bits)
   }
 
-  /** Undefined is -1. */
+  /** Returns -1 if the key is absent. */
   get(key: number): number {
     const slot = this.#slot(key)
     return this.#keys[slot] === key ? (this.#values[slot] ?? -1) : -1
@@ -59,7 +59,7 @@ export class NumberTable {
   }
 }
 
-/** Triples of 32-bit integers, numbered as they come. */
+/** A set of triples of 32-bit integers, numbered in insertion order. */
 export class TripleTable {
   #a: Uint32Array<ArrayBuffer>
   #b: Uint32Array<ArrayBuffer>
@@ -89,7 +89,7 @@ export class TripleTable {
     return this.#a[at] as number
   }
 
-  /** Its number, -1 if it is not there. */
+  /** Returns the triple's number, or -1 if it is absent. */
   find(a: number, b: number, c: number): number {
     let slot = mix(a, b, c) & this.#mask
     for (;;) {
@@ -103,7 +103,7 @@ export class TripleTable {
     return this.#a[at] === a && this.#b[at] === b && this.#c[at] === c
   }
 
-  /** True if it was not there; its number is then `count - 1`. */
+  /** Adds a triple and returns true if it is new. Its number is then `count - 1`. */
   add(a: number, b: number, c: number): boolean {
     let slot = mix(a, b, c) & this.#mask
     for (;;) {
@@ -143,7 +143,7 @@ function larger(old: Uint32Array, size: number): Uint32Array<ArrayBuffer> {
   return grown
 }
 
-/** The finish of MurmurHash3 over three words. */
+/** Hashes three words with the finalizer of MurmurHash3. */
 function mix(a: number, b: number, c: number): number {
   let h = Math.imul(a ^ (a >>> 16), 0x85ebca6b)
   h = Math.imul(h ^ (h >>> 13) ^ b, 0xc2b2ae35)

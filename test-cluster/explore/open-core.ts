@@ -1,15 +1,16 @@
-// The core of Raft as it is, with its private names opened, so that a state can be read whole.
-// Owns: how it is loaded.  Does not: change what it does; `#name` becomes `private_name`, no more.
-//   EXPLORE-1. Every field is read: one that is added tomorrow is a part of the fingerprint by
-//       itself.
-// A function inside the core that lists its fields would forget the next one, and the explorer
-// would then take two states for one and miss what follows from the other.
+// Loads the Raft core with its private fields made public, so that the model checker can read a
+// replica's whole state. The only change is that `#name` becomes `private_name`.
+//   EXPLORE-1. Every field is read, so a new field automatically becomes part of a state's
+//       fingerprint. A hand-written list could miss a field. The explorer would then treat two
+//       states as one and skip the successors of the second.
 
 import { registerHooks } from 'node:module'
 import { assert } from '#base/assert'
 
 const coreFolder = '/raft/core/'
-/** `#base/assert` stands behind a quote and `etcd #14370` before a digit: neither is a name. */
+/**
+ * Matches private names, but not imports such as `'#base/assert'` or text such as `etcd #14370`.
+ */
 const privateName = /(?<!['"\w])#([a-zA-Z]\w*)/g
 
 export interface Core {
@@ -21,13 +22,13 @@ export interface Core {
 
 let loading: Promise<Core> | undefined
 
-/** Nobody may have imported the core in this process before, not even a part of it. */
+/** Loads the core. No part of it may have been imported in this process before. */
 export function openCore(): Promise<Core> {
   loading ??= load()
   return loading
 }
 
-/** What Node has read of a file, before it erases the types. */
+/** Converts the source that a load hook receives, which still has its types, to a string. */
 export function sourceText(source: unknown): string {
   if (typeof source === 'string') return source
   assert(source instanceof Uint8Array, 'a module of ours is text')

@@ -1,20 +1,18 @@
-// The whole state of one replica as a line of text: equal lines, equal states.
-// Owns: the walk over all fields, and how it reads with the nodes renamed.  Does not: know what
-// the fields mean, but for the names below.
-//   EXPLORE-2. Left out is only what can make no difference to what happens next, and is named
-//       here.
-//   EXPLORE-3. The picture under a renaming is the picture of the renamed replica: node ids are
-//       renamed wherever they stand, and lists that are ordered by node are ordered anew.
+// Serializes the whole state of one replica, optionally with its nodes renamed. The model checker
+// treats two states as equal if their strings are equal.
+//   EXPLORE-2. A field is omitted only if it cannot affect future behaviour and is listed by name.
+//   EXPLORE-3. Serializing with a renaming gives the same string as serializing the renamed
+//       replica. Node ids are replaced everywhere, and lists that are ordered by node are sorted
+//       again.
 
-/** `renaming[id]` is the new id of a node; `renaming[0]` is 0, nobody. */
+/** `renaming[id]` is the new id of a node. `renaming[0]` is always 0, which means no node. */
 export type Renaming = readonly number[]
 
 const sameNames: Renaming = [0, 1, 2, 3, 4, 5, 6, 7]
 
-// The explorer sets the timers itself after each step, so that what they were drawn as is nothing.
-// What an output has sent or handed out already is not looked at again by the replica's host; the
-// digest of the machine follows from what it has applied. A field is named with its class, or with
-// the name of the interface for what has none.
+// These fields are omitted. The explorer resets the timers after each step, so their random values
+// do not matter. The host never rereads the parts of an output that it has processed. The state
+// hash follows from the applied entries. Each name starts with the field's class or interface.
 const leftOut: ReadonlySet<string> = new Set([
   'Raft.config',
   'Raft.private_prng',
@@ -65,12 +63,12 @@ export function picture(
   return object(value, renaming)
 }
 
-/** First `inner`, then `outer`. */
+/** Returns the renaming that applies `inner` and then `outer`. */
 export function compose(outer: Renaming, inner: Renaming): Renaming {
   return inner.map((id) => outer[id] as number)
 }
 
-/** All renamings of some nodes, the one that changes nothing first. */
+/** Returns all renamings of the nodes, starting with the identity. */
 export function permutations(nodes: readonly number[]): readonly Renaming[] {
   const found: number[][] = []
   const extend = (chosen: readonly number[]): void => {
@@ -127,13 +125,13 @@ function any(value: unknown, renaming: Renaming): string {
   return object(value as object, renaming)
 }
 
-/** Maps in the core are by node. */
+/** All maps in the core are keyed by node id. */
 function map(value: ReadonlyMap<number, unknown>, renaming: Renaming): string {
   const items = [...value].map(([node, item]) => `${renaming[node]}=${any(item, renaming)}`)
   return `<${items.sort().join(',')}>`
 }
 
-/** Slots of the ring that are free keep old numbers. */
+/** Serializes only the used slots of the ring buffer, because free slots contain stale values. */
 function inflights(window: Window): string {
   const { private_lastIndexes: indexes, private_bytes: bytes } = window
   let text = '('

@@ -1,21 +1,20 @@
-// What can happen next in a state of the group, and what of it is left in the budgets.
-// Owns: the inputs of each replica.  Does not: carry them out (cores.ts).
-//   EXPLORE-12. Timeouts come whenever they like, messages that were sent too; only what a scope
-//       counts is
-//        bounded: terms, entries, crashes, reads, changes, compactions.
+// Enumerates the inputs that are possible in a state of the Raft group, for the model checker. It
+// also tracks the budgets that keep the search finite.
+//   EXPLORE-12. Timeouts may fire and sent messages may arrive at any time. A scope bounds only
+//       terms, entries, crashes, reads, membership changes and compactions.
 
 import { encodeInput, type InputKind } from './inputs.ts'
 import type { Locals } from './locals.ts'
 import type { Scope } from './scope.ts'
 
-/** Counted: two bits each, in this order. */
+/** The number `used` has a two-bit counter for each of these budgets, in this order. */
 const budgets = ['entries', 'crashes', 'reads', 'changes', 'compactions'] as const
 type Budget = (typeof budgets)[number]
 
-/** A crash in the midst of an input comes before one of its first writes. */
+/** A crash may interrupt an input before each of its first writes, up to this many. */
 export const cutsMax = 3
 
-/** False ends the series. */
+/** Visits one possible input. Returning false stops the enumeration. */
 export type Act = (place: number, input: number, used: number) => boolean
 
 export class Possibilities {
@@ -35,7 +34,7 @@ export class Possibilities {
     }
   }
 
-  /** Ends early if `act` says false. */
+  /** Calls `act` for each possible input, until it returns false. */
   forEach(
     locals: readonly number[],
     used: number,
@@ -50,7 +49,7 @@ export class Possibilities {
     }
   }
 
-  /** False if `act` said so. */
+  /** Returns false if `act` stopped the enumeration. */
   #forEachDelivery(
     locals: readonly number[],
     place: number,
@@ -70,7 +69,7 @@ export class Possibilities {
     return true
   }
 
-  /** What happens to a replica without a message. */
+  /** Returns the inputs other than messages, each with the budgets that are used after it. */
   #ownInputs(locals: readonly number[], place: number, used: number): [number, number][] {
     const scope = this.#scope
     const { core } = this.#locals.at(locals[place] as number)
@@ -111,7 +110,7 @@ export class Possibilities {
     return inputs
   }
 
-  /** Its disk is as far behind as it may be: nothing more goes in before a write lands. */
+  /** Returns true if the replica has so many pending writes that it must finish one first. */
   isFull(local: number): boolean {
     return (
       this.#scope.writing === 'async' &&

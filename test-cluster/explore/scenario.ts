@@ -1,6 +1,6 @@
-// A way to a violation as a scenario of raft/core/testdata, to be kept there once it is mended.
-// Owns: the lines.  Does not: find the way (explorer.ts), play it
-// (raft/core/testing/scenario-player.ts).
+// Formats a counterexample from the model checker as a script for
+// raft/core/testing/scenario-player.ts. Once the bug is fixed, the script can be kept in
+// raft/core/testdata as a regression test.
 
 import type { Found } from './explorer.ts'
 import { decodeInput } from './inputs.ts'
@@ -65,7 +65,7 @@ function linesOf(
   }
 }
 
-/** The host's work after an input, or as much of it as comes before the crash. */
+/** Returns `line` followed by the host's work for that input, up to the crash if there is one. */
 function then(node: number, cut: number, scope: Scope, line: string): readonly string[] {
   const crash = [`crash ${node}`, `restart ${node}`]
   if (scope.writing === 'async') return [line, `take ${node}`, `apply ${node}`]

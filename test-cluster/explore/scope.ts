@@ -1,28 +1,28 @@
-// What is explored: how many of everything, and which accidents.
-// Owns: the words of a scope.  Does not: say which scopes are run (scopes.ts).
+// A scope bounds one run of the Raft model checker: how many terms, entries and crashes may occur,
+// and which features are enabled. scopes.ts lists the scopes that are run.
 
 export interface Scope {
   readonly name: string
   readonly voters: readonly number[]
-  /** Replicas beside the voters that begin without a membership. */
+  /** Additional replicas that start with an empty membership. */
   readonly blank: readonly number[]
   readonly termMax: number
-  /** Commands that clients propose, at whatever replica leads. */
+  /** The number of commands that clients may propose to any leader. */
   readonly entriesMax: number
   readonly crashesMax: number
   /**
-   * `round`: an input and all it asks of the disk are one step, and a crash may come before each
-   * write of it. `async`: inputs come while writes are under way, and each lands as a step of its
-   * own.
+   * With `round`, an input and all its disk writes are one step, and a crash may happen before each
+   * write. With `async`, inputs may arrive while writes are pending, and each write completes in a
+   * separate step.
    */
   readonly writing: 'round' | 'async'
-  /** async: outputs that wait for the disk at one replica. */
+  /** In `async` mode, the number of outputs that may wait for the disk on one replica. */
   readonly writesMax: number
   /**
-   * `real`: leaders send what they send. `any`: at every moment a leader may be thought to have
-   * sent whatever Raft allows it to send of its log, and followers every acknowledgement of what
-   * they have. That is more than the core does, so what never happens here never happens there; and
-   * how the core keeps track of each flow makes no difference any more.
+   * With `real`, only the messages that the core sends are delivered. With `any`, a leader is
+   * assumed to have sent every append that Raft allows, and a follower every acknowledgement of its
+   * entries. That is a superset of the core's behaviour, so a safety result still holds for the
+   * core, and its flow control state can be ignored.
    */
   readonly flow: 'real' | 'any'
   readonly preVote: boolean
@@ -32,7 +32,7 @@ export interface Scope {
   /** Changes of the membership, in their order; each may be proposed once, at any leader. */
   readonly changes: readonly Change[]
   readonly compactionsMax: number
-  /** States found equal up to the names of the nodes are visited once. */
+  /** If true, states that differ only in their node ids are visited once. */
   readonly symmetry: boolean
 }
 

@@ -1,5 +1,5 @@
-// Which scopes are explored: the share of every test run, and all of them by `npm run explore`.
-// Owns: the list.  Does not: promise that a scope is complete; the run says so.
+// Lists the scopes (sets of bounds) within which the Raft core is model-checked. Tests run the
+// quick scopes, and `npm run explore` runs all of them and reports which it could finish.
 
 import type { Scope } from './scope.ts'
 
@@ -22,7 +22,7 @@ const base: Scope = {
   symmetry: true,
 }
 
-/** One of two voters gives its place to a third node, by way of a joint state. */
+/** A third node replaces one of two voters through joint consensus. */
 const replace = {
   voters: [1, 2],
   blank: [3],
@@ -37,7 +37,7 @@ const remove = {
   entriesMax: 0,
 } as const
 
-/** In seconds each; these run with every test. */
+/** These scopes take seconds each and are part of every test run. */
 export const quickScopes: readonly Scope[] = [
   { ...base, name: 'terms', termMax: 3, entriesMax: 0, crashesMax: 0 },
   { ...base, name: 'entries', termMax: 2, entriesMax: 1, crashesMax: 0 },
@@ -67,7 +67,7 @@ export const quickScopes: readonly Scope[] = [
   },
 ]
 
-/** In minutes each. */
+/** The additional scopes here take minutes each. */
 export const fullScopes: readonly Scope[] = [
   ...quickScopes,
   { ...base, ...replace, name: 'members crash, two terms', termMax: 2, flow: 'real' },
@@ -94,7 +94,7 @@ export function findScope(name: string): Scope {
   throw new Error(`no scope is called ${name}: ${fullScopes.map((scope) => scope.name).join(', ')}`)
 }
 
-/** For a quick look at something else: `{"termMax":2}` on top of the base. */
+/** Returns the base scope with overrides such as `{"termMax":2}`, for ad hoc runs. */
 export function scopeWith(changes: Partial<Scope>): Scope {
   return { ...base, name: 'given', ...changes }
 }

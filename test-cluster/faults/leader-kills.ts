@@ -1,4 +1,5 @@
-// Leaders die under load, one node after the other, until every shard has lost its leader.
+// A failover test that kills one node after another under load, until every shard has lost its
+// leader once.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -14,18 +15,18 @@ export interface FailoverSize {
   readonly taskCount: number
   readonly perSecond: number
   readonly shardCount: number
-  /** Every third answer of the receiver takes this long, so that kills meet attempts in flight. */
+  /** The delay of every third response, which ensures that attempts are in flight at a kill. */
   readonly slowAnswerMs: number
 }
 
-/** Three do where leaderships stay; a busy machine moves them between two kills. */
+/** Three kills suffice if leaders stay put, but on a busy machine they move between kills. */
 const killsMax = 8
 
 interface LeaderKill extends Kill {
   readonly shards: ReadonlySet<number>
 }
 
-/** Asserts that every task is delivered, and that only what died is repeated. */
+/** Asserts that every task is delivered, and that only attempts affected by a kill are repeated. */
 export async function killEveryLeader(t: TestContext, size: FailoverSize): Promise<void> {
   const { taskCount, perSecond, shardCount, slowAnswerMs } = size
   const { cluster, client, receiver } = await startFixture(t, {
@@ -35,7 +36,7 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
   const load = new Load({
     client,
     prefix: 'f',
-    // As long as it takes: however slow the machine, there is a load at each kill.
+    // The load is unbounded, so that it is still running at each kill even on a slow machine.
     count: Number.POSITIVE_INFINITY,
     perSecond,
     task: (taskId) => ({ webhook: receiver.url, payload: taskId }),
@@ -55,7 +56,7 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
     kills.push({ nodeId, atMs: Date.now(), shards })
     for (const shard of shards) spared.delete(shard)
     await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))
-    // It takes leaderships back, so that the next death meets another node's shards as well.
+    // Wait until the node leads shards again, so that leaders are spread out before the next kill.
     await within(
       30_000,
       `node ${nodeId} leads again`,
@@ -104,7 +105,7 @@ async function shardsLedBy(client: SchedulerClient, nodeId: number): Promise<Set
   return new Set(shards.filter((s) => s.leaderNodeId === nodeId).map((s) => s.shardId))
 }
 
-/** How long each shard that lost its leader fired nothing. */
+/** Describes how long the shards that lost their leader took to deliver tasks again. */
 function describeGap(receiver: Receiver, kill: LeaderKill, shardCount: number): string {
   const { nodeId, atMs, shards } = kill
   const firstAfter = new Map<number, number>()

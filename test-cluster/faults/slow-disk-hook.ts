@@ -1,15 +1,15 @@
-// Loaded into a node before anything else: its disk is slow while there is a file "slow-disk" in
-// the directory where it was started.
+// Tests preload this module into a node. It delays disk writes for as long as a file named
+// "slow-disk" exists in the node's working directory.
 
 import fs, { existsSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 
-/** Longer than half an election timeout. */
+/** The delay is longer than half an election timeout. */
 const slowMs = 400
 
 type Act = (...args: readonly unknown[]) => void
 
-/** As `act`, later. */
+/** Wraps `act` so that it is delayed while the file exists. */
 function slowed(act: Act): Act {
   return (...args) => {
     if (existsSync('slow-disk')) setTimeout(() => act(...args), slowMs)
@@ -17,7 +17,7 @@ function slowed(act: Act): Act {
   }
 }
 
-// All that the log writes with.
+// These are all the functions with which the write-ahead log writes.
 const { write, writev, fdatasync } = fs as unknown as Record<string, Act>
 const hooked = Object.entries({ write, writev, fdatasync }).map(([name, act]) => [
   name,

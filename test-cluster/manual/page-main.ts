@@ -1,5 +1,6 @@
-// Runs one page against a cluster of its own, as the first process of new namespaces: whatever the
-// examples start ends with it. Arguments: the page, and an empty folder. See run-page.ts.
+// Runs the examples of one page of the manual against a fresh cluster. run-page.ts starts this
+// program as the first process in new Linux namespaces, so everything that the examples start ends
+// with it. The arguments are the page's path and an empty folder.
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -12,7 +12,10 @@ import { runPage } from './run-page.ts'
 export const scratch: string = mkdtempSync(join(tmpdir(), 'schedd-manual-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))
 
-/** Just below the limit of a job. Node takes an infinite timeout for the default of one test. */
+/**
+ * This is just below the time limit of a test job. It must be finite, because Node replaces an
+ * infinite timeout with the default for a single test.
+ */
 const suiteMsMax = 590_000
 
 export const isGuide = (page: string): boolean => page.startsWith('docs/guides/')

@@ -1,5 +1,5 @@
-// Reads a page of the manual as a list of steps: its code blocks and the markers above them.
-// Owns: the syntax of the markers (README.md in this folder).  Does not: run a step (steps.ts).
+// Parses a page of the manual into steps, which steps.ts runs. A step is a code block together with
+// the markers (HTML comments) above it. README.md in this folder describes the markers.
 
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
@@ -114,7 +114,8 @@ function stepsOf({ name, text, line }: Part, markers: readonly Part[]): Step[] {
   return [{ type, line, code, exitCode, isBackground: marked.has('background') }]
 }
 
-// A fenced block, which may be indented in a list; a comment; or any other line with text.
+// Matches a fenced block (possibly indented in a list), an HTML comment or any other non-empty
+// line.
 const partPattern =
   /^(?<indent> *)```(?<language>\S*)\n(?<code>[^]*?)^ *```$|^ *<!--(?<comment>[^]*?)-->|^.*\S.*$/gm
 
@@ -136,7 +137,10 @@ function partsOf(page: string): Part[] {
   })
 }
 
-/** The first expected line that the output lacks. Lines count in order; `…` stands for any text. */
+/**
+ * Returns the first expected line that the output lacks. Lines must appear in order, and `…`
+ * matches any text.
+ */
 export function missingLine(expected: string, output: string): string | undefined {
   const squeeze = (line: string): string => line.trim().replaceAll(/\s+/g, ' ')
   let rest = output.split('\n').map(squeeze)
