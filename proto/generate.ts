@@ -3,6 +3,7 @@
 //   gen/types.ts            the types of messages and services; its first line is the stamp, a hash
 //                           of all inputs
 //   gen/field-types.ts      the types of the fields in fields.ts
+//   gen/job-options.json    the options of jobs, for the generators of the clients
 //   gen/schema.json         the public and internal schema, in the form protobufjs loads fastest
 //   gen/files.json          the public file descriptors, for gRPC reflection
 //   gen/comments.json       the public comments, for the OpenAPI document
@@ -17,6 +18,7 @@ import { dirname, join } from 'node:path'
 import protobuf from 'protobufjs'
 import { describeSources } from './describe-sources.ts'
 import { fieldTypesSource } from './field-types-source.ts'
+import { listJobOptions } from './job-options.ts'
 
 const protoFolder = import.meta.dirname
 const projectRoot = dirname(protoFolder)
@@ -24,7 +26,7 @@ const gen = join(protoFolder, 'gen')
 const buf = join(projectRoot, 'node_modules/.bin/buf')
 const require = createRequire(import.meta.url)
 
-const generators = ['generate.ts', 'describe-sources.ts', 'field-types-source.ts']
+const generators = ['generate.ts', 'describe-sources.ts', 'field-types-source.ts', 'job-options.ts']
 /** No file imports them, but errors carry their messages. */
 const errorFiles = ['google/rpc/error_details.proto', 'google/rpc/code.proto']
 
@@ -122,6 +124,7 @@ const index = join(gen, 'types.ts')
 if (!fs.existsSync(index) || !fs.readFileSync(index, 'utf8').startsWith(stamp)) {
   const root = readSchema()
   write('field-types.ts', fieldTypesSource(root))
+  write('job-options.json', `${JSON.stringify(listJobOptions(root))}\n`)
   write('schema.json', `${JSON.stringify(root.toJSON())}\n`)
   const described = describeSources(emptyRoot(), [...sources('sched/v1/*.proto'), ...errorFiles])
   write('files.json', `${JSON.stringify(described.files)}\n`)

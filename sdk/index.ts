@@ -103,6 +103,7 @@ export type {
   EnqueueOptions,
   FailureHandler,
   JobBatch,
+  JobCatchup,
   JobContext,
   JobDigest,
   JobItem,

@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { modelsPath, modelsSource } from './generate.ts'
+import { generateFiles } from './generate.ts'
 
-test('models.go is what the proto files say', () => {
-  const isCurrent = readFileSync(modelsPath, 'utf8') === modelsSource()
-  assert.ok(isCurrent, 'clients/go/schedd/models.go is out of date: run npm run generate')
+test('the generated files are up to date', () => {
+  for (const [path, source] of generateFiles()) {
+    assert.ok(readFileSync(path, 'utf8') === source, `${path} is out of date: run npm run generate`)
+  }
 })

@@ -73,7 +73,7 @@ function reached(root: protobuf.Root, direction: Direction, mark: keyof View = d
   return [...found.values()]
 }
 
-function doc(text: string | null): string {
+export function doc(text: string | null): string {
   const words = (text ?? '')
     .replaceAll(/`[a-z]+(_[a-z]+)+`/g, protobuf.util.camelCase)
     .replaceAll(/\s+/g, ' ')

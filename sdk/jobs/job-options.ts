@@ -3,13 +3,13 @@
 
 import { shown } from '../../proto/index.ts'
 import { invalidArgument } from '../errors.ts'
-import type { RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
-import { type Check, elsewhere, flag, listOf, number, oneOf, shape } from '../shape.ts'
-import { text, textOr, texts, whole } from '../shape.ts'
+import type { ScheduleSettings, TaskInput } from '../generated/types.ts'
+import { type Check, elsewhere, flag, oneOf, shape, text, textOr, texts, whole } from '../shape.ts'
 import { withoutUnset } from '../wire-values.ts'
-import { type Duration, msIn, optionalMs } from './durations.ts'
-import type { EnqueueOptions, Handlers, JobBatch, JobDigest, JobPolicy } from './job-types.ts'
-import type { JobRetry, JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
+import { callOnlyOptions, scheduleOptions, taskOptions } from './generated-options.ts'
+import type { EnqueueOptions, Handlers, JobBatch, JobDigest } from './job-types.ts'
+import type { JobScheduleOptions, JobSettings, Monthly, When } from './job-types.ts'
+import * as codecs from './option-codecs.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 /** The options of `job`, when their types are gone. */
@@ -21,7 +21,7 @@ export interface Declaration extends JobSettings<unknown, unknown, unknown>, Han
   readonly hasFailureHandler?: boolean
 }
 
-export const duration: Check = (value, field) => void msIn(value as Duration, field)
+export const duration: Check = codecs.duration.check
 
 export const callable: Check = (value, field) => {
   if (typeof value !== 'function') throw invalidArgument(field, 'must be a function')
@@ -37,37 +37,9 @@ const store: Check = (value, field) => {
   throw invalidArgument(field, 'is no store: give postgresStore({ connect })')
 }
 
-const policyFields = {
-  retry: shape<JobRetry>({
-    after: listOf(duration),
-    attempts: whole,
-    minBackoff: duration,
-    maxBackoff: duration,
-    maxAge: duration,
-    backoffMultiplier: number,
-    jitter: number,
-  }),
-  timeout: duration,
-  priority: whole,
-  startDeadline: duration,
-}
-
 const whenFields = {
-  cron: text,
-  every: duration,
+  ...codecs.collectChecks(scheduleOptions),
   monthly: shape<Monthly>({ day: whole, at: text, shortMonths: oneOf('last-day', 'skip') }),
-  timeZone: text,
-  startTime: elsewhere,
-  endTime: elsewhere,
-  overlap: oneOf(
-    'skip',
-    'buffer-one',
-    'buffer-all',
-    'cancel-other',
-    'terminate-other',
-    'allow-all',
-  ),
-  catchup: oneOf('skip', 'once', 'all'),
 }
 
 export const handlerFields = {
@@ -82,9 +54,7 @@ export const checkDeclaration: Check = shape<Declaration>({
   output: schema,
   ...handlerFields,
   hasFailureHandler: flag,
-  queue: text,
-  ...policyFields,
-  atMostOnce: flag,
+  ...codecs.collectChecks(taskOptions),
   concurrencyKey: textOr(callable),
   once: store,
   batch: shape<JobBatch>({ size: whole, wait: duration }),
@@ -98,68 +68,24 @@ export const checkScheduleOptions: Check = shape<JobScheduleOptions>({
   labels: texts,
 })
 
-const checkEnqueueOptions = shape<EnqueueOptions>({
-  id: text,
-  ifExists: oneOf('keep', 'replace'),
-  in: elsewhere,
-  at: elsewhere,
-  labels: elsewhere,
-  metadata: elsewhere,
-  ...policyFields,
-  dedupe: elsewhere,
-  orderingKey: elsewhere,
-  concurrencyKey: elsewhere,
-  fairness: elsewhere,
-  jitter: elsewhere,
-  callbacks: elsewhere,
-  retention: elsewhere,
-})
-
-type Constant<Text> = Text extends `${infer A}-${infer B}`
-  ? Uppercase<`${A}_${B}`>
-  : Uppercase<Text & string>
-
-/** `last-day` → `LAST_DAY`. */
-const constantOf = <Text extends string>(word: Text | undefined) =>
-  word?.toUpperCase().replace('-', '_') as Constant<Text> | undefined
-
-export function policyOf({ retry, timeout, priority, startDeadline }: JobPolicy): TaskInput {
-  return withoutUnset<TaskInput>({
-    retry: retry && retryOf(retry),
-    attemptTimeoutMs: optionalMs(timeout, 'timeout'),
-    priority,
-    startDeadlineMs: optionalMs(startDeadline, 'startDeadline'),
-  })
+const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
+  ...callOnlyOptions,
+  ...taskOptions,
 }
 
-function retryOf(retry: JobRetry): RetryInput {
-  const { after, attempts, minBackoff, maxBackoff, maxAge, backoffMultiplier, jitter } = retry
-  return withoutUnset<RetryInput>({
-    waitsMs: after?.map((wait) => msIn(wait, 'retry.after')),
-    // To the server an empty list is none, which would bring the queue's retries.
-    maxAttempts: attempts ?? (after?.length === 0 ? 1 : undefined),
-    minBackoffMs: optionalMs(minBackoff, 'retry.minBackoff'),
-    maxBackoffMs: optionalMs(maxBackoff, 'retry.maxBackoff'),
-    maxAgeMs: optionalMs(maxAge, 'retry.maxAge'),
-    backoffMultiplier,
-    jitter,
-  })
+const checkEnqueueOptions = shape<EnqueueOptions>(codecs.collectChecks(enqueueOptions))
+
+/** Returns the fields that all tasks of a job share. The concurrency key is computed per task. */
+export function policyOf(declaration: Declaration): TaskInput {
+  return codecs.convertOptions(taskOptions, { ...declaration, concurrencyKey: undefined })
 }
 
 export function taskOptionsOf(options: EnqueueOptions): TaskInput {
   checkEnqueueOptions(options, '')
-  const { id, ifExists, in: delay, retention, retry, timeout, startDeadline, ...same } = options
-  if (delay !== undefined && options.at !== undefined) {
+  if (options.in !== undefined && options.at !== undefined) {
     throw invalidArgument('in', 'and at are two times: give one')
   }
-  return withoutUnset<TaskInput>({
-    ...same,
-    ...policyOf({ retry, timeout, startDeadline }),
-    taskId: id,
-    ifExists: constantOf(ifExists),
-    delayMs: optionalMs(delay, 'in'),
-    retentionMs: optionalMs(retention, 'retention'),
-  })
+  return codecs.convertOptions(enqueueOptions, options)
 }
 
 export const hasSchedule = (declaration: Declaration): boolean =>
@@ -168,21 +94,15 @@ export const hasSchedule = (declaration: Declaration): boolean =>
   )
 
 export function scheduleSettingsOf(when: When): ScheduleSettings {
-  const { cron, every, monthly, timeZone, startTime, endTime, overlap, catchup } = when
-  if ([cron, every, monthly].filter((one) => one !== undefined).length !== 1) {
-    throw invalidArgument('cron', 'or every, or monthly: a schedule needs exactly one of them')
+  const { cron, every, monthly, rrule } = when
+  if ([cron, every, monthly, rrule].filter((one) => one !== undefined).length !== 1) {
+    throw invalidArgument('cron', 'a schedule needs exactly one of cron, every, monthly and rrule')
   }
-  const mode = constantOf(catchup)
-  return withoutUnset<ScheduleSettings>({
-    cron: monthly ? cronOf(monthly) : cron,
-    shortMonths: constantOf(monthly?.shortMonths),
-    intervals: every === undefined ? undefined : [{ everyMs: msIn(every, 'every') }],
-    timeZone,
-    startTime,
-    endTime,
-    overlap: constantOf(overlap),
-    catchup: mode && { mode },
-  })
+  const settings = codecs.convertOptions(scheduleOptions, when)
+  if (monthly === undefined) return settings
+  const choices = { 'last-day': 'LAST_DAY', skip: 'SKIP' } as const
+  const shortMonths = monthly.shortMonths && choices[monthly.shortMonths]
+  return withoutUnset<ScheduleSettings>({ ...settings, cron: cronOf(monthly), shortMonths })
 }
 
 function cronOf({ day, at = '00:00', shortMonths }: Monthly): string {

@@ -1,35 +1,17 @@
 // What a job is declared and enqueued with, and what its handlers get.
 
-import type { Catchup, RetryInput, TaskInput } from '../generated/types.ts'
 import type { DedupeStore } from '../receiver/store.ts'
-import type { TimeInput } from '../wire-values.ts'
 import type { WorkerContext, WorkerTask } from '../worker-types.ts'
 import type { AwaitedJobs } from './awaited.ts'
 import type { Duration } from './durations.ts'
+import type { CallOnlyOptions, ScheduleOptions, TaskOptions } from './generated-options.ts'
 import type { GroupMember, MemberPlace, Members } from './group.ts'
 import type { JobFailed } from './job-failed.ts'
 
-/** Either `after`, or a backoff that grows. What is not given is the queue's. */
-export interface JobRetry extends Pick<RetryInput, 'backoffMultiplier' | 'jitter'> {
-  /** The wait before each retry. After the last the job has failed. */
-  readonly after?: readonly Duration[] | undefined
-  /** With the first. */
-  readonly attempts?: number | undefined
-  readonly minBackoff?: Duration | undefined
-  readonly maxBackoff?: Duration | undefined
-  /** No retry starts later than this after the first attempt. */
-  readonly maxAge?: Duration | undefined
-}
+export type { JobCatchup, JobRetry } from './generated-options.ts'
 
-/** What is not given is the queue's. */
-export interface JobPolicy {
-  readonly retry?: JobRetry | undefined
-  /** Of one attempt. */
-  readonly timeout?: Duration | undefined
-  readonly priority?: number | undefined
-  /** A job that has not started this long after it was due expires. */
-  readonly startDeadline?: Duration | undefined
-}
+/** How a job is retried, timed and prioritized. The queue supplies whatever is not set. */
+export type JobPolicy = Pick<TaskOptions, 'retry' | 'timeout' | 'priority' | 'startDeadline'>
 
 export interface Monthly {
   /** 1 to 31. */
@@ -40,26 +22,10 @@ export interface Monthly {
   readonly shortMonths?: 'last-day' | 'skip' | undefined
 }
 
-/** One of `cron`, `every` and `monthly`, and how to keep it. */
-export interface When {
-  readonly cron?: string | undefined
-  readonly every?: Duration | undefined
+/** When a schedule runs. It needs exactly one of `cron`, `every`, `monthly` and `rrule`. */
+export interface When extends ScheduleOptions {
+  /** Runs the job on one day of each month. */
   readonly monthly?: Monthly | undefined
-  /** As `Europe/Berlin`. Default UTC. */
-  readonly timeZone?: string | undefined
-  readonly startTime?: TimeInput | undefined
-  readonly endTime?: TimeInput | undefined
-  /** If the run before has not ended. Default `skip`. */
-  readonly overlap?:
-    | 'skip'
-    | 'buffer-one'
-    | 'buffer-all'
-    | 'cancel-other'
-    | 'terminate-other'
-    | 'allow-all'
-    | undefined
-  /** For runs that were missed while the cluster was down. */
-  readonly catchup?: Lowercase<NonNullable<Catchup['mode']>> | undefined
 }
 
 export interface JobScheduleOptions extends When {
@@ -85,36 +51,19 @@ export interface JobDigest<Input, Wait = Duration> {
 }
 
 /** All of a declaration but its schemas and handlers. `Given` is what producers give. */
-export interface JobSettings<Given, Input, Transaction> extends JobPolicy, When {
-  /** Default: `default`. */
-  readonly queue?: string
-  /** Never repeats an attempt whose outcome is unknown, as after a crash. */
-  readonly atMostOnce?: boolean
+export interface JobSettings<Given, Input, Transaction>
+  extends Omit<TaskOptions, 'concurrencyKey'>,
+    When {
   /** Jobs with one key share the `keyLimit` of their queue. */
   readonly concurrencyKey?: string | ((input: Input) => string)
-  /** The input of the runs that `cron`, `every` or `monthly` makes. */
+  /** The input of the runs that the job's own schedule creates. */
   readonly scheduleInput?: Given
   /** With `postgresStore`, what `run` writes through `context.transaction` is committed once. */
   readonly once?: DedupeStore<Transaction>
 }
 
-type OptionsOfTask = Pick<
-  TaskInput,
-  'metadata' | 'dedupe' | 'orderingKey' | 'concurrencyKey' | 'fairness' | 'jitter' | 'callbacks'
->
-
-/** A policy that is given here replaces the job's. */
-export interface EnqueueOptions extends JobPolicy, OptionsOfTask {
-  /** A natural id, such as `trial-42`. Default: a new one. */
-  readonly id?: string | undefined
-  /** If the id is taken. Default: the error `TASK_EXISTS`. */
-  readonly ifExists?: 'keep' | 'replace' | undefined
-  readonly in?: Duration | undefined
-  readonly at?: TimeInput | undefined
-  readonly labels?: Readonly<Record<string, string>> | undefined
-  /** How long the task and its result are kept after the end. */
-  readonly retention?: Duration | undefined
-}
+/** The options of one call. They override the job's, except that labels are merged. */
+export interface EnqueueOptions extends TaskOptions, CallOnlyOptions {}
 
 export interface MemberOptions
   extends MemberPlace,

@@ -131,6 +131,8 @@ test('a mistake in a declaration is refused at once, by its field', () => {
     [{ monthly: { day: 31 } }, /monthly\.shortMonths: is required/],
     [{ monthly: { day: 1, at: '25:00' } }, /monthly\.at: /],
     [{ cron: '@daily', every: '1h' }, /exactly one/],
+    [{ cron: '@daily', rrule: 'FREQ=DAILY' }, /exactly one/],
+    [{ cron: '@daily', catchup: 'some' }, /a\.catchup: /],
     [{ timeZone: 'Europe/Berlin' }, /exactly one/],
     [
       { timeout: '30s', batch: { size: 2, wait: '1m' } },
@@ -159,6 +161,14 @@ test("the options of one job replace the declaration's, and keep its failure han
   assert.deepEqual(handlers, ['next', 'mail:failure'])
   await assert.rejects(mail.toTask(undefined, { delay: '1h' } as never), /delay: is not a field/)
   await assert.rejects(mail.toTask(undefined, { in: '1h', at: new Date(0) }), /two times/)
+})
+
+test("a call adds to the job's labels, and can switch off atMostOnce", async () => {
+  const mail = job('mail', { labels: { a: '1', b: '1' }, atMostOnce: true, retry: { after: [] } })
+  const task = await mail.toTask(undefined, { labels: { b: '2' }, atMostOnce: false })
+  assert.deepEqual([task.labels, task.deliveryGuarantee], [{ a: '1', b: '2' }, undefined])
+  assert.equal(task.retry?.maxAttempts, 1)
+  assert.deepEqual((await mail.toTask()).labels, { a: '1', b: '1' })
 })
 
 test('what a group or a digest cannot do is refused before anything is sent', async () => {

@@ -49,12 +49,14 @@ export class Job<
   declare readonly '~types': { readonly input: Input; readonly result: Result }
   private readonly declaration: Declaration
   private readonly template: TaskInput
+  /** The callback that runs the job's failure handler, if the job has one. */
+  private readonly failureCallback: CallbackInput | undefined
   private readonly handles: HandleOwner
   private owner: JobOwner | undefined
 
   constructor(name: Name, declaration: Declaration) {
     checkJob(name, declaration)
-    const { queue, atMostOnce, onFailure, hasFailureHandler, output } = declaration
+    const { queue, onFailure, hasFailureHandler, output } = declaration
     this.name = name
     this.queue = queue || 'default'
     this.declaration = declaration
@@ -63,13 +65,8 @@ export class Job<
       worker: { handler: failureHandlerOf(name) },
       includePayload: true,
     }
-    this.template = withoutUnset<TaskInput>({
-      ...policyOf(declaration),
-      worker: { handler: name },
-      queue,
-      deliveryGuarantee: atMostOnce ? 'AT_MOST_ONCE' : undefined,
-      callbacks: onFailure || hasFailureHandler ? [callback] : undefined,
-    })
+    this.failureCallback = onFailure || hasFailureHandler ? callback : undefined
+    this.template = withoutUnset<TaskInput>({ ...policyOf(declaration), worker: { handler: name } })
     this.handles = { name, output, client: () => this.client() }
   }
 
@@ -151,7 +148,7 @@ export class Job<
     field: string,
   ): Promise<ScheduleInput & { readonly scheduleId: string }> {
     this.refuseDigest('have a schedule')
-    const { labels = {} } = when
+    const labels = { ...this.template.labels, ...when.labels }
     const task = await this.taskOf(input, { labels }, field)
     return { ...scheduleSettingsOf(when), scheduleId, labels, task }
   }
@@ -176,8 +173,9 @@ export class Job<
     const contentType = checked.json === '' ? '' : 'application/json'
     const content = { payload: checked.json, contentType, ...this.asEvent(checked, options) }
     const task = { ...this.template, ...content, concurrencyKey, ...own }
-    if (own?.callbacks === undefined) return task
-    return { ...task, callbacks: [...own.callbacks, ...(this.template.callbacks ?? [])] }
+    if (own?.labels) task.labels = { ...this.template.labels, ...own.labels }
+    if (this.failureCallback) task.callbacks = [...(task.callbacks ?? []), this.failureCallback]
+    return task
   }
 
   private asEvent(

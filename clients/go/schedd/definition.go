@@ -3,37 +3,18 @@
 package schedd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
-	"time"
 
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
 // None is the input of a job that takes none, or the result of one that gives none.
 type None struct{}
-
-// JobOptions hold for all tasks of a job. For those that are zero, the queue's settings do.
-type JobOptions struct {
-	// Queue is "default" if empty.
-	Queue string
-	// Retry gives attempts and backoff, or a list of Waits. Default: retries for 3 days.
-	Retry RetryPolicy
-	// Timeout bounds each attempt. Default 30 s.
-	Timeout  time.Duration
-	Priority int
-	// StartDeadline is how late a task may start; later it expires.
-	StartDeadline time.Duration
-	// AtMostOnce does not repeat an attempt whose outcome is unknown.
-	AtMostOnce bool
-	// ConcurrencyKey is the same for all tasks; see also [Definition.KeyedBy].
-	ConcurrencyKey string
-	// HasFailureHandler tells producers to ask for a call of [Definition.OnFailure].
-	HasFailureHandler bool
-}
 
 // Definition is a job: a name, the types of its input and result, and options. It has neither a
 // connection nor a handler, so it can be a variable in a package that producers and workers share.
@@ -76,30 +57,6 @@ func (d *Definition[In, Out]) Name() string { return d.name }
 func (d *Definition[In, Out]) KeyedBy(key func(In) string) *Definition[In, Out] {
 	d.keyOf = key
 	return d
-}
-
-// EnqueueOptions are the fields of a [Task] that differ within a job. [Definition.Task] reaches all.
-type EnqueueOptions struct {
-	// ID is a natural id, such as "trial-42". Default: a new one.
-	ID string
-	// IfExists says what happens if the id is taken. Default: ErrTaskExists.
-	IfExists IfExists
-	// In or At says when the task is due. Default: now.
-	In time.Duration
-	At time.Time
-	// Priority and ConcurrencyKey replace the job's, unless they are zero.
-	Priority       int
-	ConcurrencyKey string
-	OrderingKey    string
-	Labels         map[string]string
-	Metadata       map[string]string
-	Dedupe         Dedupe
-	Jitter         Jitter
-	Fairness       Fairness
-	Retention      time.Duration
-	TraceContext   TraceContext
-	// RequestID is as in [WithRequestID]. Only Enqueue and EnqueueMany use it.
-	RequestID string
 }
 
 // Enqueue returns once the task is durable. An input that does not fit is an ErrInvalidArgument
@@ -175,18 +132,15 @@ func (d *Definition[In, Out]) taskOf(input In, field string, own EnqueueOptions)
 	if err != nil {
 		return Task{}, err
 	}
-	return d.asEvent(input, Task{
-		Queue: t.Queue, Target: t.Target, Payload: t.Payload, ContentType: t.ContentType,
-		RetryPolicy: t.RetryPolicy, AttemptTimeout: t.AttemptTimeout, StartDeadline: t.StartDeadline,
-		DeliveryGuarantee: t.DeliveryGuarantee, Callbacks: t.Callbacks,
-
-		Priority:       cmp.Or(own.Priority, t.Priority),
-		ConcurrencyKey: cmp.Or(own.ConcurrencyKey, t.ConcurrencyKey),
-
-		ID: own.ID, IfExists: own.IfExists, Delay: own.In, ScheduleTime: own.At,
-		OrderingKey: own.OrderingKey, Labels: own.Labels, Metadata: own.Metadata, Dedupe: own.Dedupe,
-		Jitter: own.Jitter, Fairness: own.Fairness, Retention: own.Retention, TraceContext: own.TraceContext,
-	})
+	task := t.toTask()
+	own.applyTo(&task)
+	// Labels are the only option that is merged with the job's instead of replacing it.
+	if t.Labels != nil {
+		task.Labels = t.Labels
+		maps.Copy(task.Labels, own.Labels)
+	}
+	task.Callbacks = d.addFailureCallback(task.Callbacks)
+	return d.asEvent(input, task)
 }
 
 // failureSuffix makes the name of a job's failure handler.
@@ -201,23 +155,24 @@ func (d *Definition[In, Out]) templateOf(input In, field string) (TaskTemplate, 
 		refusal.cause = misfit.Err
 		return TaskTemplate{}, refusal
 	}
-	o := d.options
-	t := TaskTemplate{
-		Queue: o.Queue, Target: ToWorker(d.name), Payload: payload, ContentType: contentTypeOf(payload, ""),
-		RetryPolicy: o.Retry, AttemptTimeout: o.Timeout, StartDeadline: o.StartDeadline,
-		Priority: o.Priority, ConcurrencyKey: o.ConcurrencyKey,
-	}
+	t := TaskTemplate{Target: ToWorker(d.name), Payload: payload, ContentType: contentTypeOf(payload, "")}
+	d.options.applyTo(&t)
+	// The maps are copied so that a change to one task does not change the job.
+	t.Labels, t.Metadata = maps.Clone(t.Labels), maps.Clone(t.Metadata)
 	if d.keyOf != nil {
 		t.ConcurrencyKey = d.keyOf(input)
 	}
-	if o.AtMostOnce {
-		t.DeliveryGuarantee = DeliverAtMostOnce
-	}
-	if o.HasFailureHandler {
-		events := []CallbackEvent{OnDeadLetter, OnMissed}
-		t.Callbacks = []Callback{{Events: events, Target: ToWorker(d.name + failureSuffix), IncludePayload: true}}
-	}
 	return t, nil
+}
+
+// addFailureCallback returns a copy of callbacks that also runs the job's failure handler, if any.
+func (d *Definition[In, Out]) addFailureCallback(callbacks []Callback) []Callback {
+	callbacks = slices.Clone(callbacks)
+	if !d.options.HasFailureHandler {
+		return callbacks
+	}
+	events := []CallbackEvent{OnDeadLetter, OnMissed}
+	return append(callbacks, Callback{Events: events, Target: ToWorker(d.name + failureSuffix), IncludePayload: true})
 }
 
 // atMostOne reads a last argument that may be left out.

@@ -150,3 +150,20 @@ func TestNotesKeepTheNewestLinesUntilTheyAreConfirmed(t *testing.T) {
 	unsent, _ := n.unsent()
 	equal(t, unsent, nil)
 }
+
+// Released programs may compare a When, so it must not gain a slice or a map.
+var _ map[When]bool
+
+func TestCallOverridesJobOptions(t *testing.T) {
+	job := Define[None, None]("mail", JobOptions{
+		Queue: "slow", Priority: 3, Labels: map[string]string{"a": "1", "b": "1"}, HasFailureHandler: true,
+	})
+	callbacks := []Callback{{Events: []CallbackEvent{OnSuccess}, Target: ToWorker("next")}}
+	task := must(job.Task(None{}, EnqueueOptions{Queue: "fast", Labels: map[string]string{"b": "2"}, Callbacks: callbacks}))
+	equal(t, task.Queue, "fast")
+	equal(t, task.Priority, 3)
+	equal(t, task.Labels, map[string]string{"a": "1", "b": "2"})
+	equal(t, task.Callbacks[0].Target, ToWorker("next"))
+	equal(t, task.Callbacks[1].Target, ToWorker("mail:failure"))
+	equal(t, must(job.Task(None{})).Labels["b"], "1")
+}

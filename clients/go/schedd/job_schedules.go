@@ -8,21 +8,6 @@ import (
 	"time"
 )
 
-// When says when a schedule runs. It needs exactly one of Cron, Every and Monthly.
-type When struct {
-	Cron    string
-	Every   time.Duration
-	Monthly Monthly
-	// TimeZone is like "Europe/Berlin". Default UTC.
-	TimeZone string
-	// StartTime and EndTime bound the runs, if they are not zero.
-	StartTime, EndTime time.Time
-	// Overlap decides if the run before has not ended. Default [OverlapSkip].
-	Overlap OverlapPolicy
-	// Catchup decides about runs that were missed while the cluster was down.
-	Catchup CatchupPolicy
-}
-
 // Monthly is one time in each month.
 type Monthly struct {
 	// Day is 1 to 31.
@@ -59,7 +44,7 @@ func (d *Definition[In, Out]) scheduleOf(id string, when When, input In) (*Sched
 	if d.digest != nil {
 		return nil, d.digestCannot("have a schedule")
 	}
-	spec, err := when.spec()
+	schedule, err := when.toSchedule()
 	if err != nil {
 		return nil, err
 	}
@@ -67,28 +52,28 @@ func (d *Definition[In, Out]) scheduleOf(id string, when When, input In) (*Sched
 	if err != nil {
 		return nil, err
 	}
-	return &Schedule{ID: id, Spec: spec, Task: template, OverlapPolicy: when.Overlap, Catchup: when.Catchup}, nil
+	template.Callbacks = d.addFailureCallback(template.Callbacks)
+	schedule.ID, schedule.Task, schedule.Labels = id, template, template.Labels
+	return schedule, nil
 }
 
-func (w When) spec() (ScheduleSpec, error) {
-	spec := ScheduleSpec{TimeZone: w.TimeZone, StartTime: w.StartTime, EndTime: w.EndTime}
-	if w.Cron != "" {
-		spec.Cron = append(spec.Cron, w.Cron)
-	}
-	if w.Every != 0 {
-		spec.Intervals = []Interval{{Every: w.Every}}
-	}
+func (w When) toSchedule() (*Schedule, error) {
+	schedule := &Schedule{}
+	w.applyTo(schedule)
+	spec := &schedule.Spec
+	kindCount := min(len(spec.Cron), 1) + len(spec.Intervals) + len(spec.RRules)
 	if w.Monthly != (Monthly{}) {
 		cron, err := w.Monthly.cron()
 		if err != nil {
-			return spec, err
+			return nil, err
 		}
-		spec.Cron, spec.ShortMonths = append(spec.Cron, cron), w.Monthly.ShortMonths
+		spec.Cron, spec.ShortMonths = []string{cron}, w.Monthly.ShortMonths
+		kindCount++
 	}
-	if len(spec.Cron)+len(spec.Intervals) != 1 {
-		return spec, invalid("When", "needs exactly one of Cron, Every and Monthly")
+	if kindCount != 1 {
+		return nil, invalid("When", "needs exactly one of Cron, Every, Monthly and RRule")
 	}
-	return spec, nil
+	return schedule, nil
 }
 
 func (m Monthly) cron() (string, error) {

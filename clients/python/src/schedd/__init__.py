@@ -13,10 +13,12 @@ from schedd._dedupe import dedupe
 from schedd._errors import FieldViolation, SchedulerError, TryAgain
 from schedd._fields import QueueFields, ScheduleFields, TaskChanges, TaskFields, TemplateFields
 from schedd._jobs.app import App
-from schedd._jobs.calls import JobCall, JobFailed, MemberFailure, MemberResult
+from schedd._jobs.calls import JobFailed, MemberFailure, MemberResult
 from schedd._jobs.groups import All, Group
 from schedd._jobs.job import Job
-from schedd._jobs.options import CallOptions, JobOptions, Monthly, Retry, When
+from schedd._jobs.options import CallOptions, JobOptions, Monthly, When
+from schedd._jobs.producer import JobCall
+from schedd._jobs.retry import Retry
 from schedd._jobs.signature import InvalidPayload, InvalidResult
 from schedd._jobs.starts import InvalidGroup
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, RetryAfter, Snooze

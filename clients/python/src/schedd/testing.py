@@ -11,7 +11,8 @@ from datetime import datetime, timedelta
 from typing import Optional, Union
 
 from schedd._durations import Duration, duration_of
-from schedd._jobs.app import App, Connection
+from schedd._jobs.app import App
+from schedd._jobs.producer import Connection
 from schedd._sync.client import Client
 from schedd._wire import encode, ms_of, parse_time
 from schedd._worker.blocking import Worker

@@ -3,33 +3,26 @@
 from __future__ import annotations
 
 import functools
-import os
 import re
 import weakref
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Optional, Protocol, TypedDict, TypeVar, Union, overload
+from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, overload
 
-from schedd._async import handles as async_handles
 from schedd._async.awaited import AsyncAwaitedJobs
-from schedd._async.client import AsyncClient
-from schedd._async.handles import AsyncHandle
 from schedd._durations import Duration, duration_of
 from schedd._errors import invalid_argument
 from schedd._fields import QueueFields
 from schedd._inputs import queue_json
-from schedd._jobs.calls import JobCall, Shipment
 from schedd._jobs.declaration import Declaration
 from schedd._jobs.groups import All, Member
 from schedd._jobs.handlers import JobHandlers
 from schedd._jobs.job import CoroutineJob, Job, P, R
 from schedd._jobs.options import Digest, JobOptions
+from schedd._jobs.producer import Connection, Producer
 from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
-from schedd._settings import ApiKey, Tls
 from schedd._sync.awaited import AwaitedJobs
-from schedd._sync.client import Client
-from schedd._sync.handles import Handle, send
 from schedd._wire import check_names
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
@@ -47,19 +40,6 @@ all_apps: weakref.WeakSet[App] = weakref.WeakSet()
 
 # The test clock waits in real time for a batch that is being collected.
 TEST_BATCH_WAIT = timedelta(milliseconds=50)
-
-
-class Connection(TypedDict, total=False):
-    """As the options of `Client`."""
-
-    endpoints: Union[str, Sequence[str]]
-    """Default: `SCHEDD_ENDPOINTS`, or else 127.0.0.1:7402."""
-    api_key: ApiKey
-    """Default: `SCHEDD_API_KEY`."""
-    namespace: str
-    """Default: `SCHEDD_NAMESPACE`, or else `default`."""
-    tls: Tls
-    timeout: timedelta
 
 
 class JobDecorator(Protocol):
@@ -89,7 +69,7 @@ class DigestDecorator(Protocol):
     def __call__(self, run: Callable[[list[Item]], R], /) -> Job[[Item], R]: ...
 
 
-class App:
+class App(Producer):
     """Has the jobs of one application. It connects when it is first used.
 
     Args:
@@ -116,21 +96,8 @@ class App:
             queue_json(settings)
         self._store = store
         self._jobs: dict[str, Job[..., Any]] = {}
-        self._client: Optional[Client]
-        self._async_client: Optional[AsyncClient]
-        self._connect(connection)
+        super().__init__(connection)
         all_apps.add(self)
-
-    @property
-    def client(self) -> Client:
-        """For all that jobs do not cover."""
-        self._client = self._client or Client(**self._client_options())
-        return self._client
-
-    @property
-    def async_client(self) -> AsyncClient:
-        self._async_client = self._async_client or AsyncClient(**self._client_options())
-        return self._async_client
 
     @overload
     def job(self, run: Callable[P, Coroutine[Any, Any, R]], /) -> CoroutineJob[P, R]: ...
@@ -218,33 +185,6 @@ class App:
         """`awaited` for asyncio."""
         return AsyncAwaitedJobs(self.async_client, task or current_task())
 
-    def enqueue_many(
-        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
-    ) -> list[Handle[R]]:
-        """Enqueues what `job.prepare` has returned, in few requests.
-
-        If some are refused, it raises, and the others stay enqueued. Repeating it with the error's
-        `request_id` creates only what is missing.
-        """
-        given = _checked(calls)
-        shipment = Shipment(given, request_id)
-        if not self._join_transaction(functools.partial(send, self.client, shipment), shipment):
-            send(self.client, shipment)
-        pairs = zip(shipment.receipts, given)
-        return [Handle(self.client, receipt, call.signature) for receipt, call in pairs]
-
-    async def aenqueue_many(
-        self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
-    ) -> list[AsyncHandle[R]]:
-        """`enqueue_many` for asyncio."""
-        given = _checked(calls)
-        shipment = Shipment(given, request_id)
-        later = functools.partial(send, self.client, shipment)
-        if not await self._ajoin_transaction(later, shipment):
-            await async_handles.send(self.async_client, shipment)
-        pairs = zip(shipment.receipts, given)
-        return [AsyncHandle(self.async_client, receipt, call.signature) for receipt, call in pairs]
-
     def declare(self) -> None:
         """Makes the application's queues and schedules those of its code, as a worker does."""
         declaration, calls = self._declaration(), self.client._calls
@@ -315,45 +255,10 @@ class App:
             handlers.update(own.by_name(TEST_BATCH_WAIT if self._test_id else timedelta.max))
         return handlers
 
-    def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:
-        """`test_id` keeps apart the keys of `once` of tests that share a database."""
-        self._connection = connection
-        self._test_id = test_id
-        self._client = self._async_client = None
-
-    def _client_options(self) -> dict[str, Any]:
-        return {
-            "endpoints": os.environ.get("SCHEDD_ENDPOINTS") or "127.0.0.1:7402",
-            "api_key": os.environ.get("SCHEDD_API_KEY") or None,
-            "namespace": os.environ.get("SCHEDD_NAMESPACE") or "default",
-            **self._connection,
-        }
-
     # Django's application overrides the rest.
 
     def _discover(self) -> None:
         """Imports the modules that have jobs."""
 
-    def _join_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
-    ) -> bool:
-        """True if the caller is in a transaction, whose commit has taken over the write."""
-        return False
-
-    async def _ajoin_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
-    ) -> bool:
-        return False
-
     def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Awaitable[Any]:
         return run()
-
-
-def _checked(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
-    given = list(calls)
-    for at, call in enumerate(given):
-        if not isinstance(call, JobCall):
-            raise invalid_argument(f"calls[{at}]", "give what job.prepare(…) returns")
-        if call.name is not None or call.predecessors:
-            raise invalid_argument(f"calls[{at}]", "named and after are for the members of All(…)")
-    return given

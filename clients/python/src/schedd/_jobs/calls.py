@@ -1,38 +1,13 @@
 """A call of a job on its way to the cluster, and how it can end."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Generic, Literal, Optional, TypeVar
+from dataclasses import dataclass
+from typing import Any, Generic, Literal, Optional, TypeVar
 
 from schedd._fields import TaskFields
-from schedd._jobs.signature import Signature
 from schedd.models import AttemptError, EndReason, Task, TaskState
 
-if TYPE_CHECKING:
-    from schedd._jobs.app import App
-
 R = TypeVar("R")
-R_co = TypeVar("R_co", covariant=True)
-
-
-@dataclass(frozen=True)
-class JobCall(Generic[R_co]):
-    """A job with checked arguments, for `app.enqueue_many` or as a member of a group."""
-
-    fields: TaskFields
-    signature: Signature
-    app: "App"
-    name: Optional[str] = None
-    predecessors: Sequence[str] = ()
-    run_if_failed: bool = False
-
-    def named(self, name: str) -> "JobCall[R_co]":
-        """In a group: what it works on, such as a customer's id. Default: its position."""
-        return replace(self, name=name)
-
-    def after(self, *names: str, run_if_failed: bool = False) -> "JobCall[R_co]":
-        """In a group: it runs when the earlier members of these names are over."""
-        return replace(self, predecessors=(*self.predecessors, *names), run_if_failed=run_if_failed)
 
 
 @dataclass(frozen=True)
@@ -70,10 +45,10 @@ class Shipment:
     """The tasks of one `enqueue` or `enqueue_many`."""
 
     def __init__(
-        self, calls: Sequence[JobCall[object]], request_id: Optional[str], *, is_group: bool = False
+        self, tasks: Sequence[TaskFields], request_id: Optional[str], *, is_group: bool = False
     ) -> None:
-        self.tasks = [call.fields.copy() for call in calls]
-        self.receipts = [Receipt() for _ in calls]
+        self.tasks = [task.copy() for task in tasks]
+        self.receipts = [Receipt() for _ in tasks]
         self.request_id = request_id
         self.is_group = is_group
 

@@ -11,7 +11,8 @@ from schedd._async.handles import AsyncHandle
 from schedd._children import POSITION_MARK, AnyIterable, Child, claim_name, unread
 from schedd._durations import Duration, duration_of
 from schedd._errors import invalid_argument
-from schedd._jobs.calls import JobCall, R_co, Shipment
+from schedd._jobs.calls import Shipment
+from schedd._jobs.producer import JobCall, R_co
 from schedd._sync.handles import Handle
 from schedd.models import GroupPolicy
 
@@ -87,7 +88,7 @@ class Group(Generic[R_co]):
             raise invalid_argument("named", "and after are for a member: this one takes a task_id")
         if if_exists not in (None, "keep"):
             raise invalid_argument("if_exists", 'can only be "keep" for a group')
-        shipment = Shipment([self._last], None, is_group=True)
+        shipment = Shipment([self._last.fields], None, is_group=True)
         if task_id is not None:
             shipment.tasks[0]["task_id"] = task_id
         if if_exists:

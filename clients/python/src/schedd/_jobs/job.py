@@ -15,16 +15,17 @@ from schedd._async.handles import AsyncHandle
 from schedd._errors import invalid_argument
 from schedd._fields import ScheduleFields, TaskFields, TemplateFields
 from schedd._inputs import schedule_json, task_json
-from schedd._jobs.calls import JobCall, JobFailed, Receipt
+from schedd._jobs.calls import JobFailed, Receipt
+from schedd._jobs.generated_options import TaskOptions
 from schedd._jobs.options import (
     CallOptions,
     Digest,
     JobOptions,
-    TaskOptions,
     When,
     schedule_fields,
     task_fields,
 )
+from schedd._jobs.producer import JobCall, Producer
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
 from schedd._wire import check_names, hints_of
@@ -33,8 +34,6 @@ from schedd.models import Callback, Target, WorkerTarget
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec, Self, Unpack
-
-    from schedd._jobs.app import App
 elif sys.version_info >= (3, 10):
     from typing import ParamSpec
 else:
@@ -74,7 +73,7 @@ class Job(Generic[P, R]):
 
     def __init__(
         self,
-        app: App,
+        app: Producer,
         function: Callable[..., Any],
         options: JobOptions,
         batch: Optional[Batch],

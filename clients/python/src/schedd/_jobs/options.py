@@ -1,29 +1,17 @@
 """The options of jobs, and the fields of tasks and schedules that they stand for."""
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from datetime import datetime, timedelta
-from typing import Any, Literal, Optional, TypedDict, Union
+from datetime import timedelta
+from typing import Any, Literal, Optional
 
 from schedd import models
-from schedd._durations import Duration, duration_of
+from schedd._durations import duration_of
 from schedd._errors import invalid_argument
+from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
+from schedd._jobs.retry import Retry, to_retry_policy
 from schedd._wire import encode
-
-
-@dataclass(frozen=True)
-class Retry:
-    """How a job is retried. What is left out is the queue's."""
-
-    attempts: int = 0
-    """The first included."""
-    after: Optional[Sequence[Duration]] = None
-    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff. `[]`: no retry."""
-    min_backoff: Optional[Duration] = None
-    max_backoff: Optional[Duration] = None
-    backoff_multiplier: float = 0.0
-    max_age: Optional[Duration] = None
 
 
 @dataclass(frozen=True)
@@ -58,34 +46,10 @@ class Digest:
         return {"delay": self.wait, "dedupe": dedupe}
 
 
-class When(TypedDict, total=False):
-    """When a schedule runs: by one of `cron`, `every`, `monthly` and `rrule`."""
+class When(ScheduleOptions, total=False):
+    """When a schedule runs. It needs exactly one of `cron`, `every`, `monthly` and `rrule`."""
 
-    cron: Union[str, Sequence[str]]
-    every: Duration
     monthly: Monthly
-    rrule: str
-    time_zone: str
-    start_time: datetime
-    end_time: datetime
-    overlap_policy: models.OverlapPolicy
-    catchup: models.CatchupPolicy
-
-
-class TaskOptions(TypedDict, total=False):
-    """What a job sets for all its tasks, and one call can override. Unset: the queue's."""
-
-    queue: str
-    retry: Union[Retry, models.RetryPolicy]
-    timeout: Duration
-    """Of one attempt; by default 30 seconds."""
-    priority: int
-    """0 to 9, the most urgent."""
-    start_deadline: Duration
-    at_most_once: bool
-    concurrency_key: Union[str, Callable[..., object]]
-    """A function gets the job's arguments."""
-    labels: Mapping[str, str]
 
 
 class JobOptions(TaskOptions, When, total=False):
@@ -104,28 +68,20 @@ class JobOptions(TaskOptions, When, total=False):
     """For a declaration whose `on_failure` is attached where producers do not see it."""
 
 
-class CallOptions(TaskOptions, total=False):
-    """The options of one call. The others are as in `client.tasks.create`."""
+class CallOptions(TaskOptions, CallOnlyOptions, total=False):
+    """The options of one call. They override the job's, except that labels are merged."""
 
-    task_id: str
-    if_exists: Literal["keep", "replace"]
-    delay: Duration
-    at: datetime
-    dedupe: models.Dedupe
-    ordering_key: str
-    metadata: Mapping[str, str]
-    retention: Duration
-    jitter: models.Jitter
-    fairness: models.Fairness
-    callbacks: Sequence[models.Callback]
     request_id: str
+
+
+def _parse_durations(options: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: duration_of(one, key) if key in DURATIONS else one for key, one in options.items()}
 
 
 def task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
     """The fields for `CallOptions`, but for a function as `concurrency_key`."""
-    fields = {key: one for key, one in options.items() if key != "request_id"}
-    for key in fields.keys() & {"timeout", "start_deadline", "delay", "retention"}:
-        fields[key] = duration_of(fields[key], key)
+    fields = _parse_durations(options)
+    fields.pop("request_id", None)
     if "at" in fields and fields["at"] is None:
         # An unset variable must not make a job run early.
         raise invalid_argument("at", "is None: give a time, or leave it out")
@@ -138,26 +94,10 @@ def task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
     if callable(fields.get("concurrency_key")):
         del fields["concurrency_key"]
     if isinstance(fields.get("retry"), Retry):
-        fields["retry"] = _policy_of(fields["retry"])
+        fields["retry"] = to_retry_policy(fields["retry"])
     elif not isinstance(fields.get("retry"), (models.RetryPolicy, type(None))):
         raise invalid_argument("retry", 'give Retry(attempts=5) or Retry(after=["1d", "3d"])')
     return fields
-
-
-def _policy_of(retry: Retry) -> models.RetryPolicy:
-    if isinstance(retry.after, str):
-        raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
-    spans: dict[str, Any] = {
-        key: duration_of(getattr(retry, key), f"retry.{key}")
-        for key in ("min_backoff", "max_backoff", "max_age")
-        if getattr(retry, key) is not None
-    }
-    return models.RetryPolicy(
-        max_attempts=retry.attempts or int(retry.after is not None and not retry.after),
-        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())],
-        backoff_multiplier=retry.backoff_multiplier,
-        **spans,
-    )
 
 
 def schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
@@ -166,9 +106,7 @@ def schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     if len(ways) != 1:
         name = ways[1] if ways else next(iter(when), "when")
         raise invalid_argument(name, "a schedule needs one of cron, every, monthly and rrule")
-    fields = dict(when)
-    if "every" in fields:
-        fields["every"] = duration_of(fields["every"], "every")
+    fields = _parse_durations(when)
     if "monthly" in fields:
         fields.update(_monthly_fields(fields.pop("monthly")))
     return fields

@@ -1,0 +1,42 @@
+"""A short way to write a job's retry policy. Jobs also accept a full `models.RetryPolicy`."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, Optional
+
+from schedd import models
+from schedd._durations import Duration, duration_of
+from schedd._errors import invalid_argument
+
+
+@dataclass(frozen=True)
+class Retry:
+    """How a job is retried. What is left out is the queue's."""
+
+    attempts: int = 0
+    """The first included."""
+    after: Optional[Sequence[Duration]] = None
+    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff. `[]`: no retry."""
+    min_backoff: Optional[Duration] = None
+    max_backoff: Optional[Duration] = None
+    backoff_multiplier: float = 0.0
+    max_age: Optional[Duration] = None
+    jitter: Optional[float] = None
+    """The random share of each backoff, from 0 to 1."""
+
+
+def to_retry_policy(retry: Retry) -> models.RetryPolicy:
+    if isinstance(retry.after, str):
+        raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
+    spans: dict[str, Any] = {
+        key: duration_of(getattr(retry, key), f"retry.{key}")
+        for key in ("min_backoff", "max_backoff", "max_age")
+        if getattr(retry, key) is not None
+    }
+    return models.RetryPolicy(
+        max_attempts=retry.attempts or int(retry.after is not None and not retry.after),
+        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())],
+        backoff_multiplier=retry.backoff_multiplier,
+        jitter=retry.jitter,
+        **spans,
+    )

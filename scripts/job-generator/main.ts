@@ -1,0 +1,130 @@
+// Writes sdk/jobs/generated-options.ts: the types of the options of jobs, and the tables that check
+// them and convert them to the inputs of the plain client. proto/job-options.ts lists the options.
+// Unlike the plain client, a job takes durations as text and choices in lower case.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type protobuf from 'protobufjs'
+import { doc, formatted } from '../sdk-generator/files.ts'
+import * as model from '../sdk-generator/model.ts'
+import { checkOf } from '../sdk-generator/values.ts'
+
+/** A `JobOption` of proto/job-options.ts, which scripts may not import. */
+interface ListedOption {
+  readonly scope: string
+  readonly message: string
+  readonly field: string
+  readonly names: { readonly typescript: string }
+  readonly doc?: string
+}
+
+interface Option {
+  readonly name: string
+  readonly comment: string
+  /** The property of the plain client's input that the option sets. */
+  readonly member: model.Member
+}
+
+/** The source text of an option's type, and of its codec from sdk/jobs/option-codecs.ts. */
+type Syntax = readonly [type: string, codec: string]
+
+/** The options whose type does not follow from the type of their field. */
+const specialSyntax: Readonly<Record<string, Syntax>> = {
+  atMostOnce: ['boolean', 'codecs.atMostOnce'],
+  every: ['Duration', 'codecs.interval'],
+  rrule: ['string', 'codecs.unchanged(text)'],
+  retry: ['JobRetry', 'codecs.retry(retryOptions)'],
+  catchup: ["JobCatchup['mode'] | JobCatchup", 'codecs.catchup(catchupOptions)'],
+}
+
+/** The released names of the options inside `retry`. */
+const retryNames: Readonly<Record<string, string>> = { waitsMs: 'after', maxAttempts: 'attempts' }
+
+export const outputPath: string = join(model.projectRoot, 'sdk/jobs/generated-options.ts')
+
+export function generateJobOptions(root: protobuf.Root): string {
+  const [job, call, schedule] = [
+    readScope(root, 'job'),
+    readScope(root, 'call'),
+    readScope(root, 'schedule'),
+  ]
+  const body = [
+    '/** How a job is retried: after the waits listed in `after`, or with a growing backoff. */',
+    declare('JobRetry', 'retryOptions', 'RetryInput', listNested(job, 'retry')),
+    '/** Which missed runs of a schedule are made up for. */',
+    declare('JobCatchup', 'catchupOptions', 'Catchup', listNested(schedule, 'catchup')),
+    '/** The options that a job sets for all its tasks, and that one call can override. */',
+    declare('TaskOptions', 'taskOptions', 'TaskInput', job),
+    '/** The options that only a call can set. */',
+    declare('CallOnlyOptions', 'callOnlyOptions', 'TaskInput', call),
+    "/** The options of a job's schedule. */",
+    declare('ScheduleOptions', 'scheduleOptions', 'ScheduleSettings', schedule),
+  ].join('\n')
+  const codecCalls = body.match(/codecs\.unchanged.*/g)?.join() ?? ''
+  const findUsed = (pattern: RegExp): string =>
+    [...new Set(codecCalls.match(pattern))].sort().join()
+  const head = `// The options of jobs, and the field of a task or a schedule that each one sets.
+// Generated from proto/job-options.ts by \`npm run generate\`; do not edit.
+
+import { ${findUsed(/\bcheck[A-Z]\w*/g)} } from '../generated/checks.ts'
+import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
+import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../shape.ts'
+import type { Duration } from './durations.ts'
+import * as codecs from './option-codecs.ts'`
+  return formatted(new Map([[outputPath, `${head}\n\n${body}`]])).get(outputPath) ?? ''
+}
+
+function readScope(root: protobuf.Root, scope: string): Option[] {
+  const json = readFileSync(join(model.projectRoot, 'proto/gen/job-options.json'), 'utf8')
+  const listed = (JSON.parse(json) as ListedOption[]).filter((one) => one.scope === scope)
+  return listed.map(({ message, field, names, doc: comment }) => {
+    const shape = model.shapeOf(root, message === 'Schedule' ? 'ScheduleFields' : message)
+    const member = model.ownMembers(shape, 'input').find((one) => one.field.name === field)
+    if (member === undefined) throw new Error(`the SDK has no input for ${message}.${field}`)
+    const name = names.typescript
+    return { name, comment: comment ?? model.commentOf(member, shape, 'input'), member }
+  })
+}
+
+/** Returns an option for each field of the message that the option `parentName` sets. */
+function listNested(options: readonly Option[], parentName: string): Option[] {
+  const parent = options.find(({ name }) => name === parentName) as Option
+  const shape = model.nestedShape(parent.member)
+  const rename = (name: string): string => retryNames[name] ?? name.replace(/Ms$/, '')
+  return model.ownMembers(shape, 'input').map((member) => ({
+    name: rename(member.name),
+    comment: model.commentOf(member, shape, 'input').replaceAll(/(?<=`)\w+(?=`)/g, rename),
+    member,
+  }))
+}
+
+/** Returns the source of an interface and its table. `input` is the type that they convert to. */
+function declare(type: string, table: string, input: string, options: readonly Option[]): string {
+  const properties: string[] = []
+  const rows: string[] = []
+  for (const { name, comment, member } of options) {
+    const [valueType, codec] = specialSyntax[name] ?? deriveSyntax(member, input)
+    properties.push(`${doc(comment)}readonly ${name}?: ${valueType} | undefined\n`)
+    rows.push(`${name}: { field: '${member.name}', codec: ${codec} },\n`)
+  }
+  return `export interface ${type} {\n${properties.join('')}}
+
+export const ${table}: codecs.OptionTable<${type}, ${input}> = {\n${rows.join('')}}\n`
+}
+
+function deriveSyntax(member: model.Member, input: string): Syntax {
+  const { repeated } = member.field
+  if (model.isDuration(member.field)) {
+    return repeated ? ['readonly Duration[]', 'codecs.durations'] : ['Duration', 'codecs.duration']
+  }
+  const choice = model.choiceOf(member)
+  if (choice === undefined || repeated) {
+    return [`${input}['${member.name}']`, `codecs.unchanged(${checkOf(member)})`]
+  }
+  const words = [...choice.values.keys()].map(
+    (one) => `'${one.toLowerCase().replaceAll('_', '-')}'`,
+  )
+  return [words.join(' | '), `codecs.choice(${words.join()})`]
+}
+
+if (import.meta.main) writeFileSync(outputPath, generateJobOptions(model.readSchema()))
