@@ -5,7 +5,8 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { status } from '@grpc/grpc-js'
 import { SchedulerClient } from './index.ts'
-import { Refusal, ScriptedCluster } from './testing/scripted-cluster.ts'
+import { Refusal } from './testing/fake-node.ts'
+import { ScriptedCluster } from './testing/scripted-cluster.ts'
 
 const webhook = 'http://127.0.0.1:9/hook'
 

@@ -6,10 +6,10 @@ import { afterEach, beforeEach, describe, test } from 'node:test'
 import { status } from '@grpc/grpc-js'
 import type { BatchResult } from './client-types.ts'
 import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
+import { Refusal } from './testing/fake-node.ts'
 import {
   itemRefused,
   outcomeUnknown,
-  Refusal,
   ScriptedCluster,
   type SeenCall,
 } from './testing/scripted-cluster.ts'

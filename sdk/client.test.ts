@@ -6,7 +6,8 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { status } from '@grpc/grpc-js'
 import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
-import { notLeader, outcomeUnknown, Refusal, ScriptedCluster } from './testing/scripted-cluster.ts'
+import { Refusal } from './testing/fake-node.ts'
+import { notLeader, outcomeUnknown, ScriptedCluster } from './testing/scripted-cluster.ts'
 
 let cluster: ScriptedCluster
 let client: SchedulerClient

@@ -6,7 +6,7 @@ import { Metadata, status } from '@grpc/grpc-js'
 import { encodeStatus, statusDetailsKey, statusObject } from '../proto/index.ts'
 import { errorOfCall, errorOfItem, finalError, SchedulerError } from './errors.ts'
 import { securityOf } from './security.ts'
-import { Refusal } from './testing/scripted-cluster.ts'
+import { Refusal } from './testing/fake-node.ts'
 
 const write = { requestId: 'r-1', endpoint: 'a:1' }
 const read = { requestId: undefined, endpoint: 'a:1' }

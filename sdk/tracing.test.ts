@@ -8,8 +8,9 @@ import { context, type SpanContext, SpanStatusCode, trace } from '@opentelemetry
 import { enqueueTasks, SchedulerClient, Snooze, Worker } from './index.ts'
 import { createReceiver, memoryStore } from './receiver/index.ts'
 import { setUpTracing } from './testing/application-tracing.ts'
+import { FakeNode } from './testing/fake-node.ts'
 import { ScriptedCluster } from './testing/scripted-cluster.ts'
-import { ScriptedGateway, until } from './testing/scripted-gateway.ts'
+import { until } from './testing/scripted-stream.ts'
 
 const { tracer, ended } = setUpTracing()
 beforeEach(() => ended.reset())
@@ -91,7 +92,7 @@ test('the outbox stores the context of who enqueues', async () => {
 })
 
 test("a handler runs below its attempt, not below the worker's start", async (t) => {
-  const gateway = await ScriptedGateway.start()
+  const gateway = await new FakeNode().start()
   const worker = new Worker({
     endpoints: [gateway.address],
     handlers: {

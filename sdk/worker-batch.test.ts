@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { batched, type BatchHandler, Worker } from './index.ts'
-import { ScriptedGateway, until } from './testing/scripted-gateway.ts'
+import { FakeNode } from './testing/fake-node.ts'
+import { until } from './testing/scripted-stream.ts'
 
 async function start(t: TestContext, handler: BatchHandler) {
-  const gateway = await ScriptedGateway.start()
+  const gateway = await new FakeNode().start()
   const mail = batched(handler, { size: 3, waitMs: 3_600_000 })
   const worker = new Worker({
     endpoints: [gateway.address],

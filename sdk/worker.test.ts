@@ -13,12 +13,12 @@ import {
   Worker,
 } from './index.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
-import { Refusal } from './testing/scripted-cluster.ts'
-import { ScriptedGateway, type ScriptedStream, until } from './testing/scripted-gateway.ts'
+import { FakeNode, Refusal } from './testing/fake-node.ts'
+import { type ScriptedStream, until } from './testing/scripted-stream.ts'
 import type { WorkerContext, WorkerOptions, WorkerTask } from './worker-types.ts'
 
 interface Fixture {
-  readonly gateway: ScriptedGateway
+  readonly gateway: FakeNode
   readonly worker: Worker
   readonly stream: ScriptedStream
 }
@@ -31,7 +31,7 @@ async function start(
   options: Partial<WorkerOptions> & { readonly ttlMs?: number } = {},
 ): Promise<Fixture> {
   const { ttlMs, ...rest } = options
-  const gateway = await ScriptedGateway.start(ttlMs)
+  const gateway = await new FakeNode({ leaseTtlMs: ttlMs }).start()
   const endpoints = [gateway.address]
   const worker = new Worker({ handlers: { mail }, concurrency: 2, ...rest, endpoints } as never)
   t.after(async () => {

@@ -29,14 +29,14 @@ test('a new key has the roles that were written, and is printed once', async () 
 })
 
 test('the API key comes from a file or the environment, and is sent with every call', async () => {
-  node.shown.length = 0
+  node.authorizations.length = 0
   node.answers = { GetCaller: { actor: 'key/abc', grants: [{ role: 'ROLE_VIEWER' }] } }
   const file = join(home, 'api.key')
   writeFileSync(file, 'schedd_file\n')
   const ran = await run(['whoami', '--api-key-file', file])
   assert.match(ran.stdout, /key\/abc\n.*viewer/)
   await run(['whoami'], { env: { SCHEDCTL_API_KEY: 'schedd_env' } })
-  assert.deepEqual([...new Set(node.shown)], ['Bearer schedd_file', 'Bearer schedd_env'])
+  assert.deepEqual([...new Set(node.authorizations)], ['Bearer schedd_file', 'Bearer schedd_env'])
   const missing = await run(['whoami', '--api-key-file', '/none'])
   assert.equal(missing.code, exitCodes.usage)
   assert.match(missing.stderr, /\/none cannot be read/)

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
+import { FakeNode } from '#sdk/fake-node'
 import { createProgram } from '../program.ts'
-import { FakeNode } from '../testing/fake-node.ts'
 import { given, task } from '../testing/schedctl-process.ts'
 import { type Candidates, candidatesOf } from './candidates.ts'
 

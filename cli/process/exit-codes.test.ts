@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import type { FakeRefusal } from '../testing/fake-node.ts'
+import type { FakeRefusal } from '#sdk/fake-node'
 import { lines, schedctlOfFile, task } from '../testing/schedctl-process.ts'
 
 const { node, run } = schedctlOfFile()

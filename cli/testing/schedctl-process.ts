@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach } from 'node:test'
 import { compileCache } from './compile-cache.ts'
-import { FakeNode } from './fake-node.ts'
+import { FakeNode } from '#sdk/fake-node'
 
 const main = join(import.meta.dirname, '..', 'main.ts')
 const repeatMain = join(import.meta.dirname, 'repeat-main.ts')

@@ -2,15 +2,15 @@
 // Owns: the ports and their connections.  Does not: decide what becomes of a call (script.ts).
 
 import { once } from 'node:events'
-import { createServer as createHttpServer, type ServerResponse } from 'node:http'
-import { createServer, type Server as Listener, type Socket } from 'node:net'
-import { Server, ServerCredentials, type ServerUnaryCall } from '@grpc/grpc-js'
+import { createServer, type ServerResponse } from 'node:http'
+import type { ServerUnaryCall } from '@grpc/grpc-js'
 import { systemClock } from '#base/clock'
 import { serverStream, unary, waitMaxMs } from '#engine/api/request/status'
 import { RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
 import { SchedulerError } from '#engine/kernel/errors'
 import { serviceDefinition } from '#proto'
+import { FakeNode } from '#sdk/fake-node'
 import type { Method, RealNode } from './real-node.ts'
 import { type Call, type Kind, never, pass, type Script } from './script.ts'
 import { relayWorkerStream, type WorkerStream } from './worker-stream-relay.ts'
@@ -56,42 +56,32 @@ export class ScriptedNode {
   readonly grpc: string
   readonly rest: string
   private readonly options: NodeOptions
-  private readonly grpcServer = new Server({ 'grpc.enable_channelz': 0 })
-  private readonly listeners: readonly (readonly [Listener, port: number])[]
-  private readonly sockets = new Set<Socket>()
+  private readonly grpcServer: FakeNode
+  private readonly restServer = createServer((_, response) => void this.serveRest(response))
 
   constructor(options: NodeOptions) {
     this.options = options
     this.id = options.id
     this.grpc = `127.0.0.1:${options.grpcPort}`
     this.rest = `http://127.0.0.1:${options.restPort}`
-    this.listeners = [
-      [this.grpcListener(), options.grpcPort],
-      [createHttpServer((_, response) => void this.serveRest(response)), options.restPort],
-    ]
-    for (const [listener] of this.listeners) {
-      listener.on('connection', (socket: Socket) => {
-        this.sockets.add(socket)
-        socket.on('close', () => this.sockets.delete(socket))
-      })
-    }
+    const createHandler = (name: string): unknown => this.grpcHandler(name)
+    this.grpcServer = new FakeNode({ port: options.grpcPort, createHandler })
   }
 
   async start(): Promise<void> {
-    for (const [listener, port] of this.listeners) {
-      await once(listener.listen(port, '127.0.0.1'), 'listening')
-    }
+    await this.grpcServer.start()
+    await once(this.restServer.listen(this.options.restPort, '127.0.0.1'), 'listening')
   }
 
   /** As a crash: connections are cut, and new ones are refused until the next `start`. */
   kill(): void {
-    for (const [listener] of this.listeners) listener.close()
-    for (const socket of this.sockets) socket.destroy()
+    this.grpcServer.kill()
+    this.restServer.close().closeAllConnections()
   }
 
   close(): void {
     this.kill()
-    this.grpcServer.forceShutdown()
+    this.grpcServer.stop()
   }
 
   private async answer(name: string, request: object, caller: Caller): Promise<object> {
@@ -129,19 +119,10 @@ export class ScriptedNode {
     response.writeHead(status, { ...headers, 'content-type': 'application/json' }).end(body)
   }
 
-  private grpcListener(): Listener {
-    for (const service of services) {
-      const definition = methodsOf(service)
-      const handlers = Object.keys(definition).map((name) => [name, this.grpcHandler(name)])
-      this.grpcServer.addService(definition, Object.fromEntries(handlers) as never)
-    }
-    const injector = this.grpcServer.createConnectionInjector(ServerCredentials.createInsecure())
-    return createServer({ noDelay: true }, (socket) => injector.injectConnection(socket))
-  }
-
   private grpcHandler(name: string): unknown {
     const { script, real, id: node } = this.options
-    const method = methods.get(name) as Method
+    const method = methods.get(name)
+    if (method === undefined) return undefined
     if (name === 'PollTasks') {
       return serverStream((call) => {
         const caller = this.grpcCaller(call, (error) => call.emit('error', error))
@@ -168,9 +149,7 @@ export class ScriptedNode {
     return {
       authorization: String(call.metadata.get('authorization')[0] ?? ''),
       cut: () => {
-        for (const socket of this.sockets) {
-          if (peer.endsWith(`:${socket.remotePort}`)) socket.destroy()
-        }
+        this.grpcServer.cut(peer)
         return never()
       },
       badGateway: () => {

@@ -1,17 +1,10 @@
-// A cluster for tests: real gRPC servers in this process, whose answers a test can script.
-// Owns: nodes, a shard map, and tasks with the server's promise about request ids: the same task id
-// under the same request id is created once.  Does not: fire, persist, or replicate anything.
+// A cluster of fake nodes with a shard map, whose answers a test can script. By default it keeps the
+// real server's promise about request ids: a task id that is sent again with the same request id is
+// created only once. It does not run, store or replicate tasks.
 
-import { Metadata, Server, ServerCredentials, status } from '@grpc/grpc-js'
-import {
-  encodeStatus,
-  type RichStatus,
-  serviceDefinition,
-  shardOf,
-  type StatusDetail,
-  statusDetailsKey,
-  statusObject,
-} from '../../proto/index.ts'
+import { status } from '@grpc/grpc-js'
+import { shardOf, statusObject } from '../../proto/index.ts'
+import { FakeNode, Refusal } from './fake-node.ts'
 
 export interface ScriptedTask {
   readonly taskId: string
@@ -36,28 +29,7 @@ export interface SeenCall {
 }
 
 /** Throws a {@link Refusal} to refuse; a promise that stays open is a node that says nothing. */
-type Answer = (request: ScriptedRequest, node: ScriptedNode) => object | Promise<object>
-
-/** What a server says no with. */
-export class Refusal extends Error {
-  override readonly name = 'Refusal'
-  readonly rich: RichStatus
-
-  constructor(
-    grpc: number,
-    reason: string,
-    facts: {
-      readonly tryAgain: string
-      readonly metadata?: Readonly<Record<string, string>>
-      readonly details?: readonly StatusDetail[]
-    },
-  ) {
-    super(`refused: ${reason}`)
-    const metadata = { ...facts.metadata, try_again: facts.tryAgain }
-    const info: StatusDetail = { type: 'ErrorInfo', reason, domain: 'schedd', metadata }
-    this.rich = { code: grpc, message: this.message, details: [info, ...(facts.details ?? [])] }
-  }
-}
+type Answer = (request: ScriptedRequest, node: FakeNode) => object | Promise<object>
 
 export const notLeader = (leader: number): Refusal =>
   new Refusal(status.UNAVAILABLE, 'NOT_LEADER', {
@@ -71,71 +43,8 @@ export const outcomeUnknown = (): Refusal =>
 export const taskExists = (): Refusal =>
   new Refusal(status.ALREADY_EXISTS, 'TASK_EXISTS', { tryAgain: 'no' })
 
-export class ScriptedNode {
-  readonly id: number
-  private readonly server = new Server()
-  address = ''
-
-  constructor(id: number) {
-    this.id = id
-  }
-
-  async start(
-    answer: (method: string, request: ScriptedRequest) => Promise<object>,
-  ): Promise<void> {
-    for (const name of ['TaskService', 'ScheduleService', 'ClusterService'] as const) {
-      const definition = serviceDefinition(name)
-      const handlers = Object.keys(definition).map((method) => [
-        method,
-        (call: { request: ScriptedRequest }, done: (error: unknown, answer?: object) => void) => {
-          void this.reply(answer(method, call.request), done)
-        },
-      ])
-      this.server.addService(definition, Object.fromEntries(handlers) as never)
-    }
-    const port = await new Promise<number>((resolve, reject) => {
-      const credentials = ServerCredentials.createInsecure()
-      this.server.bindAsync('127.0.0.1:0', credentials, (error, bound) =>
-        error === null ? resolve(bound) : reject(error),
-      )
-    })
-    this.address = `127.0.0.1:${port}`
-  }
-
-  private async reply(
-    answer: Promise<object>,
-    done: (error: unknown, answer?: object) => void,
-  ): Promise<void> {
-    let message: object
-    try {
-      message = await answer
-    } catch (error) {
-      done(serviceErrorOf(error))
-      return
-    }
-    done(null, message)
-  }
-
-  /** As a crash: what is under way is cut. */
-  kill(): void {
-    this.server.forceShutdown()
-  }
-}
-
-function serviceErrorOf(error: unknown): object {
-  if (!(error instanceof Refusal)) {
-    return {
-      code: status.INTERNAL,
-      details: error instanceof Error ? error.message : String(error),
-    }
-  }
-  const metadata = new Metadata()
-  metadata.set(statusDetailsKey, encodeStatus(error.rich))
-  return { code: error.rich.code, details: error.message, metadata }
-}
-
 export class ScriptedCluster {
-  readonly nodes: ScriptedNode[] = []
+  readonly nodes: FakeNode[] = []
   readonly shardCount: number
   /** Every call but GetShardMap, in the order of arrival. */
   readonly calls: SeenCall[] = []
@@ -149,16 +58,18 @@ export class ScriptedCluster {
   private constructor(nodeCount: number, shardCount: number) {
     this.shardCount = shardCount
     this.leaders = Array.from({ length: shardCount }, (_, i) => (i % nodeCount) + 1)
-    for (let id = 1; id <= nodeCount; id += 1) this.nodes.push(new ScriptedNode(id))
+    for (let id = 1; id <= nodeCount; id += 1) {
+      const node: FakeNode = new FakeNode({
+        id,
+        answer: ({ method, request }) => this.handle(node, method, request),
+      })
+      this.nodes.push(node)
+    }
   }
 
   static async start(nodeCount = 3, shardCount = 6): Promise<ScriptedCluster> {
     const cluster = new ScriptedCluster(nodeCount, shardCount)
-    await Promise.all(
-      cluster.nodes.map((node) =>
-        node.start((method, request) => cluster.handle(node, method, request)),
-      ),
-    )
+    await Promise.all(cluster.nodes.map((node) => node.start()))
     return cluster
   }
 
@@ -196,10 +107,10 @@ export class ScriptedCluster {
   }
 
   stop(): void {
-    for (const node of this.nodes) node.kill()
+    for (const node of this.nodes) node.stop()
   }
 
-  private handle(node: ScriptedNode, method: string, request: ScriptedRequest): Promise<object> {
+  private handle(node: FakeNode, method: string, request: ScriptedRequest): Promise<object> {
     if (method === 'GetShardMap') return Promise.resolve(this.shardMap())
     this.calls.push({ node: node.id, method, request })
     for (const one of this.waiting) {

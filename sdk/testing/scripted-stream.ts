@@ -1,8 +1,8 @@
-// Nodes that workers connect to, for tests: what they say is the test's.
-// Owns: streams, and what came over them.  Does not: lease, or remember anything.
+// The node's end of a worker's stream, for the fake node of fake-node.ts. It records what the worker
+// sends, and the test decides which tasks to assign. It keeps no leases.
 
-import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'
-import { type MessageOutputs, serviceDefinition } from '../../proto/index.ts'
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import type { MessageOutputs } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 
 type Request = MessageOutputs['PollTasksRequest']
@@ -70,38 +70,6 @@ export class ScriptedStream {
 
   cut(): void {
     this.call.end()
-  }
-}
-
-export class ScriptedGateway {
-  readonly streams: ScriptedStream[] = []
-  private readonly server = new Server()
-  address = ''
-
-  static async start(ttlMs = 60_000): Promise<ScriptedGateway> {
-    const gateway = new ScriptedGateway()
-    const pollTasks = (call: ServerDuplexStream<Request, object>): void => {
-      gateway.streams.push(new ScriptedStream(call, ttlMs))
-    }
-    gateway.server.addService(serviceDefinition('WorkerService'), { PollTasks: pollTasks })
-    const port = await new Promise<number>((resolve, reject) => {
-      const credentials = ServerCredentials.createInsecure()
-      gateway.server.bindAsync('127.0.0.1:0', credentials, (error, bound) =>
-        error === null ? resolve(bound) : reject(error),
-      )
-    })
-    gateway.address = `127.0.0.1:${port}`
-    return gateway
-  }
-
-  /** The stream that a worker opened as the n-th, once it has said hello. */
-  async stream(at: number): Promise<ScriptedStream> {
-    await until(() => this.streams[at]?.hello !== undefined)
-    return this.streams[at] as ScriptedStream
-  }
-
-  stop(): void {
-    this.server.forceShutdown()
   }
 }
 
