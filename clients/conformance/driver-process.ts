@@ -1,5 +1,6 @@
 // A running driver: sends it commands, and sorts its output into replies and events.
 
+import assert from 'node:assert/strict'
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
@@ -19,12 +20,14 @@ export interface DriverOptions {
 
 const exitMsMax = 20_000
 
+export const workCommand = '{"op":"work"}\n'
+
 export class DriverProcess {
   readonly events = new EventLog<HandlerEvent>()
   private readonly child: ChildProcessByStdio<Writable, Readable, null>
   private readonly waiting = new Map<number, (reply: Reply) => void>()
   /** Resolves with the exit code, the signal, or why it did not start. */
-  private readonly ended: Promise<unknown>
+  readonly ended: Promise<unknown>
   private lastId = 0
 
   constructor({ command, args = [], env, cwd }: DriverOptions) {
@@ -58,6 +61,29 @@ export class DriverProcess {
     // A case that has failed no longer waits for its calls.
     reply.catch(() => {})
     return { id, reply }
+  }
+
+  /** Sends a command that has to succeed, and returns its result. */
+  async ask<Result = object>(op: string, fields: object, timeoutMs?: number): Promise<Result> {
+    const { ok, error } = await this.send({ op, session: '', ...fields }, timeoutMs).reply
+    assert.equal(error, undefined, `${op} failed: ${JSON.stringify(error)}`)
+    return ok as Result
+  }
+
+  /** Connects the session that `ask` uses to the REST port of a node without access control. */
+  async connect(address: string, namespace: string): Promise<void> {
+    const limits = { deadlineMs: waitMsMax, attemptTimeoutMs: waitMsMax }
+    await this.ask('connect', {
+      rest: [`http://${address}`],
+      namespace,
+      apiKey: 'unused',
+      ...limits,
+    })
+  }
+
+  /** Turns the driver into the worker of its application. It takes no more commands. */
+  work(): void {
+    this.child.stdin.end(workCommand)
   }
 
   async kill(): Promise<void> {

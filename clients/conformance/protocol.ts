@@ -89,6 +89,10 @@ export interface Failure {
   readonly retryAfterMs?: number
   readonly metadata?: Readonly<Record<string, string>>
   readonly fields?: readonly string[]
+  /** This field and the next two are set if the code is `JOB_FAILED`. */
+  readonly errorType?: string
+  readonly state?: string
+  readonly endReason?: string | undefined
 }
 
 export interface Reply {

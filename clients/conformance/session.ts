@@ -103,9 +103,7 @@ export class Session {
 
   /** The result of a command that has to succeed. */
   async ok<O extends Op>(op: O, fields: Commands[O], timeoutMs?: number): Promise<ResultOf<O>> {
-    const { ok, error } = await this.send(op, fields, timeoutMs).reply
-    assert.equal(error, undefined, `${op} failed: ${JSON.stringify(error)}`)
-    return ok as ResultOf<O>
+    return await this.driver.ask(op, { session: this.namespace, ...fields }, timeoutMs)
   }
 
   /** The error of a command that has to fail with `expected`, such as `TASK_EXISTS no`. */

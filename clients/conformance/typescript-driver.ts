@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline'
 import {
   type AttemptAborted,
   type CallOptions,
+  JobFailed,
   NonRetryableError,
   RetryAfter,
   SchedulerClient,
@@ -17,6 +18,7 @@ import {
 } from '#sdk'
 import { createReceiver, createVerifier, memoryStore, SignatureError } from '#sdk/receiver'
 import type { Commands, Failure, HandlerEvent, Op, Outcome, Reply, TaskResult } from './protocol.ts'
+import { app, type JobCommand, runJobCommand } from './typescript-jobs.ts'
 
 interface Session {
   readonly name: string
@@ -162,6 +164,10 @@ function resultOf({ taskId, state, payload, scheduleTime }: Task): TaskResult {
 
 function failureOf(error: Error, op: Op): Failure {
   const { message } = error
+  if (error instanceof JobFailed) {
+    const { errorType, state, endReason } = error
+    return { code: 'JOB_FAILED', tryAgain: 'no', message, errorType, state, endReason }
+  }
   if (error instanceof SchedulerError) {
     const { code, tryAgain, requestId, retryAfterMs, metadata, violations } = error
     const fields = violations.map(({ field }) => field)
@@ -182,7 +188,10 @@ async function execute(command: Command): Promise<void> {
   calls.set(id, control)
   const options = { signal: control.signal, ...defined({ deadlineMs, requestId }) }
   try {
-    const result = await operations[op](command as never, sessions.get(session) as Session, options)
+    const result =
+      'job' in command
+        ? await runJobCommand(command as object as JobCommand)
+        : await operations[op](command as never, sessions.get(session) as Session, options)
     say({ id, ok: result ?? {} })
   } catch (error) {
     say({ id, error: failureOf(error as Error, op) })
@@ -191,7 +200,16 @@ async function execute(command: Command): Promise<void> {
   }
 }
 
-for await (const line of createInterface({ input: process.stdin })) {
-  void execute(JSON.parse(line) as Command)
+/** Runs commands until the input ends, or until the command `work` takes over the process. */
+async function serve(): Promise<'ended' | 'work'> {
+  for await (const line of createInterface({ input: process.stdin })) {
+    const command = JSON.parse(line) as Command | { readonly op: 'work' }
+    if (command.op === 'work') return 'work'
+    void execute(command)
+  }
+  return 'ended'
 }
-process.exit(0)
+
+if ((await serve()) === 'ended') process.exit(0)
+// The process has to end by itself when the worker has stopped, as a user's program would.
+await app.work()

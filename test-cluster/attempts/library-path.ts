@@ -3,45 +3,27 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
 import { waitMsMax } from '../../clients/conformance/event-log.ts'
 import type { Commands, Op } from '../../clients/conformance/protocol.ts'
-import { goFor } from '../servers/go.ts'
-import { pythonEnv, pythonFor } from '../servers/python.ts'
+import { buildGoDriver, findPythonDriver, typescriptDriver } from '../clients/drivers.ts'
 import type { Path, Place, Run } from './path.ts'
 
-const clients = join(import.meta.dirname, '../../clients')
+export const nodePath = (t: TestContext): Path => libraryPath(t, 'Node', typescriptDriver)
 
-export function nodePath(t: TestContext): Path {
-  const driver = join(clients, 'conformance/typescript-driver.ts')
-  return libraryPath(t, 'Node', { command: process.execPath, args: [driver] })
-}
-
-/** Skips the test and returns undefined if Python is not available. */
+/** Returns undefined if Python is missing. The test is then skipped and has to return. */
 export async function pythonPaths(t: TestContext): Promise<Path[] | undefined> {
-  const [oldest, recent] = await Promise.all([pythonFor(t, 'oldest'), pythonFor(t, 'recent')])
-  if (oldest === undefined || recent === undefined) return undefined
-  const driver = join(clients, 'python/tests/conformance_driver.py')
-  return [
-    libraryPath(t, 'blocking', { command: oldest, args: [driver, 'blocking'], env: pythonEnv }),
-    libraryPath(t, 'asyncio', { command: recent, args: [driver, 'asyncio'], env: pythonEnv }),
-  ]
+  const blocking = await findPythonDriver(t, 'oldest', 'blocking')
+  const asyncio = await findPythonDriver(t, 'recent', 'asyncio')
+  if (blocking === undefined || asyncio === undefined) return undefined
+  return [libraryPath(t, 'blocking', blocking), libraryPath(t, 'asyncio', asyncio)]
 }
 
-/** Skips the test and returns undefined if Go is not available. */
+/** Returns undefined if Go is missing. The test is then skipped and has to return. */
 export async function goPath(t: TestContext): Promise<Path | undefined> {
-  const go = await goFor(t)
-  if (go === undefined) return undefined
-  const scratch = mkdtempSync(join(tmpdir(), 'schedd-go-'))
-  t.after(() => rmSync(scratch, { recursive: true }))
-  const command = join(scratch, 'driver')
-  await go.run(`go build -o '${command}' ./internal/driver`, join(clients, 'go'))
-  // A data race terminates the driver, which fails the tests.
-  return libraryPath(t, 'Go', { command, env: { ...go.env, GORACE: 'halt_on_error=1' } })
+  const driver = await buildGoDriver(t)
+  return driver && libraryPath(t, 'Go', driver)
 }
 
 function libraryPath(t: TestContext, name: string, options: DriverOptions): Path {

@@ -8,9 +8,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { DriverProcess } from '../../clients/conformance/driver-process.ts'
+import { DriverProcess, workCommand } from '../../clients/conformance/driver-process.ts'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { goFor, testServerIn } from '../servers/go.ts'
+import { buildGoDriver } from './drivers.ts'
 
 const module = join(import.meta.dirname, '../../clients/go')
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-go-jobs-'))
@@ -25,23 +26,19 @@ test('jobs pass their tests on the test clock', async (t) => {
 })
 
 test('a worker and a watcher outlast their node, and a second signal ends the worker', async (t) => {
-  const go = await goFor(t)
-  if (go === undefined) return
-  const command = join(scratch, 'program')
-  await go.run(`go build -o '${command}' ./internal/jobprogram`, module)
+  const driver = await buildGoDriver(t)
+  if (driver === undefined) return
   const { cluster, client } = await startFixture(t, { cluster: { nodes: 1, shards: 1 } })
-  const env = { ...go.env, SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}` }
-  const producer = new DriverProcess({ command, args: ['produce'], env })
+  const env = { ...driver.env, SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}` }
+  const producer = new DriverProcess({ ...driver, env })
   t.after(() => producer.kill())
-  const ask = async (op: string, fields: object) => {
-    const request = { op, session: '', job: 'report', ...fields }
-    const reply = await producer.send(request, 120_000).reply
-    assert.ok('ok' in reply, JSON.stringify(reply))
-    return reply.ok as { state?: string; lines?: { message: string }[] }
-  }
+  type Watched = { state?: string; lines?: { message: string }[] }
+  const ask = (op: string, fields: object) =>
+    producer.ask<Watched>(op, { job: 'report', ...fields }, 120_000)
 
   await cluster.process(1).kill()
-  const worker = spawn(command, ['work'], { env })
+  const worker = spawn(driver.command, { env })
+  worker.stdin.end(workCommand)
   const exited = once(worker, 'close')
   t.after(() => worker.kill('SIGKILL'))
   let log = ''

@@ -10,11 +10,10 @@ import { after, test } from 'node:test'
 import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
 import { runConformance } from '../../clients/conformance/suite.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
-import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor, testServerIn } from '../servers/go.ts'
-import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { buildGoDriver, writePostgresWorkspace } from './drivers.ts'
 
 const module = join(import.meta.dirname, '../../clients/go')
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-go-'))
@@ -61,13 +60,11 @@ test('go test passes, against a node with mutual TLS and API keys', async (t) =>
 
 test('the PostgreSQL store works with a real server and driver', async (t) => {
   const go = await goFor(t)
-  const driver = go && (await orSkip(t, debianPackages(['golang-github-lib-pq-dev'])))
-  const server = driver && (await serverFor(t, startPostgres))
-  if (go === undefined || driver === undefined || server === undefined) return
+  const GOWORK = go && (await writePostgresWorkspace(t))
+  if (go === undefined || GOWORK === undefined) return
+  const server = await serverFor(t, startPostgres)
+  if (server === undefined) return
   const folder = join(module, 'internal/pgtest')
-  const sources = join(driver.root, 'usr/share/gocode/src/github.com/lib/pq')
-  const GOWORK = join(scratch, 'go.work')
-  writeFileSync(GOWORK, `go 1.24\nuse ${folder}\nreplace github.com/lib/pq => ${sources}\n`)
   const SCHEDD_TEST_POSTGRES = `postgres://postgres@127.0.0.1:${server.port}/?sslmode=disable`
   const script = 'go test -vet=all -count=1 -v .'
   const env = { GOWORK, SCHEDD_TEST_POSTGRES, SCHEDD_TESTING_BIN: testServerIn(scratch) }
@@ -75,9 +72,6 @@ test('the PostgreSQL store works with a real server and driver', async (t) => {
 })
 
 test('the Go client passes the conformance suite', async (t) => {
-  const go = await goFor(t)
-  if (go === undefined) return
-  const command = join(scratch, 'driver')
-  await go.run(`go build -o '${command}' ./internal/driver`, module)
-  await runConformance(t, { command, env: go.env })
+  const driver = await buildGoDriver(t)
+  if (driver !== undefined) await runConformance(t, driver)
 })

@@ -1,37 +1,22 @@
 // If this breaks, a job means something else in one language than in another.
-// Covers: sdk/jobs/ clients/conformance/jobs/ clients/python/ clients/go/
+// Covers: sdk/jobs/ clients/conformance/ clients/python/ clients/go/
 
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, type TestContext, test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { type Program, runJobConformance } from '../../clients/conformance/jobs/suite.ts'
-import { goFor } from '../servers/go.ts'
-import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
-
-const scratch = mkdtempSync(join(tmpdir(), 'schedd-jobs-'))
-after(() => rmSync(scratch, { recursive: true }))
+import { buildGoDriver, findPythonDriver, typescriptDriver } from './drivers.ts'
 
 /** Undefined: its tools are missing, and it has skipped its test. */
 type Prepare = (t: TestContext) => Promise<Omit<Program, 'language'> | undefined>
 
 const languages: Readonly<Record<string, Prepare>> = {
-  typescript() {
-    const args = [join(import.meta.dirname, '../../clients/conformance/jobs/typescript-program.ts')]
-    return Promise.resolve({ command: process.execPath, args, protocol: 'grpc' })
-  },
+  typescript: () => Promise.resolve({ ...typescriptDriver, protocol: 'grpc' }),
   async go(t) {
-    const go = await goFor(t)
-    if (go === undefined) return undefined
-    const module = join(import.meta.dirname, '../../clients/go')
-    const command = join(scratch, 'go-program')
-    await go.run(`go build -o '${command}' ./internal/jobprogram`, module)
-    return { command, env: go.env, protocol: 'rest', isTyped: true }
+    const driver = await buildGoDriver(t)
+    return driver && { ...driver, protocol: 'rest', isTyped: true }
   },
   async python(t) {
-    const command = await pythonFor(t, 'recent')
-    const args = [join(pythonClient, 'tests/jobs_program.py')]
-    return command === undefined ? undefined : { command, args, env: pythonEnv, protocol: 'rest' }
+    const driver = await findPythonDriver(t, 'recent')
+    return driver && { ...driver, protocol: 'rest' }
   },
 }
 

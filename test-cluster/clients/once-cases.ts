@@ -1,20 +1,9 @@
-// Shared tests for each language's outbox writer and worker-side deduplication. They run against
-// PostgreSQL, a real node, and the TypeScript outbox relay and deduplication.
-//
-// Each language supplies a program that reads DATABASE_URL and ENDPOINT. Its last argument is one
-// of these modes:
-// - `write` creates the outbox, rolls one task back, tries invalid tasks, commits the three tasks
-//   in `expected`, and prints their ids.
-// - `work` runs the handler `charge` once per task, in the scope `shop/`. The handler inserts the
-//   payload into `effects` and returns `{ by: MODE }`.
-// - `die-in-handler` is like `work`, but dies by SIGKILL after the insert.
-// - `die-after-commit` is like `work`, but dies by SIGKILL before it reports the outcome.
+// Checks a language's outbox writer and its worker's deduplication against PostgreSQL and a real
+// node, together with the TypeScript SDK's relay and deduplication. It uses the driver commands
+// `writeOutbox` and `startOnceWorker`, which clients/conformance/README.md describes.
 
 import assert from 'node:assert/strict'
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import type { TestContext } from 'node:test'
-import { promisify } from 'node:util'
 import { Pool, type PoolClient } from 'pg'
 import {
   createOutboxRelay,
@@ -24,18 +13,16 @@ import {
   type TaskInput,
   Worker,
 } from '#sdk'
+import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
 import { postgresStore, postgresStoreSchema } from '../../sdk/receiver/index.ts'
 import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
 
-export interface Program {
-  readonly command: string
-  readonly args: readonly string[]
-  readonly env: NodeJS.ProcessEnv
-}
-
-interface Setting extends Program {
+interface Setting {
+  /** Starts a driver that is connected to the node. */
+  readonly startDriver: () => Promise<DriverProcess>
+  readonly databaseUrl: string
   readonly client: SchedulerClient
   readonly pool: Pool
 }
@@ -84,15 +71,20 @@ const expected: readonly TaskInput[] = [
   { worker: { handler: 'a' }, payload: '42' },
 ]
 
-export async function checkOnce(t: TestContext, program: Program): Promise<void> {
+export async function checkOnce(t: TestContext, options: DriverOptions): Promise<void> {
   const postgres = await serverFor(t, startPostgres)
   if (postgres === undefined) return
   const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
   await cluster.start()
-  const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}/?sslmode=disable`
-  const env = { ...program.env, DATABASE_URL, ENDPOINT: cluster.nodes[0]?.admin }
-  const pool = new Pool({ connectionString: DATABASE_URL })
-  const setting = { ...program, env, pool, client: clientFor(t, cluster) }
+  const databaseUrl = `postgresql://postgres@127.0.0.1:${postgres.port}/?sslmode=disable`
+  const startDriver = async (): Promise<DriverProcess> => {
+    const driver = new DriverProcess(options)
+    t.after(() => driver.kill())
+    await driver.connect(cluster.nodes[0]?.admin ?? '', 'default')
+    return driver
+  }
+  const pool = new Pool({ connectionString: databaseUrl })
+  const setting = { startDriver, databaseUrl, pool, client: clientFor(t, cluster) }
   try {
     await pool.query(`${postgresStoreSchema()} create table effects (name text)`)
     await t.test('committed rows become tasks, and no others', () => checkOutbox(setting))
@@ -102,11 +94,12 @@ export async function checkOnce(t: TestContext, program: Program): Promise<void>
   }
 }
 
-async function checkOutbox({ command, args, env, client, pool }: Setting): Promise<void> {
+async function checkOutbox({ startDriver, databaseUrl, client, pool }: Setting): Promise<void> {
   // The outbox row with the same id will replace this task.
   await client.createTask({ taskId: 'full', worker: { handler: 'earlier' } })
-  const { stdout } = await promisify(execFile)(command, [...args, 'write'], { env })
-  const [fullId = '', keyedId, textId = ''] = stdout.trim().split(',')
+  const driver = await startDriver()
+  const { taskIds } = await driver.ask<{ taskIds: string[] }>('writeOutbox', { databaseUrl })
+  const [fullId = '', keyedId, textId = ''] = taskIds
   assert.deepEqual([fullId, keyedId], ['full', ''])
   const relay = createOutboxRelay({ client, connect: () => pool.connect() })
   assert.deepEqual(await relay.forward(), { doneCount: expected.length, left: [] })
@@ -131,14 +124,16 @@ async function checkOutbox({ command, args, env, client, pool }: Setting): Promi
 }
 
 async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
-  const { command, args, env, client, pool } = setting
-  const start = (role: string) => {
-    const program = spawn(command, [...args, role], { env, stdio: ['ignore', 'ignore', 'inherit'] })
-    t.after(() => program.kill('SIGKILL'))
-    return program
+  const { startDriver, databaseUrl, client, pool } = setting
+  const start = async (role: string): Promise<DriverProcess> => {
+    const driver = await startDriver()
+    t.after(() => driver.kill())
+    // A driver that kills itself may do so before it has answered.
+    await Promise.race([driver.ended, driver.ask('startOnceWorker', { databaseUrl, role })])
+    return driver
   }
   const dies = async (role: string): Promise<void> =>
-    assert.deepEqual(await within(timeoutMs, role, once(start(role), 'exit')), [null, 'SIGKILL'])
+    assert.equal(await within(timeoutMs, role, (await start(role)).ended), 'SIGKILL')
   const create = (taskId: string, payload = taskId) =>
     client.createTask({ taskId, payload, worker: { handler: 'charge' }, retry: quickly })
   const authorOf = async (taskId: string): Promise<unknown> => {
@@ -163,7 +158,7 @@ async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
     await client.waitTask('killed', { timeoutMs, states: ['RETRYING'] })
   })
 
-  start('work')
+  await start('work')
   await client.runTask('killed')
   assert.equal(await authorOf('killed'), 'Node')
   await client.deleteTask('killed')

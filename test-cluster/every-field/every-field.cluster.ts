@@ -1,5 +1,5 @@
 // If this breaks, a field of a task, a schedule or a queue is lost or changed on its way: in a
-// client, an option of schedctl, an update, a resource file, the log or a shard's files.
+// client, a job, an option of schedctl, an update, a resource file, the log or a shard's files.
 // It finds the fields in the schema; samples.ts says what to do if a new one is refused.
 // Covers: proto/ sdk/ clients/ cli/ engine/shard/codec/
 // Covers: engine/api/tasks/ engine/api/schedules/ engine/api/queues/
@@ -14,6 +14,7 @@ import { Schedctl } from '../../cli/testing/schedctl-process.ts'
 import { startFixture } from '../rig/cluster-fixture.ts'
 import { cliRoute, type RunSchedctl } from './cli-route.ts'
 import { goRoute, pythonRoute } from './driver-routes.ts'
+import { buildJobSamples } from './job-samples.ts'
 import { askerOf, createNamespace, restRoute } from './rest-route.ts'
 import type { Kind, Route, Step } from './route.ts'
 import { filled, type JsonObject, namespace, samplesOf, typeOf } from './samples.ts'
@@ -71,7 +72,7 @@ test('every field arrives, stays and comes back', async (t) => {
   const routes: Readonly<Record<string, (t: TestContext) => Promise<Route | undefined>>> = {
     node: async () => sdkRoute(client),
     python: (sub) => pythonRoute(sub, admin),
-    go: (sub) => goRoute(sub, { admin, scratch: cluster.directory }),
+    go: (sub) => goRoute(sub, admin),
     schedctl: async () => cliRoute((args) => schedctl(['-n', namespace, ...args]), receiver.url),
   }
   for (const [name, routeFor] of Object.entries(routes)) {
@@ -83,6 +84,14 @@ test('every field arrives, stays and comes back', async (t) => {
       await sub.test('reads', () => assertStored(route, originals))
       if (name === 'schedctl') return
       await sub.test('has every field of an answer', () => assertDecodes(route, host))
+      await sub.test('sends every option of a job', async () => {
+        const samples = buildJobSamples(name, host)
+        await occupyIds(samples, rest)
+        for (const { expected, ...sample } of samples) {
+          const id = String(await route.createByJob?.(sample))
+          await assertStored(rest, [{ kind: sample.kind, id, value: expected }])
+        }
+      })
     })
   }
 
@@ -125,12 +134,16 @@ async function schedctlFor(t: TestContext, endpoint: string): Promise<RunSchedct
   }
 }
 
-async function created(route: Route, samples: Sample[], rest: Route): Promise<Stored[]> {
-  // `if_exists` is not stored. It shows in that a sample replaces the task that has its id.
+/** `if_exists` is not stored, so it only shows if the sample has to replace an existing task. */
+async function occupyIds(samples: readonly Sample[], rest: Route): Promise<void> {
   const taken = samples.flatMap(({ kind, value: { taskId, ifExists } }) =>
     taskId && ifExists ? [{ op: 'create', kind, value: { ...bare[kind], taskId } } as const] : [],
   )
   await rest.run(taken)
+}
+
+async function created(route: Route, samples: Sample[], rest: Route): Promise<Stored[]> {
+  await occupyIds(samples, rest)
   const ids = await route.run(samples.map((sample) => ({ op: 'create', ...sample })))
   return samples.map((sample, at) => ({ ...sample, id: String(ids[at]) }))
 }

@@ -15,7 +15,18 @@ export type Step =
   /** Gives what a caller would get of this answer. */
   | { readonly op: 'decode'; readonly kind: Answer; readonly value: JsonObject }
 
+/** A task or a schedule to create through a job named `sample`. Both parts are JSON of the API. */
+export interface JobSample {
+  readonly kind: 'Task' | 'Schedule'
+  /** The fields of a task to give as options in the job's definition. */
+  readonly definition: JsonObject
+  /** The fields of a task to give to `enqueue`, or the fields of a schedule to give to `schedule`. */
+  readonly value: JsonObject
+}
+
 export interface Route {
+  /** Returns the id of the new task or schedule. Only client libraries have jobs. */
+  createByJob?(sample: JobSample): Promise<unknown>
   /** One result for each step. */
   run(steps: readonly Step[]): Promise<unknown[]>
   /** The part of a sample that it is meant to be able to send. Default: all. */

@@ -14,6 +14,7 @@ import {
 import { scheduleOf } from '../../sdk/schedule-codec.ts'
 import { type Answer, type Kind, type Route, type Step, stepByStep } from './route.ts'
 import { type Json, type JsonObject, typeOf } from './samples.ts'
+import { createByJob } from './sdk-jobs.ts'
 
 const names: Readonly<Record<string, string>> = {
   retryPolicy: 'retry',
@@ -48,7 +49,12 @@ const names: Readonly<Record<string, string>> = {
 const flat = /\.target$|^Schedule\.(spec|jitter|pausePolicy|completion|retention)$/
 
 export function sdkRoute(client: SchedulerClient): Route {
-  return { run: stepByStep((step) => take(client, step)), shown }
+  return {
+    run: stepByStep((step) => take(client, step)),
+    shown,
+    createByJob: ({ kind, definition, value }) =>
+      createByJob(client, inputOf('Task', definition), inputOf(kind, value)),
+  }
 }
 
 const shown = (kind: Answer, json: JsonObject): Record<string, unknown> =>

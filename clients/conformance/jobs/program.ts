@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import type { SchedulerClient } from '#sdk'
 import type { DriverOptions, DriverProcess } from '../driver-process.ts'
+import type { Failure } from '../protocol.ts'
 
 export interface Program extends Omit<DriverOptions, 'lacks'> {
   /** Its application is `conformance-LANGUAGE`. */
@@ -15,15 +16,6 @@ export interface Program extends Omit<DriverOptions, 'lacks'> {
 
 type Fields = Readonly<Record<string, unknown>>
 
-export interface Refusal {
-  readonly code: string
-  readonly message: string
-  readonly fields?: readonly string[]
-  readonly errorType?: string
-  readonly state?: string
-  readonly endReason?: string
-}
-
 /** A program that runs commands. */
 export class Producer {
   readonly program: Program
@@ -35,13 +27,12 @@ export class Producer {
   }
 
   async ask(op: string, job: string, fields: Fields): Promise<Fields> {
-    const reply = await this.send(op, job, fields)
-    assert.ok(reply.ok, `${op} of ${job} failed: ${JSON.stringify(reply.error)}`)
-    return reply.ok
+    return await this.process.ask(op, { job, ...fields })
   }
 
-  async refusal(op: string, job: string, fields: Fields): Promise<Refusal> {
-    const reply = await this.send(op, job, fields)
+  async refusal(op: string, job: string, fields: Fields): Promise<Failure> {
+    const command = { op, session: '', job, ...fields }
+    const reply = await this.process.send(command).reply
     assert.ok(reply.error, `${op} of ${job} has to fail, but gave ${JSON.stringify(reply.ok)}`)
     return reply.error
   }
@@ -52,11 +43,6 @@ export class Producer {
 
   async result(job: string, taskId: string): Promise<unknown> {
     return (await this.ask('result', job, { taskId }))['value'] ?? undefined
-  }
-
-  private async send(op: string, job: string, fields: Fields) {
-    const command = { op, session: '', job, ...fields }
-    return (await this.process.send(command).reply) as { ok?: Fields; error?: Refusal }
   }
 }
 

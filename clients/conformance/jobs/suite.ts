@@ -20,7 +20,7 @@ const namespace = 'shop'
 interface Stage {
   readonly admin: SchedulerClient
   readonly producers: readonly Producer[]
-  readonly start: (program: Program, mode: 'produce' | 'work') => DriverProcess
+  readonly start: (program: Program) => DriverProcess
 }
 
 export async function runJobConformance(
@@ -34,18 +34,18 @@ export async function runJobConformance(
   t.after(() => admin.close())
   await admin.queues.create({ queueId: 'billing' })
   const addresses = { grpc: endpoints.join(), rest: `http://${cluster.nodes[0]?.admin}` }
-  const start: Stage['start'] = (program, mode) => {
+  const start: Stage['start'] = (program) => {
     const env = {
       ...program.env,
       SCHEDD_ENDPOINTS: addresses[program.protocol],
       SCHEDD_API_KEY: rootKey,
       SCHEDD_NAMESPACE: namespace,
     }
-    const started = new DriverProcess({ ...program, args: [...(program.args ?? []), mode], env })
+    const started = new DriverProcess({ ...program, env })
     t.after(() => started.kill())
     return started
   }
-  const producers = programs.map((program) => new Producer(program, start(program, 'produce')))
+  const producers = programs.map((program) => new Producer(program, start(program)))
   await t.test('producers', { concurrency: true }, async (group) => {
     const cases = { ...producerCases, ...groupProducerCases }
     await Promise.all(producers.map((producer) => run(group, cases, { producer, admin })))
@@ -81,7 +81,8 @@ async function runWorker(t: TestContext, own: Producer, stage: Stage): Promise<v
   const schedule = { scheduleId: `${application}:gone`, spec: { cron: ['@yearly'] }, taskTemplate }
   const older = { namespace, application, revision: 'older', resources: [{ schedule }] }
   await admin.call('DeclareApplication', older)
-  const worker = stage.start(own.program, 'work')
+  const worker = stage.start(own.program)
+  worker.work()
   const listed = await eventually('the worker is listed', async () => {
     const { workers } = await admin.call('ListWorkers', { namespace })
     return workers.find(({ labels }) => labels['schedd/application'] === application) ?? 'not yet'

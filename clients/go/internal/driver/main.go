@@ -31,6 +31,14 @@ type command struct {
 	LeaseTTLMs, WaitMs                      millis
 	BodyBase64                              []byte
 	Outcome                                 outcome
+	Job, IfExists                           string
+	Lines, Tolerate                         int
+	Breaks                                  bool
+	InMs                                    millis
+	// These are decoded later, because their type depends on the job.
+	Input, Inputs     json.RawMessage
+	Step              step
+	DatabaseURL, Role string
 }
 
 type millis int64
@@ -48,9 +56,7 @@ var (
 func say(m message) {
 	output.Lock()
 	defer output.Unlock()
-	if err := json.NewEncoder(os.Stdout).Encode(m); err != nil {
-		log.Fatal(err)
-	}
+	check(json.NewEncoder(os.Stdout).Encode(m))
 }
 
 func main() {
@@ -62,6 +68,10 @@ func main() {
 		} else if err != nil {
 			log.Fatal(err)
 		}
+		if c.Op == "work" {
+			check(newApplication().Work(context.Background()))
+			return
+		}
 		ctx, cancel := context.WithCancel(context.Background())
 		calls.Store(c.ID, cancel)
 		go answer(ctx, c)
@@ -70,7 +80,8 @@ func main() {
 
 func answer(ctx context.Context, c command) {
 	defer calls.Delete(c.ID)
-	if limit := max(c.DeadlineMs, c.TimeoutMs); limit > 0 {
+	// The timeout of "group" is an option of the group, not a deadline of the call.
+	if limit := max(c.DeadlineMs, c.TimeoutMs); limit > 0 && c.Op != "group" {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, limit.duration())
 		defer cancel()
@@ -87,9 +98,15 @@ func answer(ctx context.Context, c command) {
 }
 
 func describe(err error) message {
+	if failed := (*schedd.JobFailed)(nil); errors.As(err, &failed) {
+		return message{
+			"code": "JOB_FAILED", "tryAgain": "no", "message": err.Error(), "errorType": failed.ErrorType,
+			"state": short(failed.State), "endReason": short(failed.EndReason),
+		}
+	}
 	var failure *schedd.Error
 	if !errors.As(err, &failure) {
-		fault := webhook.Fault("BAD_SECRET")
+		fault := webhook.Fault("DRIVER_FAILED")
 		errors.As(err, &fault)
 		return message{"code": fault, "tryAgain": "no", "message": err.Error()}
 	}
@@ -101,5 +118,16 @@ func describe(err error) message {
 		"code": failure.Code, "tryAgain": failure.TryAgain, "message": failure.Message,
 		"requestId": failure.RequestID, "retryAfterMs": failure.RetryAfter.Milliseconds(),
 		"metadata": failure.Metadata, "fields": fields,
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
 	}
 }

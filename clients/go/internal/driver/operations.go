@@ -2,13 +2,15 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"log"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"time"
 
+	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 	"schedd.invalid/schedd.git/clients/go/schedd"
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
@@ -25,6 +27,9 @@ type session struct {
 var sessions sync.Map
 
 func execute(ctx context.Context, c command) (message, error) {
+	if c.Job != "" {
+		return producers[c.Job](ctx, jobClient(), c)
+	}
 	known, _ := sessions.LoadOrStore(c.Session, &session{name: c.Session})
 	s := known.(*session)
 	s.Lock()
@@ -71,6 +76,12 @@ func execute(ctx context.Context, c command) (message, error) {
 		finish(c.Run, c.Outcome)
 	case "verify":
 		return verify(c)
+	case "takeStep":
+		return message{"value": json.RawMessage(must(protojson.Marshal(takeStep(client, c.Step))))}, nil
+	case "writeOutbox":
+		return message{"taskIds": writeOutbox(ctx, c.DatabaseURL)}, nil
+	case "startOnceWorker":
+		go runOnceWorker(client, c.DatabaseURL, c.Role)
 	default:
 		log.Fatalf("unknown operation %q", c.Op)
 	}
@@ -108,7 +119,7 @@ func describeTask(task *schedd.Task, err error) (message, error) {
 	}
 	return message{
 		"taskId":  task.ID,
-		"state":   strings.TrimPrefix(string(task.State), "TASK_STATE_"),
+		"state":   short(task.State),
 		"payload": string(task.Payload),
 		"dueMs":   task.ScheduleTime.UnixMilli(),
 	}, nil
@@ -141,7 +152,7 @@ func createSchedule(ctx context.Context, client *schedd.Client, c command) (mess
 func verify(c command) (message, error) {
 	verifier, err := webhook.NewVerifier(c.Secrets...)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(webhook.Fault("BAD_SECRET"), err)
 	}
 	verifier.Now = func() time.Time { return time.UnixMilli(c.NowMs) }
 	id, err := verifier.Verify(headerOf(c.Headers), c.BodyBase64)

@@ -1,14 +1,12 @@
-"""The program of clients/conformance/jobs: jobs_program.py work|produce"""
+"""The jobs of the conformance suite for jobs, and the commands that enqueue and follow them."""
 
 import contextlib
-import json
-import sys
-import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Union
 
+from driver.protocol import MS, Json, write
 from schedd import (
     All,
     App,
@@ -23,16 +21,7 @@ from schedd import (
     current_task,
 )
 
-Json = dict[str, Any]
-MS = timedelta(milliseconds=1)
-
 app = App("conformance-python")
-output_lock = threading.Lock()
-
-
-def write(**message: object) -> None:
-    with output_lock:
-        print(json.dumps(message, default=datetime.isoformat), flush=True)
 
 
 @dataclass
@@ -73,7 +62,7 @@ def charge(customer: str) -> None:
 
 
 @charge.on_failure
-def tell(failure: JobFailed, customer: str) -> None:
+def report_failure(failure: JobFailed, customer: str) -> None:
     how = {"state": failure.state, "endReason": failure.end_reason, "message": failure.message}
     write(event="failure", customer=customer, taskId=failure.task_id, **how)
 
@@ -140,7 +129,7 @@ def gather(events: list[Event]) -> list[int]:
     return [event.n for event in events]
 
 
-JOBS: list[Job[..., Any]] = [add, later, repeat, ping, charge, report, double]
+JOBS: list["Job[..., Any]"] = [add, later, repeat, ping, charge, report, double]
 JOBS += [hold, list_awaited, minus, fan, gather]
 
 
@@ -166,7 +155,7 @@ def run(command: Json) -> Json:
     if op == "enqueue":
         if "at" in arguments:
             arguments["at"] = datetime.fromisoformat(arguments["at"])
-        job = job.using(**options_of(command))
+        job = job.using(**read_options(command))
         item = {"double": Number, "gather": Event}.get(job.name)
         return {"taskId": (job.enqueue(item(**arguments)) if item else job.enqueue(**arguments)).id}
     if op == "group":
@@ -199,27 +188,7 @@ def run(command: Json) -> Json:
     return seen
 
 
-def options_of(command: Json) -> Json:
+def read_options(command: Json) -> Json:
     names = {"taskId": "task_id", "ifExists": "if_exists", "labels": "labels"}
     options = {name: command[key] for key, name in names.items() if key in command}
     return {**options, "delay": command["inMs"] * MS} if "inMs" in command else options
-
-
-def answer(command: Json) -> None:
-    try:
-        write(id=command["id"], ok=run(command))
-    except JobFailed as failure:
-        how = {"errorType": failure.error_type, "state": failure.state}
-        error = {"code": "JOB_FAILED", "message": failure.message, "endReason": failure.end_reason}
-        write(id=command["id"], error={**error, **how})
-    except SchedulerError as refusal:
-        fields = [one.field for one in refusal.violations]
-        error = {"code": refusal.code, "message": refusal.message, "tryAgain": refusal.try_again}
-        write(id=command["id"], error={**error, "fields": fields})
-
-
-if sys.argv[-1] == "work":
-    app.work()
-else:
-    for line in sys.stdin:
-        threading.Thread(target=answer, args=(json.loads(line),), daemon=True).start()

@@ -1,13 +1,10 @@
-"""The driver of clients/conformance for both clients: conformance_driver.py blocking|asyncio"""
+"""The commands for calls, workers and receivers, with the blocking or the asyncio client."""
 
 import asyncio
 import base64
 import concurrent.futures
-import contextlib
 import inspect
 import itertools
-import json
-import logging
 import sys
 import threading
 from collections.abc import Callable
@@ -16,24 +13,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Optional
 
 import schedd
+from driver.protocol import MS, Json, write
 from schedd import receiver
 from schedd.models import Task
 
-Json = dict[str, Any]
-
 IS_ASYNCIO = sys.argv[1:] == ["asyncio"]
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
-MS = timedelta(milliseconds=1)
 
-output_lock = threading.Lock()
 run_numbers = itertools.count(1)
 runs: dict[int, "concurrent.futures.Future[Json]"] = {}
-commands: dict[int, "asyncio.Task[None]"] = {}
-
-
-def write(**message: object) -> None:
-    with output_lock:
-        print(json.dumps(message), flush=True)
 
 
 async def call(function: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
@@ -57,7 +45,7 @@ def end_with(outcome: Json) -> object:
     }[kind]
 
 
-def told(task: Task) -> Json:
+def describe_task(task: Task) -> Json:
     due = task.schedule_time and (task.schedule_time - EPOCH) // MS
     payload = task.payload.decode()
     return {"taskId": task.task_id, "state": task.state, "payload": payload, "dueMs": due}
@@ -72,12 +60,12 @@ class Session:
             api_key=command["apiKey"],
             timeout=command["deadlineMs"] * MS,
             try_timeout=command["attemptTimeoutMs"] * MS,
-            on_warning=self.tell,
+            on_warning=self.report,
         )
         self.worker: Any = None
         self.server: Optional[ThreadingHTTPServer] = None
 
-    def tell(self, what: Any) -> None:
+    def report(self, what: Any) -> None:
         write(event="said", session=self.name, text=what.message)
 
     async def ask(self, c: Json) -> Optional[Json]:
@@ -93,14 +81,16 @@ class Session:
             }
             fields["at"] = EPOCH + c["dueMs"] * MS if "dueMs" in c else None
             fields |= {"worker": "job", "payload": c["payload"], "content_type": "text/plain"}
-            return told(await call(client.tasks.create, request_id=request_id, **fields))
+            return describe_task(await call(client.tasks.create, request_id=request_id, **fields))
         if op == "getTask":
-            return told(await call(client.tasks.get, c["taskId"]))
+            return describe_task(await call(client.tasks.get, c["taskId"]))
         if op == "cancelTask":
             options = {"etag": c.get("etag"), "request_id": request_id}
-            return told((await call(client.tasks.cancel, c["taskId"], **options)).task)
+            return describe_task((await call(client.tasks.cancel, c["taskId"], **options)).task)
         if op == "waitTask":
-            return told(await call(client.tasks.wait, c["taskId"], timeout=c["timeoutMs"] * MS))
+            return describe_task(
+                await call(client.tasks.wait, c["taskId"], timeout=c["timeoutMs"] * MS)
+            )
         if op == "listTasks":
             tasks = client.tasks.list(
                 page_size=c["pageSize"], label_selector=c.get("labelSelector")
@@ -118,7 +108,7 @@ class Session:
                 concurrency=c["concurrency"],
                 lease_ttl=c["leaseTtlMs"] * MS,
                 queues=[c.get("queue", "default")],
-                on_error=self.tell,
+                on_error=self.report,
             )
         elif op == "stopWorker":
             await call(self.worker.stop, c["deadlineMs"] * MS)
@@ -219,9 +209,6 @@ class Session:
         return f"http://127.0.0.1:{self.server.server_port}/"
 
 
-sessions: dict[str, Session] = {}
-
-
 def verify(c: Json) -> Json:
     try:
         verifier = receiver.Verifier(c["secrets"], now=lambda: c["nowMs"] / 1000)
@@ -230,52 +217,3 @@ def verify(c: Json) -> Json:
         raise schedd.SchedulerError("BAD_SECRET", str(error)) from error
     except receiver.SignatureError as error:
         raise schedd.SchedulerError(error.code, str(error)) from error
-
-
-async def result_of(c: Json) -> Optional[Json]:
-    if c["op"] == "connect":
-        sessions[c["session"]] = Session(c)
-    elif c["op"] == "abort":
-        commands[c["call"]].cancel()
-    elif c["op"] == "finish":
-        runs[c["run"]].set_result(c["outcome"])
-    elif c["op"] == "verify":
-        return verify(c)
-    else:
-        return await sessions[c["session"]].ask(c)
-    return None
-
-
-async def answer(command: Json) -> None:
-    try:
-        write(id=command["id"], ok=await result_of(command) or {})
-    except (Exception, asyncio.CancelledError) as raised:
-        error = raised.__cause__ if isinstance(raised, asyncio.CancelledError) else raised
-        if not isinstance(error, schedd.SchedulerError):
-            error = schedd.SchedulerError("DRIVER_FAILED", repr(raised))
-        details = {
-            "code": error.code,
-            "tryAgain": error.try_again,
-            "message": error.message,
-            "retryAfterMs": error.retry_after // MS,
-            "metadata": error.metadata,
-            "fields": [violation.field for violation in error.violations],
-        }
-        request = {"requestId": error.request_id} if error.request_id else {}
-        write(id=command["id"], error={**details, **request})
-
-
-async def main() -> None:
-    # Blocking calls of many sessions wait at the same time.
-    asyncio.get_running_loop().set_default_executor(concurrent.futures.ThreadPoolExecutor(256))
-    while line := await asyncio.to_thread(sys.stdin.readline):
-        command = json.loads(line)
-        commands[command["id"]] = asyncio.ensure_future(answer(command))
-    for run in runs.values():
-        with contextlib.suppress(concurrent.futures.InvalidStateError):
-            run.set_result({"type": "return"})
-
-
-if __name__ == "__main__":
-    logging.getLogger("schedd").setLevel(logging.CRITICAL)
-    asyncio.run(main())

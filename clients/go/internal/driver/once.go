@@ -1,33 +1,21 @@
-// Command once is the program that test-cluster/clients/once-cases.ts describes.
+// This file runs the commands that need PostgreSQL. test-cluster/clients/once-cases.ts checks their
+// effects.
+
 package main
 
 import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"log"
 	"os"
 	"strings"
 	"syscall"
 	"time"
 
-	_ "github.com/lib/pq"
-
 	"schedd.invalid/schedd.git/clients/go/schedd"
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
-
-var command = os.Args[1]
-
-func main() {
-	db := must(sql.Open("postgres", os.Getenv("DATABASE_URL")))
-	if command == "write" {
-		write(context.Background(), db)
-	} else {
-		work(context.Background(), db)
-	}
-}
 
 var full = schedd.Task{
 	ID:       "full",
@@ -81,12 +69,13 @@ func (tx likePgx) Exec(ctx context.Context, statement string, args ...any) (stru
 	return struct{}{}, err
 }
 
-func write(ctx context.Context, db *sql.DB) {
+func writeOutbox(ctx context.Context, url string) []string {
+	db := must(sql.Open("postgres", url))
 	outbox, target := schedd.Outbox{Namespace: "default"}, schedd.ToWorker("a")
-	must(0, outbox.CreateTable(ctx, db))
+	check(outbox.CreateTable(ctx, db))
 	tx := must(db.Begin())
 	must(outbox.Enqueue(ctx, tx, schedd.Task{ID: "undone", Target: target}))
-	must(0, tx.Rollback())
+	check(tx.Rollback())
 
 	tx = must(db.Begin())
 	for field, task := range map[string]schedd.Task{
@@ -106,36 +95,29 @@ func write(ctx context.Context, db *sql.DB) {
 	}
 	text := schedd.Task{Target: target, Payload: []byte("42"), ContentType: "text/plain; charset=utf-8"}
 	ids := must(outbox.Enqueue(ctx, schedd.Pgx(likePgx{tx}), full, keyed, text))
-	must(0, tx.Commit())
-	fmt.Println(strings.Join(ids, ","))
+	check(tx.Commit())
+	return ids
 }
 
-func work(ctx context.Context, db *sql.DB) {
+func runOnceWorker(client *schedd.Client, url, role string) {
+	db := must(sql.Open("postgres", url))
 	charge := func(ctx context.Context, job *schedd.Job, tx *sql.Tx) (any, error) {
 		must(tx.ExecContext(ctx, "insert into effects values ($1)", string(job.Task.Payload)))
-		dieIf("die-in-handler")
-		return map[string]string{"by": command}, nil
+		dieIf(role == "die-in-handler")
+		return map[string]string{"by": role}, nil
 	}
 	once := schedd.DedupeHandler(&webhook.PostgresStore{DB: db}, schedd.DedupeOptions{Scope: "shop/"}, charge)
 	handle := func(ctx context.Context, job *schedd.Job) (any, error) {
-		defer dieIf("die-after-commit")
+		defer dieIf(role == "die-after-commit")
 		return once(ctx, job)
 	}
-	client := must(schedd.NewClient(schedd.Config{Endpoints: []string{"http://" + os.Getenv("ENDPOINT")}}))
 	config := schedd.WorkerConfig{Handlers: map[string]schedd.Handler{"charge": handle}, LeaseTTL: 5 * time.Second}
-	must(0, must(client.NewWorker(config)).Run(ctx))
+	check(must(client.NewWorker(config)).Run(context.Background()))
 }
 
-func dieIf(when string) {
-	if command == when {
-		must(0, syscall.Kill(os.Getpid(), syscall.SIGKILL))
+func dieIf(condition bool) {
+	if condition {
+		check(syscall.Kill(os.Getpid(), syscall.SIGKILL))
 		select {}
 	}
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		log.Fatal(err)
-	}
-	return value
 }

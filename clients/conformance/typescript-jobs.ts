@@ -1,10 +1,8 @@
-// The jobs of README.md in TypeScript, and the commands of a producer.
+// The part of the TypeScript driver that defines the jobs of jobs/README.md and runs their commands.
 
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { all, application, job, JobFailed, type JobUpdate, NonRetryableError } from '#sdk'
-import type { Job, SchedulerError } from '#sdk'
+import { all, application, type Job, job, type JobUpdate, NonRetryableError } from '#sdk'
 
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
 
@@ -97,10 +95,9 @@ const jobs = [
       ),
   }),
 ]
-const app = application({ name: 'conformance-typescript', jobs })
+export const app = application({ name: 'conformance-typescript', jobs })
 
-interface Command {
-  readonly id: number
+export interface JobCommand {
   readonly op: keyof typeof operations
   readonly job: string
   readonly input: unknown
@@ -121,13 +118,13 @@ interface Command {
 type Named = Job<string, unknown>
 
 const operations = {
-  async enqueue(named: Named, { input, taskId: id, ifExists, inMs, labels }: Command) {
+  async enqueue(named: Named, { input, taskId: id, ifExists, inMs, labels }: JobCommand) {
     return { taskId: (await named.enqueue(input, { id, ifExists, in: inMs, labels })).id }
   },
-  async enqueueMany(named: Named, { inputs }: Command) {
+  async enqueueMany(named: Named, { inputs }: JobCommand) {
     return { taskIds: (await named.enqueueMany(inputs)).map(({ id }) => id) }
   },
-  async group(named: Named, { inputs, taskId: id, tolerate, timeoutMs, breaks }: Command) {
+  async group(named: Named, { inputs, taskId: id, tolerate, timeoutMs, breaks }: JobCommand) {
     function* members() {
       for (const input of inputs) yield named.with(input)
       if (breaks) throw new Error('broken')
@@ -138,13 +135,13 @@ const operations = {
     for await (const _ of handle.children()) listed += 1
     return { total: (await handle.progress())?.totalCount, listed }
   },
-  async result(named: Named, { taskId, timeoutMs }: Command) {
+  async result(named: Named, { taskId, timeoutMs }: JobCommand) {
     return { value: await named.handle(taskId).result({ timeout: timeoutMs }) }
   },
-  async cancel(named: Named, { taskId }: Command) {
+  async cancel(named: Named, { taskId }: JobCommand) {
     return { cancelled: await named.handle(taskId).cancel() }
   },
-  async watch(named: Named, command: Command) {
+  async watch(named: Named, command: JobCommand) {
     const lines: JobUpdate['lines'][number][] = []
     let last: JobUpdate | undefined
     for await (last of named.handle(command.taskId).watch()) {
@@ -154,34 +151,17 @@ const operations = {
     const said = lines.map(({ level, message }) => ({ level, message }))
     return { state: last?.state, progress: last?.progress, lines: said }
   },
-  async schedule(named: Named, { scheduleId, cron, timeZone, input }: Command) {
+  async schedule(named: Named, { scheduleId, cron, timeZone, input }: JobCommand) {
     await named.schedule(scheduleId, { cron, timeZone }, input)
     return {}
   },
-  async unschedule(named: Named, { scheduleId }: Command) {
+  async unschedule(named: Named, { scheduleId }: JobCommand) {
     await named.unschedule(scheduleId)
     return {}
   },
 }
 
-function errorOf(error: JobFailed | SchedulerError): object {
-  const { message } = error
-  if (error instanceof JobFailed) {
-    const { errorType, state, endReason } = error
-    return { code: 'JOB_FAILED', message, errorType, state, endReason }
-  }
-  return { code: error.code, message, fields: error.violations?.map(({ field }) => field) }
-}
-
-if (process.argv.at(-1) === 'work') await app.work()
-else {
-  for await (const line of createInterface({ input: process.stdin })) {
-    const command = JSON.parse(line) as Command
-    const named = [...jobs, hold].find(({ name }) => name === command.job) as unknown as Named
-    operations[command.op](named, command).then(
-      (ok) => write({ id: command.id, ok }),
-      (error: SchedulerError) => write({ id: command.id, error: errorOf(error) }),
-    )
-  }
-  app.close()
+export function runJobCommand(command: JobCommand): Promise<object> {
+  const named = [...jobs, hold].find(({ name }) => name === command.job) as unknown as Named
+  return operations[command.op](named, command)
 }

@@ -1,9 +1,7 @@
-"""The program that test-cluster/clients/once-cases.ts describes: once_program.py KIND COMMAND"""
+"""The commands that need PostgreSQL. test-cluster/clients/once-cases.ts checks their effects."""
 
-import asyncio
 import os
 import signal
-import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import datetime, timedelta, timezone
@@ -12,6 +10,8 @@ from unittest import TestCase
 
 import psycopg
 
+from driver.protocol import Json
+from driver.sessions import IS_ASYNCIO, Session, call
 from schedd import (
     AsyncClient,
     AsyncWorker,
@@ -26,8 +26,6 @@ from schedd import (
 from schedd.outbox import enqueue_tasks, enqueue_tasks_async, outbox_schema
 from schedd.receiver import AsyncPostgresStore, PostgresStore
 
-KIND, COMMAND = sys.argv[1:]
-URL, ENDPOINT = os.environ["DATABASE_URL"], os.environ["ENDPOINT"]
 SECOND = timedelta(seconds=1)
 INSERT = "insert into effects values (%s)"
 
@@ -80,8 +78,8 @@ WRONG: dict[str, Any] = {
 }
 
 
-def write() -> None:
-    with psycopg.connect(URL) as connection:
+def write_outbox(url: str) -> list[str]:
+    with psycopg.connect(url) as connection:
         connection.execute(outbox_schema())
         connection.commit()
         enqueue_tasks(connection.cursor(), [{"task_id": "undone", "worker": "a"}])
@@ -90,11 +88,11 @@ def write() -> None:
             with TestCase().assertRaisesRegex(SchedulerError, rf"tasks\[1\]\.{name}: "):
                 enqueue_tasks(connection, [FULL, task])
         tasks: list[TaskFields] = [FULL, KEYED, {"worker": "a", "payload": "42"}]
-        print(",".join(enqueue_tasks(connection, tasks, namespace="default")))
+        return enqueue_tasks(connection, tasks, namespace="default")
 
 
-async def write_async() -> None:
-    async with await psycopg.AsyncConnection.connect(URL) as connection:
+async def write_outbox_async(url: str) -> list[str]:
+    async with await psycopg.AsyncConnection.connect(url) as connection:
         await connection.execute(outbox_schema())
         await connection.commit()
         await enqueue_tasks_async(connection.cursor(), [{"task_id": "undone", "worker": "a"}])
@@ -103,54 +101,56 @@ async def write_async() -> None:
         with TestCase().assertRaisesRegex(TypeError, "await enqueue_tasks_async"):
             enqueue_tasks(connection, [FULL])
         tasks: list[TaskFields] = [FULL, KEYED, {"worker": "a", "payload": "42"}]
-        print(",".join(await enqueue_tasks_async(connection, tasks, namespace="default")))
+        return await enqueue_tasks_async(connection, tasks, namespace="default")
 
 
-def die_if(command: str) -> None:
-    if command == COMMAND:
+def die_if(condition: bool) -> None:
+    if condition:
         os.kill(os.getpid(), signal.SIGKILL)
 
 
-def work() -> None:
+def build_worker(client: Client, url: str, role: str) -> Worker:
     def charge(task: WorkerTask, transaction: psycopg.Connection[Any]) -> object:
         transaction.execute(INSERT, (task.payload,))
-        die_if("die-in-handler")
-        return {"by": COMMAND}
+        die_if(role == "die-in-handler")
+        return {"by": role}
 
-    once = dedupe(charge, PostgresStore(lambda: psycopg.connect(URL)), scope="shop/")
+    once = dedupe(charge, PostgresStore(lambda: psycopg.connect(url)), scope="shop/")
 
     def handle(task: WorkerTask) -> object:
         result = once(task)
-        die_if("die-after-commit")
+        die_if(role == "die-after-commit")
         return result
 
-    Worker(Client([ENDPOINT]), {"charge": handle}, lease_ttl=5 * SECOND).run()
+    return Worker(client, {"charge": handle}, lease_ttl=5 * SECOND)
 
 
-async def work_async() -> None:
+def build_async_worker(client: AsyncClient, url: str, role: str) -> AsyncWorker:
     async def charge(task: WorkerTask, transaction: psycopg.AsyncConnection[Any]) -> object:
         await transaction.execute(INSERT, (task.payload,))
-        die_if("die-in-handler")
-        return {"by": COMMAND}
+        die_if(role == "die-in-handler")
+        return {"by": role}
 
     @asynccontextmanager
     async def connect() -> AsyncIterator[psycopg.AsyncConnection[Any]]:
-        async with await psycopg.AsyncConnection.connect(URL) as connection:
+        async with await psycopg.AsyncConnection.connect(url) as connection:
             yield connection
 
     once = dedupe(charge, AsyncPostgresStore(connect), scope="shop/")
 
     async def handle(task: WorkerTask) -> object:
         result = await once(task)
-        die_if("die-after-commit")
+        die_if(role == "die-after-commit")
         return result
 
-    await AsyncWorker(AsyncClient([ENDPOINT]), {"charge": handle}, lease_ttl=5 * SECOND).run()
+    return AsyncWorker(client, {"charge": handle}, lease_ttl=5 * SECOND)
 
 
-if KIND == "asyncio":
-    asyncio.run(write_async() if COMMAND == "write" else work_async())
-elif COMMAND == "write":
-    write()
-else:
-    work()
+async def run(session: Session, command: Json) -> Json:
+    url = command["databaseUrl"]
+    if command["op"] == "writeOutbox":
+        return {"taskIds": await call(write_outbox_async if IS_ASYNCIO else write_outbox, url)}
+    build = build_async_worker if IS_ASYNCIO else build_worker
+    session.worker = build(session.client, url, command["role"])
+    await call(session.worker.start)
+    return {}

@@ -87,14 +87,14 @@ func enqueueGroup[In, Out any](ctx context.Context, client *schedd.Client, job *
 		}
 	}
 	members := schedd.Stream(each)
-	members.Tolerate, members.Timeout = c.Tolerate, c.TimeoutMs*time.Millisecond
+	members.Tolerate, members.Timeout = c.Tolerate, c.TimeoutMs.duration()
 	handle, err := list.EnqueueAfter(ctx, client, members, none{}, schedd.EnqueueOptions{ID: c.TaskID, IfExists: schedd.IfExistsKeep})
 	if err != nil {
 		return nil, err
 	}
 	listed := 0
 	for _, err := range handle.Children(ctx) {
-		exitAt(err)
+		check(err)
 		listed++
 	}
 	progress, err := handle.Progress(ctx)

@@ -1,0 +1,70 @@
+// Says how to start each language's driver, the program through which tests use a client library.
+// clients/conformance/README.md describes its protocol. A function returns undefined if the
+// language's tools are missing. It has then skipped the test, and the caller has to return.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import type { TestContext } from 'node:test'
+import type { DriverOptions } from '../../clients/conformance/driver-process.ts'
+import { debianPackages } from '../servers/debian-packages.ts'
+import { goFor } from '../servers/go.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
+
+const goModule = join(import.meta.dirname, '../../clients/go')
+
+export const typescriptDriver: DriverOptions = {
+  command: process.execPath,
+  args: [join(import.meta.dirname, '../../clients/conformance/typescript-driver.ts')],
+}
+
+export async function findPythonDriver(
+  t: TestContext,
+  version: 'oldest' | 'recent',
+  client: 'blocking' | 'asyncio' = 'blocking',
+): Promise<DriverOptions | undefined> {
+  const command = await pythonFor(t, version)
+  if (command === undefined) return undefined
+  const PYTHONPATH = [pythonEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
+  const env = { ...pythonEnv, PYTHONPATH }
+  return {
+    command,
+    args: ['-m', 'driver', client],
+    env,
+    lacks: client === 'blocking' ? ['abort'] : [],
+  }
+}
+
+export async function buildGoDriver(
+  t: TestContext,
+  { withPostgres = false } = {},
+): Promise<DriverOptions | undefined> {
+  const go = await goFor(t)
+  const GOWORK = go && (withPostgres ? await writePostgresWorkspace(t) : 'off')
+  if (go === undefined || GOWORK === undefined) return undefined
+  const command = join(createScratchFolder(), 'driver')
+  // A build of the package ignores link_postgres.go, and a build of the listed files includes it.
+  const sources = withPostgres ? './internal/driver/*.go' : './internal/driver'
+  await go.run(`go build -o '${command}' ${sources}`, goModule, { GOWORK })
+  // A data race ends the driver, which fails the test.
+  return { command, env: { ...go.env, GORACE: `${go.env['GORACE']} halt_on_error=1` } }
+}
+
+/** Returns the path of a Go workspace that adds lib/pq, which the client must not depend on. */
+export async function writePostgresWorkspace(t: TestContext): Promise<string | undefined> {
+  const packages = await orSkip(t, debianPackages(['golang-github-lib-pq-dev']))
+  if (packages === undefined) return undefined
+  const sources = join(packages.root, 'usr/share/gocode/src/github.com/lib/pq')
+  const path = join(createScratchFolder(), 'go.work')
+  const modules = `use ${goModule}\nuse ${join(goModule, 'internal/pgtest')}`
+  writeFileSync(path, `go 1.24\n${modules}\nreplace github.com/lib/pq => ${sources}\n`)
+  return path
+}
+
+/** The folder lasts until the process exits, because a driver may outlive the test that built it. */
+function createScratchFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'schedd-go-'))
+  process.once('exit', () => rmSync(folder, { recursive: true }))
+  return folder
+}
