@@ -1,4 +1,4 @@
-// Decides which fields of the field table (fields.ts) are options of jobs, and what they are called.
+// Decides which fields of the field table (fields.ts) are options of jobs, and names them.
 // Every field that a caller can set in a task or a schedule is an option in TypeScript, Python and
 // Go, unless its row here excludes it. A new field therefore needs no row. generate.ts writes the
 // list to gen/job-options.json, and each client's generator turns it into types and conversions.
@@ -62,7 +62,7 @@ const jobRows: { readonly [M in Message]: { readonly [F in keyof FieldTable[M]]?
     },
     queue: {
       doc:
-        'The queue of the task. The default is "default". If only a call names a queue, add it to ' +
+        'The queue of the task, by default "default". If only a call names a queue, add it to ' +
         "the application's queues, so that its workers poll it.",
     },
     labels: { doc: "Labels for filtering. The labels of a call are added to the job's." },

@@ -1,4 +1,4 @@
-// Cases for calls that nothing disturbs: values, errors, pages and waiting.
+// Conformance cases for ordinary calls: values, errors, pages and waiting.
 
 import assert from 'node:assert/strict'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -11,7 +11,8 @@ export const callCases: readonly Case[] = [
   {
     name: 'values: text, times and ids arrive unchanged',
     async run(s) {
-      // Unescaped, this id would name the method `cancel` of the task `order`.
+      // If a client did not escape this id, its URL would call the method `cancel` on the task
+      // `order`.
       const task = { taskId: 'order:cancel', payload: 'ü €\n"😀" <&>', dueMs: 2_000_000_000_123 }
       const created = await s.ok('createTask', task)
       assert.deepEqual([created.taskId, created.state], [task.taskId, 'PENDING'])

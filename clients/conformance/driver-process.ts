@@ -1,4 +1,5 @@
-// A running driver: sends it commands, and sorts its output into replies and events.
+// Runs a driver, the program through which tests use a language's client library (see README.md).
+// It sends commands to the driver, and sorts the driver's output into replies and events.
 
 import assert from 'node:assert/strict'
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
@@ -11,10 +12,10 @@ import type { HandlerEvent, Reply } from './protocol.ts'
 export interface DriverOptions {
   readonly command: string
   readonly args?: readonly string[]
-  /** Added to the environment of the test. */
+  /** These variables are added to the test's own environment. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly cwd?: string
-  /** What the library cannot do; see README.md. */
+  /** The capabilities that the library lacks. Cases that need them are skipped. */
   readonly lacks?: readonly 'abort'[]
 }
 
@@ -26,7 +27,7 @@ export class DriverProcess {
   readonly events = new EventLog<HandlerEvent>()
   private readonly child: ChildProcessByStdio<Writable, Readable, null>
   private readonly waiting = new Map<number, (reply: Reply) => void>()
-  /** Resolves with the exit code, the signal, or why it did not start. */
+  /** Resolves with the exit code, the signal, or the error that kept the driver from starting. */
   readonly ended: Promise<unknown>
   private lastId = 0
 
@@ -58,7 +59,8 @@ export class DriverProcess {
     })
     this.child.stdin.write(`${JSON.stringify({ id, ...command })}\n`)
     const reply = within(timeoutMs, `the answer to ${command.op}`, Promise.race([answered, died]))
-    // A case that has failed no longer waits for its calls.
+    // A case that has failed no longer awaits its replies, so their rejections must be handled
+    // here.
     reply.catch(() => {})
     return { id, reply }
   }
@@ -90,13 +92,13 @@ export class DriverProcess {
     await this.signal('SIGKILL')
   }
 
-  /** Resolves with the exit code, or the signal that ended it. */
+  /** Sends a signal, and resolves with the exit code or the signal that ended the driver. */
   async signal(name: NodeJS.Signals): Promise<unknown> {
     this.child.kill(name)
     return await this.ended
   }
 
-  /** Resolves with the exit code. */
+  /** Closes the driver's input, and resolves with its exit code. */
   async close(): Promise<unknown> {
     this.child.stdin.end()
     const timer = setTimeout(() => this.child.kill('SIGKILL'), exitMsMax)

@@ -1,6 +1,6 @@
-// A list that grows, in which a case can wait for an entry.
+// An append-only list in which a test can wait for a matching entry.
 
-/** Nothing in a case takes this long unless it never comes. */
+/** The timeout for waits in the suite. It is only reached if the awaited thing never happens. */
 export const waitMsMax = 60_000
 
 export class EventLog<Entry> {
@@ -16,7 +16,7 @@ export class EventLog<Entry> {
     this.listeners.add(listener)
   }
 
-  /** The first entry that matches, whether it is there already or comes later. */
+  /** Returns the first matching entry, and waits for one if there is none yet. */
   async find(what: string, matches: (entry: Entry) => boolean): Promise<Entry> {
     const known = this.all.find(matches)
     if (known !== undefined) return known
@@ -25,9 +25,10 @@ export class EventLog<Entry> {
       if (matches(entry)) resolve(entry)
     }
     this.listeners.add(listener)
-    // A wait that lost a race must not keep the process alive.
+    // The timer is unreferenced, because a wait that lost a `Promise.race` must not keep Node
+    // alive.
     const timer = setTimeout(
-      () => reject(new Error(`waited in vain for ${what}`)),
+      () => reject(new Error(`timed out waiting for ${what}`)),
       waitMsMax,
     ).unref()
     try {

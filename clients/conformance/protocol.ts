@@ -102,8 +102,8 @@ export interface Reply {
 }
 
 /**
- * The fields from `taskId` to `payload` belong to `started`, `cause` to `aborted`, and `text`
- * to `said`, which has no `run`.
+ * An event that a driver writes. `started` has the fields from `taskId` to `awaited`, `aborted` has
+ * `cause`, and `said`, which reports a warning or an error, has `text` but no `run`.
  */
 export interface HandlerEvent {
   readonly event: 'started' | 'aborted' | 'said'

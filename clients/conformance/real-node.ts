@@ -1,5 +1,5 @@
-// The real node behind the scripted ones, with access control on.
-// Owns: its process, a client for the cases' own checks, and passing calls on.
+// Starts the real node, with access control enabled, to which the suite's scripted nodes forward
+// calls. It also provides a client with which the cases inspect that node.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -25,7 +25,7 @@ export const rootKey = 'conformance-'.repeat(4)
 
 export class RealNode {
   readonly cluster: ProcessCluster
-  /** Talks to the node directly, so that no fault affects it. */
+  /** A client that bypasses the scripted nodes, so injected faults do not affect it. */
   readonly admin: SchedulerClient
   private readonly channel: Client
 
@@ -52,7 +52,7 @@ export class RealNode {
     return node
   }
 
-  /** Rejects with the node's SchedulerError, or with another error if the node is down. */
+  /** Forwards a call. Rejects with a SchedulerError, or with another error if the node is down. */
   call(method: Method, request: object, authorization: string): Promise<object> {
     const { path, requestSerialize: write, responseDeserialize: read } = method
     return new Promise((resolve, reject) => {
@@ -79,7 +79,7 @@ function shown(authorization: string): Metadata {
   return metadata
 }
 
-/** The inverse of `richStatusOf`: the error as the node had it before encoding it. */
+/** Decodes a gRPC error back into the SchedulerError that the node has thrown. */
 export function errorOf(failure: ServiceError): Error {
   const bytes = failure.metadata.get(statusDetailsKey)[0]
   const rich = Buffer.isBuffer(bytes) ? decodeStatus(bytes) : undefined

@@ -12,7 +12,7 @@ type SignatureVector = Commands['verify'] & { readonly name: string; readonly ex
 interface Attempt {
   readonly id: string
   readonly token: number
-  /** Signed with a secret that the receiver does not have. */
+  /** If true, the request is signed with a secret that the receiver does not have. */
   readonly forged?: boolean
 }
 
@@ -24,7 +24,7 @@ interface Expected {
 
 interface DedupeVector {
   readonly name: string
-  /** Without `handler`, the handler must not be called. */
+  /** `handler` is what the handler does. If it is missing, the handler must not be called. */
   readonly attempts: readonly (Attempt & { handler?: Outcome; expect: Expected })[]
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import type { Case } from './session.ts'
 import { assertDoneOnce, runningTask } from './worker-cases.ts'
 
-/** On a loaded machine, a restart can take longer than a call of the other cases may. */
+/** On a busy machine, a restart can take longer than the deadline that the other cases use. */
 const deadlineMs = 120_000
 
 export const restartCases: readonly Case[] = [

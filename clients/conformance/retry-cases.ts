@@ -1,5 +1,6 @@
-// Cases for calls that meet a fault: lost answers, leader changes, overload, dead nodes and
-// cancellation. A write is applied once, and an error says truthfully whether it may have been.
+// Conformance cases for calls that run into a fault: lost responses, leader changes, overload, dead
+// nodes and cancellation. A write must be applied only once, and an error must say correctly
+// whether the write may have been applied.
 
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
@@ -16,7 +17,7 @@ import {
 } from './script.ts'
 import { type Case, failureOf, type Session } from './session.ts'
 
-/** Without a task id, a write that is repeated under a new request id makes a second task. */
+/** The task has no id, so a client that retries under a new request id creates a second task. */
 const job = { payload: 'hi' }
 const hourMs = 3_600_000
 
@@ -200,7 +201,8 @@ export const retryCases: readonly Case[] = [
       s.script.always('GetTask', refuse(overloaded('test', 'full', hourMs)))
       const { id, reply } = s.send('getTask', { taskId: 'a', deadlineMs: 2 * hourMs })
       await s.script.arrived('GetTask')
-      // A later call has its answer after this one's, which is then waiting.
+      // Once this later call has been answered, the first call has received its refusal too, and is
+      // waiting to retry.
       await s.ok('createTask', job)
       await s.ok('abort', { call: id })
       failureOf(await reply, 'CANCELLED yes')

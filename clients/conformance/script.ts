@@ -1,11 +1,12 @@
-// What the scripted nodes of one case do with each call, and the calls that they have seen.
-// Owns: the steps and the record.  Does not: know gRPC or REST (scripted-node.ts).
+// A script injects the faults of one conformance case. For each call that reaches the scripted
+// nodes it chooses a step, such as refusing the call or losing its response, and it records the
+// call. scripted-node.ts applies the steps to gRPC and REST.
 
 import { systemClock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { EventLog } from './event-log.ts'
 
-/** Calls by their purpose, since clients use different methods for the same one. */
+/** Classifies calls by purpose, because clients use different methods for the same purpose. */
 export type Kind =
   | 'create'
   /** A worker asks for tasks. */
@@ -33,7 +34,7 @@ export interface SeenCall {
   readonly kind: Kind
   readonly node: number
   readonly request: Request
-  /** On the monotonic clock. */
+  /** The arrival time on the monotonic clock. */
   readonly atMs: number
 }
 
@@ -42,7 +43,7 @@ export interface Call extends Omit<SeenCall, 'atMs'> {
   forward(): Promise<object>
   /** Closes the client's connection. */
   cut(): Promise<never>
-  /** Answers as a load balancer does that has lost its backend: 502, and no error of ours. */
+  /** Responds like a load balancer that has lost its backend, with a plain 502. */
   badGateway(): Promise<never>
 }
 
@@ -53,17 +54,19 @@ export class Script {
   readonly seen = new EventLog<SeenCall>()
   /** The node that the shard map names as the leader. */
   leader = 1
-  /** A network partition: nothing passes in either direction, and no connection closes. */
+  /**
+   * Simulates a network partition: nothing passes in either direction, and no connection closes.
+   */
   isPartitioned = false
   private readonly queued = new Map<Kind, Step[]>()
   private readonly standing = new Map<Kind, Step>()
 
-  /** One step for each of the next calls of this kind. */
+  /** Sets the steps for the next calls of this kind, one step for each call. */
   next(kind: Kind, ...steps: Step[]): void {
     this.queued.set(kind, steps)
   }
 
-  /** The step for calls of this kind, once those of `next` are used up. */
+  /** Sets the step for all calls of this kind after the steps of `next` are used up. */
   always(kind: Kind, step: Step): void {
     this.standing.set(kind, step)
   }
@@ -76,7 +79,7 @@ export class Script {
     await this.seen.find(`${count} calls of kind ${kind}`, () => this.calls(kind).length >= count)
   }
 
-  /** Records the call. Undefined: it passes unchanged. */
+  /** Records the call and returns its step, or undefined if it should pass unchanged. */
   stepFor({ kind, node, request }: Call): Step | undefined {
     this.seen.add({ kind, node, request, atMs: systemClock.monotonicMs() })
     if (this.isPartitioned) return ignore
@@ -96,7 +99,7 @@ export const refuse =
   () =>
     Promise.reject(error)
 
-/** The real node applies the call, but the client gets what `instead` does. */
+/** Lets the real node apply the call, but gives the client the result of `instead`. */
 export const applyThen =
   (instead: Step): Step =>
   async (call) => {
@@ -108,7 +111,7 @@ export const cut: Step = (call) => call.cut()
 
 export const badGateway: Step = (call) => call.badGateway()
 
-/** The request id of a single write, also if it travels in a batch. */
+/** Returns the request id of a single write, even if the client sent it as a batch. */
 export function requestIdOf({ request }: SeenCall): string {
   return request.requestIds?.[0] || request.requestId || ''
 }

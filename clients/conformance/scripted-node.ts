@@ -1,5 +1,6 @@
-// One node as a client sees it: a gRPC port and a REST port, served by the engine's own adapters.
-// Owns: the ports and their connections.  Does not: decide what becomes of a call (script.ts).
+// A proxy that looks like a node to the client under test. It has a gRPC port and a REST port, and
+// encodes responses with the server's own code. It forwards each call to the real node, unless the
+// case's script (script.ts) injects a fault.
 
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
@@ -46,7 +47,7 @@ export interface NodeOptions {
   readonly shardMap: () => object
 }
 
-/** Who sent a call, and how to deny them their answer. */
+/** The credentials of a call, and the ways to make its response fail. */
 interface Caller extends Pick<Call, 'cut' | 'badGateway'> {
   readonly authorization: string
 }
@@ -73,7 +74,7 @@ export class ScriptedNode {
     await once(this.restServer.listen(this.options.restPort, '127.0.0.1'), 'listening')
   }
 
-  /** As a crash: connections are cut, and new ones are refused until the next `start`. */
+  /** Simulates a crash: connections are cut, and new ones are refused until the next `start`. */
   kill(): void {
     this.grpcServer.kill()
     this.restServer.close().closeAllConnections()
@@ -161,7 +162,10 @@ export class ScriptedNode {
   }
 }
 
-/** An error without a code is a bug of the suite, and must not pass as a fault of a case. */
+/**
+ * An unexpected error is a bug in the suite. It is rethrown so that it cannot look like an injected
+ * fault.
+ */
 function rethrow(_path: string, error: unknown): never {
   throw error
 }

@@ -1,4 +1,5 @@
-// What one case works with: a namespace of its own, three scripted nodes, and a client under test.
+// The environment of one conformance case: its own namespace, three scripted nodes that inject
+// faults in front of the real node, and the client under test, which runs in a driver process.
 
 import assert from 'node:assert/strict'
 import { freePorts } from '#engine/kernel/free-ports'
@@ -26,7 +27,7 @@ export class Session {
   readonly script = new Script()
   readonly nodes: ScriptedNode[] = []
   readonly real: RealNode
-  /** Talks to the real node directly, in the namespace of the case. */
+  /** A client that talks to the real node directly, in the namespace of the case. */
   readonly admin: SchedulerClient
   private readonly driver: DriverProcess
 
@@ -44,7 +45,7 @@ export class Session {
     })
   }
 
-  /** Rejects if the client fails the case. */
+  /** Runs a case in a new session. Rejects if the client fails the case. */
   static async run(one: Case, real: RealNode, driver: DriverProcess): Promise<void> {
     const session = new Session(real, driver)
     try {
@@ -77,7 +78,7 @@ export class Session {
   }
 
   private async close(): Promise<void> {
-    // The nodes go first, so that a worker need not wait for the end of its long poll.
+    // The nodes are closed first, so that a stopping worker need not wait for its long poll.
     for (const node of this.nodes) node.close()
     this.admin.close()
     await this.ok('close', {})
@@ -101,24 +102,27 @@ export class Session {
     return this.driver.send({ op, session: this.namespace, ...fields }, timeoutMs)
   }
 
-  /** The result of a command that has to succeed. */
+  /** Sends a command that has to succeed, and returns its result. */
   async ok<O extends Op>(op: O, fields: Commands[O], timeoutMs?: number): Promise<ResultOf<O>> {
     return await this.driver.ask(op, { session: this.namespace, ...fields }, timeoutMs)
   }
 
-  /** The error of a command that has to fail with `expected`, such as `TASK_EXISTS no`. */
+  /**
+   * Sends a command that has to fail. `expected` is the code and `tryAgain`, as in `TASK_EXISTS
+   * no`.
+   */
   async fails<O extends Op>(op: O, fields: Commands[O], expected: string): Promise<Failure> {
     return failureOf(await this.send(op, fields).reply, expected)
   }
 
-  /** The ids of all tasks, as the real node has them. */
+  /** Reads the ids of all tasks from the real node. */
   async taskIds(): Promise<string[]> {
     const ids: string[] = []
     for await (const { taskId } of this.admin.tasks()) ids.push(taskId)
     return ids.sort()
   }
 
-  /** The task as the real node has it once it has ended. */
+  /** Waits until the task has ended on the real node, and returns it. */
   ended(taskId: string): Promise<Task> {
     return this.admin.waitTask(taskId, { timeoutMs: waitMsMax })
   }
@@ -133,7 +137,7 @@ export class Session {
     return all.filter(({ session, event }) => session === this.namespace && event !== 'said')
   }
 
-  /** Waits for the call of a handler, counted from 1. */
+  /** Waits for the handler call with this number, counting from 1. */
   started(position = 1): Promise<HandlerEvent> {
     const isIt = (event: HandlerEvent): boolean => event === this.runs[position - 1]
     return this.driver.events.find(`call ${position} of the handler`, isIt)

@@ -13,7 +13,9 @@ import { workerCases } from './worker-cases.ts'
 
 export type { DriverOptions }
 
-/** Workers come first: some of their cases wait for a lease to expire while the others run. */
+/**
+ * The worker cases come first, so that the others can run while those wait for leases to expire.
+ */
 export const cases: readonly Case[] = [
   ...workerCases,
   ...retryCases,

@@ -1,4 +1,5 @@
-// The driver of the TypeScript SDK, and the model for those of other languages.
+// The driver of the TypeScript SDK. It reads the commands of README.md from standard input and
+// turns them into calls of the SDK. It is the model for the drivers of the other languages.
 
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'

@@ -1,4 +1,4 @@
-// The part of the TypeScript driver that defines the jobs of jobs/README.md and runs their commands.
+// The part of the TypeScript driver that defines and runs the jobs of jobs/README.md.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

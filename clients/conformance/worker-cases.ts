@@ -37,7 +37,7 @@ export async function runningTask(s: Session, leaseTtlMs = longLeaseMs): Promise
   return await s.started()
 }
 
-/** The task `a` has completed with the result of its only attempt. */
+/** Asserts that the task `a` completes in a single attempt, with that attempt's result. */
 export async function assertDoneOnce(s: Session): Promise<void> {
   const { state, attemptCount } = await s.ended('a')
   assert.deepEqual([state, attemptCount, s.runs.length], ['COMPLETED', 1, 1])
@@ -57,7 +57,7 @@ async function assertStillWorks(s: Session): Promise<void> {
   assert.equal((await s.ended('next')).state, 'COMPLETED')
 }
 
-/** Leases the task `a` as another worker, as soon as the node lets go of it. */
+/** Leases the task `a` as another worker, as soon as its current lease has ended. */
 async function leaseAsRival(s: Session): Promise<string> {
   const request = { namespace: s.namespace, workerId: 'rival', queues: ['default'] }
   const lease = async () => (await s.admin.call('LeaseTasks', request)).assignments[0] ?? 'leased'
@@ -74,7 +74,7 @@ export const workerCases: readonly Case[] = [
       const leaseToken = await leaseAsRival(s)
       assert.equal(s.events.at(-1)?.cause, 'LEASE_LOST', 'two workers run the task')
       s.script.isPartitioned = false
-      // Calls that the partition swallowed would otherwise wait for their timeouts.
+      // Restart the nodes, or calls that were lost in the partition would wait for their timeouts.
       for (const node of s.nodes) node.kill()
       await Promise.all(s.nodes.map((node) => node.start()))
       await s.finish(run, { type: 'return', text: 'stale' })
@@ -140,7 +140,7 @@ export const workerCases: readonly Case[] = [
       assert.equal(await s.aborted(run), 'TIMED_OUT')
       await s.finish(run, { type: 'throw', text: 'stopped' })
       await s.ended('a')
-      // The lease itself lasts ten seconds longer.
+      // The lease lasts ten seconds longer than the timeout, so the report has to come first.
       const [attempt] = await s.admin.listAttempts('a')
       assert.notEqual(attempt?.outcome, 'LEASE_EXPIRED', 'the worker waited for the lease to end')
     },

@@ -1,5 +1,5 @@
-// Relays a worker's PollTasks stream, and shows its messages to the script as the calls that a
-// worker without a stream would make. So the same cases serve both kinds of worker.
+// Relays a worker's PollTasks stream to the real node. It presents each message to the fault script
+// as the call that a REST worker would make, so the same cases test both kinds of worker.
 
 import type { ClientDuplexStream, ServerDuplexStream, ServiceError } from '@grpc/grpc-js'
 import { richStatusOf } from '#engine/api/request/status'
@@ -26,7 +26,7 @@ export function relayWorkerStream(
   { script, node, caller }: Relay,
 ): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
-  /** Answers that a step waits for, which therefore do not pass by themselves. */
+  /** The responses that a step is waiting for. They go to that step instead of to the worker. */
   const awaited = new Map<string, (answer: FromNode) => void>()
   const send = (message: object): void => {
     if (worker.writable && !script.isPartitioned) worker.write(message)
@@ -72,7 +72,7 @@ function kindOf({ hello, keepalive, report }: FromWorker): Kind {
   return report?.completed || report?.failed || report?.snoozed ? 'report' : 'other'
 }
 
-/** The same for a message and its answer. */
+/** Returns a key that is the same for a message and its response. */
 function exchangeOf(
   message: Partial<Omit<FromWorker, 'message'> & Omit<FromNode, 'message'>>,
 ): string {

@@ -1,5 +1,6 @@
-// Faults for the TypeScript SDK, each with the case that has to find it. As a preload of the
-// driver (`--import`), this file applies the fault that WRONG_CLIENT names while the SDK loads.
+// Deliberate bugs for the TypeScript SDK, which show that the conformance suite can fail. When this
+// file is preloaded into the driver with `--import`, it patches the SDK's source with the bug that
+// WRONG_CLIENT names.
 
 import assert from 'node:assert/strict'
 import { registerHooks } from 'node:module'
@@ -8,7 +9,7 @@ interface Fault {
   readonly file: string
   readonly right: string
   readonly wrong: string
-  /** The start of the name of a case. */
+  /** The beginning of the name of the case that has to detect the bug. */
   readonly foundBy: string
 }
 

@@ -1,4 +1,4 @@
-// Builds schedd/job_options.go: the structs that hold the options of jobs, and the methods that copy
+// Builds schedd/job_options.go: the structs for the options of jobs, and the methods that copy
 // them into tasks and schedules. proto/job-options.ts lists the options.
 
 import type protobuf from 'protobufjs'

@@ -1,6 +1,6 @@
-// Writes schedd/models.go from the proto files: structs, constants and the masks of Apply.
-// Owns: how a name, a type and a comment read in Go, and the closed lists of exceptions.
-// Does not: convert values; internal/protojson does that by the structs' fields and tags.
+// Builds schedd/models.go from the proto files: structs, constants and the update masks of Apply.
+// It decides how names, types and comments are written in Go. No conversion code is generated,
+// because internal/protojson converts values by reflection.
 
 import protobuf from 'protobufjs'
 import {
@@ -18,7 +18,7 @@ type Table = Readonly<Record<string, string>>
 const roots =
   'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine AwaitedTask'
 
-/** The client knows the namespace, and the query of a URL cannot hold a list of ranges. */
+/** These fields are omitted: the client sets the namespace, and a URL cannot hold ranges. */
 const leftOut = /\.namespace$|^TaskFilter\.httpStatuses$/
 
 const scalars: Table = {
@@ -63,10 +63,10 @@ const names: Table = {
 
 const pointers = ['Attempt.error', 'Attempt.result', 'Queue.slowStart']
 
-/** Their fields are plain strings, and their constants have no type. */
+/** Fields of these enums are plain strings, and their constants are untyped. */
 const plainEnums = ['HttpMethod', 'EndReason', 'SkipReason', 'AttemptOutcome', 'DeadLetterReason']
 
-/** What the constants of an enum begin with, if not with its name. */
+/** The prefix of an enum's constants, where it differs from the enum's name. */
 const constantPrefixes: Table = {
   TaskState: 'Task',
   ScheduleState: 'Schedule',
@@ -86,7 +86,7 @@ const constantPrefixes: Table = {
   DeadLetterOverflow: 'Overflow',
 }
 
-/** In place of the schema's comment, where that does not hold for this client. */
+/** These comments replace the schema's where those are not true of this client. */
 const goComments: Table = {
   Task: 'One unit of work. Only `target` is required.',
   'Task.contentType':
@@ -103,7 +103,7 @@ const existingField = [
   '\tExisting bool `api:"-"`',
 ]
 
-/** Every member has a comment above it, so gofmt has no columns to align. */
+/** The output needs no gofmt: each member has a comment above it, so no columns are aligned. */
 export function generateModels(): string {
   const definitions = new Set<protobuf.Type | protobuf.Enum>()
   const visit = (definition: protobuf.Type | protobuf.Enum): void => {
@@ -197,7 +197,7 @@ function declareMask(name: MessageName): string[] {
   ]
 }
 
-/** Go's comment on a type begins with its name. */
+/** Rephrases a comment so that it begins with the type's name, as is the convention in Go. */
 function formatTypeComment(definition: protobuf.Type | protobuf.Enum, more = ''): string[] {
   const text = findComment(definition.name, definition)
   const link = /^(An?|One|The) /.test(text) ? ' is' : ':'
@@ -207,7 +207,7 @@ function formatTypeComment(definition: protobuf.Type | protobuf.Enum, more = '')
 
 const schemaComments = readApiComments()
 
-/** Its first paragraph, with the fields of `scope` under their Go names. */
+/** Returns a comment's first paragraph, with the fields of `scope` under their Go names. */
 export function findComment(key: string, scope?: protobuf.Type | protobuf.Enum): string {
   const text = goComments[key] ?? schemaComments[`sched.v1.${key}`]
   if (text === undefined) throw new Error(`${key} has no comment: give it one in its proto file`)

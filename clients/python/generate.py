@@ -1,7 +1,8 @@
 """Writes the generated parts of the package: python3 clients/python/generate.py [--check]
 
-`models.py` and `_fields.py` come from the proto files, by way of what is in proto/gen.
-`_sync/` is `_async/` without `async` and `await`, so that both clients have one source.
+`models.py`, `_fields.py` and `_jobs/generated_options.py` are built from the JSON files in
+proto/gen. `_sync/` is a copy of `_async/` without `async` and `await`, so that the blocking client
+and the asyncio client have the same source.
 """
 
 import json
@@ -22,10 +23,10 @@ BEHAVIOUR = "(google.api.field_behavior)"
 # These messages, and all that they refer to, become dataclasses.
 ROOTS = ["Task", "Schedule", "Queue", "DeadLetter", "Operation", "Explanation", "MatchingTime"]
 ROOTS += ["LogLine", "AwaitedTask", "GroupPolicy"]
-# These become keyword arguments.
+# These messages become TypedDicts, because callers pass their fields as keyword arguments.
 FILTERS = ["TaskFilter", "ScheduleFilter", "QueueFilter"]
 
-# The Python type and the default of each type that is not one of the API's own.
+# The Python type and default value of each scalar and well-known protobuf type.
 PLAIN = {
     "string": ("str", '""'),
     "bytes": ("bytes", 'b""'),
@@ -57,7 +58,7 @@ from schedd._errors import SchedulerError
 
 DECODED = '''
     def decoded(self) -> Any:
-        """`{0}` by its content type: JSON as its value, text as a string, else bytes."""
+        """Decodes `{0}` by its content type, to a JSON value, a string or bytes."""
         return decode_content(self.{0}, self.content_type)
 '''
 
@@ -70,7 +71,7 @@ from typing import Optional, TypedDict, Union
 from schedd import models
 '''
 
-# The keywords that are not named as their fields are.
+# The keyword arguments whose name differs from that of their field in the API.
 API_NAMES = {
     "at": "schedule_time",
     "retry": "retry_policy",
@@ -79,7 +80,8 @@ API_NAMES = {
     "task": "task_template",
 }
 
-# The keywords that take more than their field's type, which comes first. `_inputs.py` reads them.
+# The keyword arguments that also accept shorthands, which `_inputs.py` expands. The field's own
+# type has to be the first member of each union.
 WIDER = {
     "payload": "object",
     "task_id": "Optional[str]",
@@ -89,7 +91,7 @@ WIDER = {
     "task": "TemplateFields",
 }
 
-# In place of the schema's comment, where that does not hold for the keyword.
+# These docstrings replace the schema's comment where it is not true of the keyword argument.
 NOTES = {
     "payload": "Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON.",
     "trace_context": "Default: OpenTelemetry's active span.",
@@ -103,7 +105,8 @@ TARGETS = '''    webhook: Union[str, models.WebhookTarget]
     """A message to a broker."""
 '''
 
-# The client fills these in, or the methods have a parameter for them.
+# These fields get no keyword argument, because the client sets them or the methods have a separate
+# parameter for them.
 NO_KEYWORDS = {"namespace", "etag", "scheduleId", "queueId", "spec", "overridePayload"}
 
 JOB_OPTIONS_HEAD = '''"""The options of jobs that stand for fields of tasks and schedules."""
@@ -153,7 +156,7 @@ WITHOUT_ASYNC = [
 
 
 class Models:
-    """Definitions in an order in which each follows those that it uses."""
+    """Renders `models.py`. Each definition comes after the definitions that it refers to."""
 
     def __init__(self) -> None:
         schema = json.loads((PROTO / "schema.json").read_text("utf-8"))
@@ -161,7 +164,7 @@ class Models:
         self.comments = json.loads((PROTO / "comments.json").read_text("utf-8"))
         self.definitions: dict[str, str] = {}
 
-    def text(self) -> str:
+    def render(self) -> str:
         for name in ROOTS + FILTERS:
             self.define(name)
         return "\n\n".join([MODELS_HEAD, *self.definitions.values()])
@@ -169,22 +172,24 @@ class Models:
     def define(self, name: str) -> None:
         if name not in self.definitions:
             is_enum = "values" in self.types[name]
-            self.definitions[name] = self.enum(name) if is_enum else self.message(name)
+            self.definitions[name] = (
+                self.render_enum(name) if is_enum else self.render_message(name)
+            )
 
-    def enum(self, name: str) -> str:
+    def render_enum(self, name: str) -> str:
         prefix = f"{snake_case(name).upper()}_"
         values = [value.removeprefix(prefix) for value in self.types[name]["values"]]
         lines = "".join(f'    "{value}",\n' for value in values)
         return f'{name} = Annotated[Literal[\n{lines}], "{prefix}"]\n'
 
-    def message(self, name: str) -> str:
+    def render_message(self, name: str) -> str:
         is_filter = name in FILTERS
         text = f"class {name}(TypedDict, total=False):\n"
         if not is_filter:
             text = f"@dataclass(frozen=True)\nclass {name}:\n"
         text += self.docstring(name) + "\n"
         for json_name, spec in self.types[name]["fields"].items():
-            attribute = attribute_of(json_name)
+            attribute = to_attribute_name(json_name)
             hint, default = self.hint_and_default(spec)
             if not is_filter:
                 hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
@@ -210,27 +215,37 @@ class Models:
 
 
 class Keywords:
-    """The fields that callers set, as the dicts that type `**fields`."""
+    """Renders `_fields.py`, the TypedDicts that give types to the `**fields` of the methods."""
 
     def __init__(self, models: Models) -> None:
         self.models = models
 
-    def text(self) -> str:
+    def render(self) -> str:
         changes = [*self.fields("Task", but=["IMMUTABLE", "INPUT_ONLY"]), "delay"]
         fixed = [name for name in self.fields("Task") if name not in changes]
         definition = ["spec", *self.fields("Schedule", but=["IMMUTABLE", "INPUT_ONLY"])]
         mask = "\n".join(textwrap.wrap(", ".join(map(json.dumps, definition)), 96))
         parts = [
             FIELDS_HEAD,
-            self.shape("TemplateFields", "TaskTemplate", "What the tasks of a schedule are like."),
-            self.shape("TaskChanges", "Task", "The fields of a task that can change.", changes),
-            self.shape("TaskFields(TaskChanges)", "Task", "The fields of a new task.", fixed),
-            self.shape("TimeFields", "ScheduleSpec", "When a schedule runs."),
-            self.shape("ScheduleFields(TimeFields)", "Schedule", "The fields of a schedule."),
-            self.shape("QueueFields", "Queue", "The fields of a queue."),
-            self.shape("Overrides", "TaskOverrides", "What differs in a trigger or a redrive."),
+            self.render_typed_dict(
+                "TemplateFields", "TaskTemplate", "The fields of a schedule's tasks."
+            ),
+            self.render_typed_dict(
+                "TaskChanges", "Task", "The fields of a task that can change.", changes
+            ),
+            self.render_typed_dict(
+                "TaskFields(TaskChanges)", "Task", "The fields of a new task.", fixed
+            ),
+            self.render_typed_dict("TimeFields", "ScheduleSpec", "When a schedule runs."),
+            self.render_typed_dict(
+                "ScheduleFields(TimeFields)", "Schedule", "The fields of a schedule."
+            ),
+            self.render_typed_dict("QueueFields", "Queue", "The fields of a queue."),
+            self.render_typed_dict(
+                "Overrides", "TaskOverrides", "The changes for a trigger or a redrive."
+            ),
             f"API_NAMES = {json.dumps(API_NAMES, indent=4)}\n\n"
-            "# All that an update of a schedule can change.\n"
+            "# The fields that an update of a schedule can change.\n"
             f'DEFINITION_MASK = ",".join([\n{textwrap.indent(mask, "    ")}\n])\n',
         ]
         return "\n\n".join(parts)
@@ -243,17 +258,19 @@ class Keywords:
             and spec.get("options", {}).get(BEHAVIOUR) not in ("OUTPUT_ONLY", *but)
         ]
 
-    def shape(self, head: str, message: str, summary: str, only: Sequence[str] = ()) -> str:
+    def render_typed_dict(
+        self, head: str, message: str, summary: str, only: Sequence[str] = ()
+    ) -> str:
         name, _, base = head.rstrip(")").partition("(")
-        members = "".join(self.member(message, one) for one in only or self.fields(message))
+        members = "".join(self.render_member(message, one) for one in only or self.fields(message))
         return f"class {name}({base or 'TypedDict'}, total=False):\n{docstring(summary)}\n{members}"
 
-    def member(self, message: str, json_name: str) -> str:
+    def render_member(self, message: str, json_name: str) -> str:
         if json_name == "target":
             return TARGETS
         spec = self.models.types[message]["fields"][json_name]
         hint, default = self.models.hint_and_default(spec, "models.")
-        name = attribute_of(json_name)
+        name = to_attribute_name(json_name)
         name = next((key for key, field in API_NAMES.items() if field == name), name)
         hint = WIDER.get(name, f"Optional[{hint}]" if default == "None" else hint)
         comment = NOTES.get(name, self.models.comments[f"sched.v1.{message}.{json_name}"])
@@ -270,7 +287,7 @@ def render_job_options(models: Models) -> str:
     durations = []
     for option in json.loads((PROTO / "job-options.json").read_text("utf-8")):
         message, field = option["message"], option["field"]
-        name = attribute_of(option["names"]["python"])
+        name = to_attribute_name(option["names"]["python"])
         hint, _ = models.hint_and_default(models.types[message]["fields"][field], "models.")
         hint = JOB_HINTS.get(name, "Duration" if hint == "timedelta" else hint)
         if hint == "Duration":
@@ -287,7 +304,7 @@ def docstring(comment: str) -> str:
     return "".join(f"    {line}\n" for line in lines)
 
 
-def attribute_of(json_name: str) -> str:
+def to_attribute_name(json_name: str) -> str:
     return snake_case(json_name) + ("_" if keyword.iskeyword(json_name) else "")
 
 
@@ -295,14 +312,14 @@ def snake_case(name: str) -> str:
     return re.sub(r"(?<!^)(?=[A-Z])", "_", name).lower()
 
 
-def generated_files() -> Iterator[tuple[Path, str]]:
+def generate_files() -> Iterator[tuple[Path, str]]:
     models = Models()
     head = f"# Generated by `{COMMAND}`; do not edit.\n"
-    yield PACKAGE / "models.py", head + models.text()
-    yield PACKAGE / "_fields.py", head + Keywords(models).text()
+    yield PACKAGE / "models.py", head + models.render()
+    yield PACKAGE / "_fields.py", head + Keywords(models).render()
     yield PACKAGE / "_jobs/generated_options.py", head + render_job_options(models)
     for source in sorted((PACKAGE / "_async").glob("*.py")):
-        # The one module that does I/O has a counterpart of its own, `_blocking.py`.
+        # runtime.py does the I/O, so its blocking counterpart `_blocking.py` is written by hand.
         if source.name == "runtime.py":
             continue
         text = source.read_text("utf-8")
@@ -313,7 +330,7 @@ def generated_files() -> Iterator[tuple[Path, str]]:
 
 
 def main() -> None:
-    for path, text in generated_files():
+    for path, text in generate_files():
         if "--check" not in sys.argv:
             path.write_text(text, "utf-8")
         elif not path.exists() or path.read_text("utf-8") != text:

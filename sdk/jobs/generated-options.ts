@@ -114,7 +114,7 @@ export const catchupOptions: codecs.OptionTable<JobCatchup, Catchup> = {
 /** The options that a job sets for all its tasks, and that one call can override. */
 export interface TaskOptions {
   /**
-   * The queue of the task. The default is "default". If only a call names a queue, add it to the
+   * The queue of the task, by default "default". If only a call names a queue, add it to the
    * application's queues, so that its workers poll it.
    */
   readonly queue?: TaskInput['queue'] | undefined

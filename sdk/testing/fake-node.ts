@@ -1,4 +1,4 @@
-// The fake server for all tests of clients: a real gRPC server on loopback that offers the whole API,
+// The fake server for all tests of clients: a real gRPC server on loopback that serves the API,
 // records the calls, and answers as the test says. It stores no tasks. scripted-cluster.ts combines
 // several of these nodes, and the conformance suite puts them in front of a real node.
 

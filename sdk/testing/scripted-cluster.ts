@@ -1,4 +1,4 @@
-// A cluster of fake nodes with a shard map, whose answers a test can script. By default it keeps the
+// A cluster of fake nodes with a shard map and scriptable answers. By default it keeps the
 // real server's promise about request ids: a task id that is sent again with the same request id is
 // created only once. It does not run, store or replicate tasks.
 

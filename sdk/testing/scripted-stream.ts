@@ -1,4 +1,4 @@
-// The node's end of a worker's stream, for the fake node of fake-node.ts. It records what the worker
+// The node's end of a worker's stream, used by fake-node.ts. It records what the worker
 // sends, and the test decides which tasks to assign. It keeps no leases.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js'

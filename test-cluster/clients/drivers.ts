@@ -62,7 +62,7 @@ export async function writePostgresWorkspace(t: TestContext): Promise<string | u
   return path
 }
 
-/** The folder lasts until the process exits, because a driver may outlive the test that built it. */
+/** The folder lasts until the process exits, as a driver may outlive the test that built it. */
 function createScratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-go-'))
   process.once('exit', () => rmSync(folder, { recursive: true }))

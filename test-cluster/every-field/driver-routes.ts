@@ -1,4 +1,4 @@
-// The routes through the Python and Go clients. Each step becomes a command for the language's driver.
+// The routes through the Python and Go clients. Each step becomes a command for their drivers.
 
 import type { TestContext } from 'node:test'
 import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'

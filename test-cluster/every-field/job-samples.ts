@@ -1,4 +1,4 @@
-// Reduces the samples of tasks and schedules to the fields that proto/job-options.ts makes options of
+// Reduces sample tasks and schedules to the fields that proto/job-options.ts makes options of
 // jobs. Every option appears in each place where it can be given.
 
 import { internalRoot, type JobOption, listJobOptions } from '#proto'

@@ -20,7 +20,7 @@ export interface JobSample {
   readonly kind: 'Task' | 'Schedule'
   /** The fields of a task to give as options in the job's definition. */
   readonly definition: JsonObject
-  /** The fields of a task to give to `enqueue`, or the fields of a schedule to give to `schedule`. */
+  /** The fields of a task to give to `enqueue`, or of a schedule to give to `schedule`. */
   readonly value: JsonObject
 }
 

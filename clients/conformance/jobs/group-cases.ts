@@ -1,4 +1,4 @@
-// What producers and workers make of groups and digests.
+// Conformance cases for groups of jobs, and for digests, which collect many events into one task.
 
 import assert from 'node:assert/strict'
 import { waitMsMax } from '../event-log.ts'

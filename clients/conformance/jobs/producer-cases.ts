@@ -1,4 +1,5 @@
-// What a producer sends. These cases run before any worker, with tasks that are due in an hour.
+// Conformance cases that check the tasks and schedules which a producer creates. They run before
+// any worker has started, with tasks that are due in an hour.
 
 import assert from 'node:assert/strict'
 import type { Task } from '#sdk'

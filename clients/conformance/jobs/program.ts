@@ -1,4 +1,5 @@
-// A language's program in the conformance suite for jobs, and its commands: see README.md.
+// The types that the conformance cases for jobs share, and a wrapper that sends the commands of
+// README.md to a language's driver.
 
 import assert from 'node:assert/strict'
 import type { SchedulerClient } from '#sdk'
@@ -6,17 +7,17 @@ import type { DriverOptions, DriverProcess } from '../driver-process.ts'
 import type { Failure } from '../protocol.ts'
 
 export interface Program extends Omit<DriverOptions, 'lacks'> {
-  /** Its application is `conformance-LANGUAGE`. */
+  /** The driver's application is named `conformance-LANGUAGE`. */
   readonly language: string
-  /** Which of the node's addresses its client needs. */
+  /** The protocol that the client uses, which decides the port that it is given. */
   readonly protocol: 'grpc' | 'rest'
-  /** Its compiler refuses an input of the wrong type, so `enqueue` cannot be given one. */
+  /** True if the compiler refuses an input of the wrong type, so that case has to be skipped. */
   readonly isTyped?: boolean
 }
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** A program that runs commands. */
+/** A running driver that enqueues jobs and reads their results. */
 export class Producer {
   readonly program: Program
   private readonly process: DriverProcess
@@ -48,14 +49,14 @@ export class Producer {
 
 export interface Scene {
   readonly producer: Producer
-  /** For the case's own checks. */
+  /** A client with which the case inspects the node. */
   readonly admin: SchedulerClient
-  /** Is in no other case's ids. */
+  /** A string that is unique to the case, for use in ids. */
   readonly unique: string
 }
 
 export interface WorkScene extends Scene {
-  /** What the failure handler has written for this task, once it has. */
+  /** Waits for the event that the worker's failure handler writes for this task. */
   readonly failureOf: (taskId: string) => Promise<Fields>
 }
 

@@ -1,4 +1,5 @@
-// What a worker makes of jobs: of those from each producer, and of tasks written by hand.
+// Conformance cases that check how a worker runs jobs, both those that each language's producer
+// enqueues and tasks that the cases create directly.
 
 import assert from 'node:assert/strict'
 import type { TaskInput } from '#sdk'
@@ -11,7 +12,7 @@ const firstLines = [
   { level: 'WARNING', message: 'odd' },
 ]
 
-/** Run for each pair of a producer and a worker. */
+/** These cases run for each combination of a producer and a worker. */
 export const pairCases: Cases<WorkScene> = {
   async 'results come back in their types'({ producer }) {
     const run = async (job: string, input?: Record<string, unknown>) =>
@@ -59,7 +60,7 @@ async function ended({ admin }: WorkScene, handler: string, input: TaskInput = {
 
 const contentType = 'application/json'
 
-/** Run once for each worker, with its own language's producer. */
+/** These cases run once for each worker, with the producer of the same language. */
 export const workerCases: Cases<WorkScene> = {
   async 'a result is JSON, also a string, and nothing is empty'(scene) {
     const { result } = await ended(scene, 'repeat', { payload: { count: 1, unknown: true } })

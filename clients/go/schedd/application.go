@@ -1,4 +1,4 @@
-// An application: a set of jobs, and the worker that runs them.
+// This file defines Application, which holds a set of jobs and runs a worker for them.
 
 package schedd
 
@@ -15,25 +15,28 @@ import (
 	"time"
 )
 
-// Application owns jobs, their queues and their schedules. Only Name is required. Give it its jobs
-// with [Definition.Handle] and the like, and then call Work.
+// Application owns a set of jobs, with their queues and schedules. Only Name is required. Register
+// jobs with [Definition.Handle] or one of its variants, and then call Work.
 //
-// Programs with one Name have to have the same jobs, since each removes the schedules that it lacks.
-// To divide the work, use Worker.Queues, or Add for the jobs that another program runs.
+// All programs with the same Name must register the same jobs, because each deletes the schedules
+// that it does not know. To divide the work, set Worker.Queues, or use Add for the jobs that
+// another program runs.
 type Application struct {
 	// Name has 1 to 63 characters of [A-Za-z0-9_.-].
 	Name string
-	// Client is by default made from [ConfigFromEnv].
+	// Client defaults to a client configured by [ConfigFromEnv].
 	Client *Client
-	// Queues have settings. One that only a job names is created with the defaults.
+	// Queues lists queues with their settings. Any other queue that a job names is created with the
+	// default settings.
 	Queues []Queue
-	// Worker has the worker's settings. Its Queues are by default those of all jobs with a handler,
-	// and those listed above.
-	// Its Handlers run beside the jobs, and its Logger also hears what the application changes.
+	// Worker configures the worker. Its Queues default to the queues above plus those of all jobs
+	// with a handler. Its Handlers run in addition to the jobs. Its Logger also receives the
+	// changes that the application makes to queues and schedules.
 	Worker WorkerConfig
-	// SkipDeclare is for a worker whose key may not change queues and schedules.
+	// SkipDeclare leaves the cluster's queues and schedules unchanged. Set it if the worker's API
+	// key may not change them.
 	SkipDeclare bool
-	// BatchWaitMax shortens the Wait of the jobs' batches, as tests want.
+	// BatchWaitMax caps the Wait of all batch handlers, which speeds up tests.
 	BatchWaitMax time.Duration
 
 	jobs map[string]*implementation
@@ -43,33 +46,33 @@ type Application struct {
 type AnyJob interface {
 	Name() string
 	jobOptions() JobOptions
-	// ownSchedule returns nil if there is none.
-	ownSchedule(id string) (*Schedule, error)
+	// buildOwnSchedule returns the schedule that was set with Scheduled, or nil.
+	buildOwnSchedule(id string) (*Schedule, error)
 }
 
 func (d *Definition[In, Out]) jobOptions() JobOptions { return d.options }
 
-func (d *Definition[In, Out]) ownSchedule(id string) (*Schedule, error) {
+func (d *Definition[In, Out]) buildOwnSchedule(id string) (*Schedule, error) {
 	if d.when == nil {
 		return nil, nil
 	}
-	return d.scheduleOf(id, *d.when, d.input)
+	return d.buildSchedule(id, *d.when, d.input)
 }
 
-// implementation is a job with what an application has attached to it.
+// implementation is a job together with the handlers that an application has registered for it.
 type implementation struct {
 	AnyJob
 	newHandler handlerMaker
 	onFailure  Handler
 }
 
-// handlerMaker is called for each worker, which collects batches of its own.
+// handlerMaker builds a job's handler. Each worker calls it, because workers do not share batches.
 type handlerMaker func(concurrency int, batchWaitMax time.Duration) (Handler, error)
 
 func (i *implementation) queue() string { return cmp.Or(i.jobOptions().Queue, "default") }
 
-// Add makes jobs part of the application without a handler: their queues and schedules are declared.
-// It panics if the application has another job of the same name.
+// Add registers jobs without a handler, so that their queues and schedules are declared. It panics
+// if the application has another job of the same name.
 func (a *Application) Add(jobs ...AnyJob) {
 	for _, job := range jobs {
 		a.add(job)
@@ -96,8 +99,8 @@ func (a *Application) implement(job AnyJob, newHandler handlerMaker) {
 	own.newHandler = newHandler
 }
 
-// Work is Run until ctx ends or the process gets SIGTERM or SIGINT. A second signal ends the process
-// at once, unless the program handles signals too.
+// Work calls Run, and also stops at SIGTERM or SIGINT. A second signal ends the process at once,
+// unless the program handles signals itself.
 func (a *Application) Work(ctx context.Context) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -105,14 +108,15 @@ func (a *Application) Work(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-// Run declares, and runs jobs until ctx ends; then it stops as [Worker.Run] does, and returns nil.
-// It waits for a cluster that is out of reach, and fails if the cluster refuses the declaration.
+// Run declares the queues and schedules, and runs jobs until ctx ends. It then stops like
+// [Worker.Run] and returns nil. It waits if the cluster is unreachable, and fails if the cluster
+// refuses the declaration.
 func (a *Application) Run(ctx context.Context) error {
 	declarer, err := a.newDeclarer()
 	if err != nil {
 		return err
 	}
-	config, err := a.workerConfig()
+	config, err := a.buildWorkerConfig()
 	if err != nil {
 		return err
 	}
@@ -132,7 +136,7 @@ func (a *Application) Run(ctx context.Context) error {
 	return worker.Run(ctx)
 }
 
-func (a *Application) workerConfig() (WorkerConfig, error) {
+func (a *Application) buildWorkerConfig() (WorkerConfig, error) {
 	config := a.Worker
 	config.Handlers, config.Labels = map[string]Handler{}, map[string]string{}
 	maps.Copy(config.Handlers, a.Worker.Handlers)
@@ -154,7 +158,8 @@ func (a *Application) workerConfig() (WorkerConfig, error) {
 		}
 		served = append(served, job.queue())
 	}
-	// A queue that a job has left still holds its delayed tasks, retries and schedules.
+	// Also poll listed queues that no job uses. After a job has moved to another queue, the old one
+	// still holds its delayed tasks, retries and scheduled runs.
 	for _, queue := range a.Queues {
 		if len(served) > 0 && (len(config.Queues) == 0 || slices.Contains(config.Queues, queue.ID)) {
 			served = append(served, queue.ID)
@@ -186,7 +191,7 @@ func (a *Application) attach(job *implementation, handlers map[string]Handler) e
 	concurrency := cmp.Or(a.Worker.Concurrency, defaultConcurrency)
 	handler, err := job.newHandler(concurrency, cmp.Or(a.BatchWaitMax, math.MaxInt64))
 	if job.onFailure != nil {
-		handlers[name+failureSuffix], handler = job.onFailure, expectingCallback(name, handler)
+		handlers[name+failureSuffix], handler = job.onFailure, warnIfCallbackMissing(name, handler)
 	}
 	handlers[name] = handler
 	return err

@@ -16,14 +16,15 @@ const (
 	heartbeatsPerLease = 4
 	// A tenth of the lease time is reserved for a handler to stop.
 	leaseMarginParts = 10
-	// Only the answer to a heartbeat tells of a cancellation, so they come this often for long leases.
+	// The worker learns of a cancellation only from a heartbeat's response, so it sends heartbeats
+	// at least this often, even for long leases.
 	heartbeatIntervalMax = 5 * time.Second
-	// New progress and log lines bring the next heartbeat forward, to this long after the last.
-	notesInterval = time.Second
-	// A node before 0.6.0 does not time an attempt out by itself. It hears of a handler that goes on
-	// this long after its timeout.
+	// If the handler has new progress or log lines, the next heartbeat is sent after this interval.
+	outputInterval = time.Second
+	// A node before 0.6.0 does not enforce attempt timeouts. The worker reports the timeout if the
+	// handler is still running this long after it.
 	timeoutGrace = 250 * time.Millisecond
-	// A handler that still runs this long after it was told to stop is overdue.
+	// A handler that is still running this long after its context ended is reported as overdue.
 	overdueAfter = 5 * time.Second
 )
 
@@ -53,8 +54,8 @@ type attempt struct {
 	mayOverrun bool
 	// isRevoked means that a node has ended the attempt, so only a success is still worth a report.
 	isRevoked atomic.Bool
-	// isCancelled means that the outcome does not count, but its report frees the task's place in
-	// the queue's limits.
+	// isCancelled means that the task was cancelled. The outcome is then ignored, but it is still
+	// reported to free the task's slot in the queue's limits.
 	isCancelled atomic.Bool
 }
 
@@ -72,7 +73,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			IdempotencyKey: leased.IdempotencyKey,
 			FencingToken:   leased.Attempt.LeaseToken,
 			worker:         w,
-			notes:          newNotes(),
+			output:         newOutput(),
 			starts:         &starts{},
 		},
 	}
@@ -90,9 +91,9 @@ func (a *attempt) run(values context.Context) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.job.Task.AttemptTimeout, ErrAttemptTimedOut)
 	defer cancel()
 
-	// Heartbeats go on until the outcome has been accepted, which can take a while.
-	held, letGo := context.WithCancel(w.reporting)
-	defer letGo()
+	// Heartbeats continue until the outcome has been accepted, which can take a while.
+	held, stopHeartbeats := context.WithCancel(w.reporting)
+	defer stopHeartbeats()
 	go a.keepLease(held, abort)
 
 	var outcome report
@@ -103,7 +104,8 @@ func (a *attempt) run(values context.Context) {
 		outcome = a.handle(ctx)
 	}()
 
-	// A cluster that waits for the handler ends the attempt by itself if that takes too long.
+	// If the cluster allows the handler to overrun its timeout, the cluster also ends the attempt
+	// when that takes too long.
 	var timedOut <-chan time.Time
 	if !a.mayOverrun {
 		timedOut = time.After(a.job.Task.AttemptTimeout + timeoutGrace)
@@ -115,27 +117,29 @@ func (a *attempt) run(values context.Context) {
 	case <-timedOut:
 		a.giveUp(ctx, object{"message": ErrAttemptTimedOut.Error(), "timedOut": true})
 	case <-w.waiting.Done():
-		// Left to expire, the lease would use up an attempt. The task waits as long as the lease would
-		// have lasted, in which the process usually ends.
+		// Report an interruption, because an expired lease would use up an attempt. The retry is
+		// delayed by the length of a lease, by which time the process has usually exited.
 		const message = "the worker stopped, and its handler did not end when it was told to"
 		a.giveUp(ctx, object{"message": message, "interrupted": true, "retryAfter": w.config.LeaseTTL})
 	}
-	letGo()
-	// A handler that outlives its attempt keeps its slot.
+	stopHeartbeats()
+	// A handler that outlives its attempt occupies its worker slot until it ends.
 	select {
 	case <-ended:
 	case <-w.waiting.Done():
 	}
 }
 
-// giveUp ends the attempt while its handler runs. A cancelled task has to keep its place instead.
+// giveUp reports a failure while the handler is still running. A cancelled task is not reported,
+// because that would free its slot in the queue's limits too early.
 func (a *attempt) giveUp(handling context.Context, failed object) {
 	if !a.isCancelled.Load() {
-		a.deliver(handling, failedWith(failed))
+		a.deliver(handling, buildFailureReport(failed))
 	}
 }
 
-// watchOverdue counts a handler that was told to stop for as long as it is overdue.
+// watchOverdue reports a handler that ignores the end of its context, and counts it until it
+// returns.
 func (a *attempt) watchOverdue(cause error, ended <-chan struct{}) {
 	select {
 	case <-ended:
@@ -167,36 +171,39 @@ func (a *attempt) handle(ctx context.Context) report {
 		defer func() {
 			if outcome.verb == "" {
 				failure = &panicError{recover(), debug.Stack()}
-				outcome = outcomeOf(nil, failure)
+				outcome = buildReport(nil, failure)
 			}
 			done <- outcome
 		}()
 		watched := &watchedContext{inner: ctx}
-		result, err := a.worker.handlerFor(a.job.Task.Target)(watched, a.job)
+		result, err := a.worker.findHandler(a.job.Task.Target)(watched, a.job)
 		seenStop := watched.findSeenStop()
 		err = cmp.Or(err, a.job.starts.finish())
-		// It may have returned early (CLIENT-25). A run that is replaced is allowed to.
+		// A handler that has seen its context end may have skipped work, so its return is not a
+		// success (CLIENT-25). Only a run that a later run replaces is allowed to return early.
 		if err == nil && seenStop != ErrRunReplaced {
 			err = seenStop
 		}
 		failure = err
 		if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-			// "context canceled" alone would tell the task's history nothing.
+			// Add the cause, because "context canceled" alone explains nothing in the task's
+			// history.
 			failure = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
-		outcome = outcomeOf(result, failure)
+		outcome = buildReport(result, failure)
 		if completed, ok := outcome.fields["completed"].(object); ok && a.mayOverrun && seenStop == nil {
 			completed["acceptLate"] = true
 		}
 	}()
 	outcome := <-done
-	// A handler that stops when it is told to has not failed, unless it has taken too long.
+	// Stopping on request is not reported as a handler error, unless the cause is a timeout.
 	cause := context.Cause(ctx)
 	hasObeyed := cause != nil && cause != ErrAttemptTimedOut && errors.Is(failure, cause)
 	if outcome.verb == ":fail" && !hasObeyed {
 		a.worker.config.OnHandlerError(a.job, failure)
 	}
-	// An abort surfaces as any error, but Permanent and RetryAfter are the handler's own verdict.
+	// After an abort, any error is assumed to result from the abort, except for Permanent and
+	// RetryAfter, which the handler returns deliberately.
 	if failed, ok := outcome.fields["failed"].(object); ok && failed["permanent"] == nil && failed["retryAfter"] == nil {
 		failed["interrupted"], failed["timedOut"] = cause == ErrWorkerStopped, cause == ErrAttemptTimedOut
 	}
@@ -216,13 +223,14 @@ func logFailure(job *Job, err error) {
 	job.processLogger().Error("schedd worker: a handler has failed", fields...)
 }
 
-// leaseLeft counts from when a renewal was sent, so it ends before another worker can get the task.
+// leaseLeft returns how much longer the worker may rely on the lease. It counts from when the
+// renewal was sent, so the time is up before another worker can get the task.
 func (a *attempt) leaseLeft(renewalSentAt time.Time) time.Duration {
 	ttl := a.worker.config.LeaseTTL
 	return ttl - ttl/leaseMarginParts - time.Since(renewalSentAt)
 }
 
-// keepLease sends heartbeats until ctx ends, and aborts the handler if the task is no longer its own.
+// keepLease sends heartbeats until ctx ends. It aborts the handler if the lease is lost or revoked.
 func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) {
 	interval := min(a.worker.config.LeaseTTL/heartbeatsPerLease, heartbeatIntervalMax)
 	expiry := time.AfterFunc(a.leaseLeft(a.askedAt), func() { abort(ErrLeaseLost) })
@@ -230,13 +238,14 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	isOlderNode := false
 	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval)); {
 		fields := object{}
-		unsent, version := a.job.notes.unsent()
+		unsent, version := a.job.output.unsent()
 		if unsent != nil && isOlderNode {
 			unsent = &attemptProgress{Progress: unsent.Progress}
 		}
 		fields["progress"] = unsent
 		r := a.worker.client.newReport(a.taskID, a.name, report{":heartbeat", fields})
-		// A silent node must leave time to renew the lease at another.
+		// Keep each try short, so that there is time to renew at another node if this one is
+		// silent.
 		r.attemptTimeout = min(interval, a.worker.client.config.AttemptTimeout)
 		var answer struct {
 			CancelRequested bool
@@ -246,7 +255,8 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		tries := a.worker.client.newTries()
 		err := tries.run(ctx, r, &answer)
 		if err != nil && err.Code == ErrInvalidArgument && unsent != nil && !isOlderNode {
-			// Nodes before 0.6.0 take only text. The lease must not run out over that.
+			// Nodes before 0.6.0 accept only the progress text. Drop the rest, or the lease would
+			// expire.
 			a.worker.config.OnError(fmt.Errorf("the log and counts of task %s are left out: %w", a.taskID, err))
 			isOlderNode = true
 			continue
@@ -254,7 +264,7 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		sentAt = tries.sentAt
 		switch {
 		case err == nil:
-			a.job.notes.confirm(version)
+			a.job.output.confirm(version)
 			expiry.Reset(a.leaseLeft(sentAt))
 			if cause := stopReasons[answer.StopReason]; cause != nil || answer.CancelRequested {
 				a.isCancelled.Store(cause != ErrRunReplaced && cause != ErrAttemptTimedOut)
@@ -273,13 +283,14 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	}
 }
 
-// awaitHeartbeat waits until one is due, or the handler has news. It returns false if ctx ends.
+// awaitHeartbeat waits until a heartbeat is due or the handler has new output. It returns false if
+// ctx ends.
 func (a *attempt) awaitHeartbeat(ctx context.Context, dueAt time.Time) bool {
-	if !sleep(ctx, min(notesInterval, time.Until(dueAt))) {
+	if !sleep(ctx, min(outputInterval, time.Until(dueAt))) {
 		return false
 	}
 	select {
-	case <-a.job.notes.changed:
+	case <-a.job.output.changed:
 	case <-time.After(time.Until(dueAt)):
 	case <-ctx.Done():
 	}
@@ -298,14 +309,15 @@ var stopReasons = map[string]error{
 func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
 	name := maps.Clone(a.name)
-	unsent, _ := a.job.notes.unsent()
+	unsent, _ := a.job.output.unsent()
 	completed, _ := outcome.fields["completed"].(object)
 	countsLate := completed["acceptLate"] != nil
 	for fallbacksLeft := fallbacksMax; countsLate || !a.isRevoked.Load(); {
 		name["lastProgress"] = unsent
 		r := w.client.newReport(a.taskID, name, outcome)
 		err := w.client.newTries().run(w.reporting, r, &struct{}{})
-		// A node that has cancelled the attempt, or timed it out, is expected to say so.
+		// An error that says that the attempt is over is expected after a cancellation or a
+		// timeout.
 		isEnded := a.isCancelled.Load() || context.Cause(handling) == ErrAttemptTimedOut
 		if err == nil || isOver(err) && isEnded {
 			return
@@ -315,14 +327,14 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 			continue
 		}
 		if err.Code == ErrInvalidArgument && fallbacksLeft > 0 {
-			if fallback, change := fallbackFor(outcome, err.Message); change != "" {
+			if fallback, change := chooseFallback(outcome, err.Message); change != "" {
 				w.config.OnError(fmt.Errorf("the outcome of task %s was refused (%w), so %s", a.taskID, err, change))
 				outcome, fallbacksLeft = fallback, fallbacksLeft-1
 				continue
 			}
 		}
 		w.config.OnError(fmt.Errorf("reporting on task %s: %w", a.taskID, err))
-		// Any other refusal, such as that of an expired key, may pass.
+		// Any other error, such as an expired API key, may be temporary and is retried.
 		if err.Code == ErrInvalidArgument || isOver(err) || !sleep(w.reporting, backoffMax) {
 			return
 		}

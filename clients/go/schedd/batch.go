@@ -23,7 +23,8 @@ type BatchResult struct {
 	Err      *Error
 }
 
-// batchItem is a task or schedule on its way, with a request id of its own.
+// batchItem is a task or schedule to create. It has its own request id, so it can be resent in any
+// request.
 type batchItem[T any] struct {
 	body         T
 	requestID    string
@@ -34,22 +35,23 @@ type batchItem[T any] struct {
 // CreateBatch creates any number of tasks with few requests. Each succeeds or fails by itself, and
 // has its result at its own position. The error wraps those of all results.
 //
-// With [WithRequestID], repeating the whole batch creates only what is still missing. The error's
-// RequestID is for that, and a result's repeats its task alone, with Create.
+// With [WithRequestID], repeating the whole batch creates only the missing tasks. Use the RequestID
+// of the returned error for that. To retry a single task, pass the RequestID of its result's error
+// to Create.
 func (t Tasks) CreateBatch(ctx context.Context, tasks []Task, options ...Option) ([]BatchResult, error) {
 	return batch[Task]{t.client, "task"}.create(ctx, len(tasks), options, func(i int) (string, Task) {
 		task := tasks[i]
-		task.ContentType = contentTypeOf(task.Payload, task.ContentType)
+		task.ContentType = detectContentType(task.Payload, task.ContentType)
 		return task.ID, task
 	})
 }
 
-// CreateBatch creates any number of schedules, as [Tasks.CreateBatch] does tasks. It takes
+// CreateBatch creates any number of schedules. It works like [Tasks.CreateBatch], and also takes
 // [AllowExisting].
 func (s Schedules) CreateBatch(ctx context.Context, schedules []Schedule, options ...Option) ([]BatchResult, error) {
 	return batch[Schedule]{s.client, "schedule"}.create(ctx, len(schedules), options, func(i int) (string, Schedule) {
 		schedule := schedules[i]
-		schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)
+		schedule.Task.ContentType = detectContentType(schedule.Task.Payload, schedule.Task.ContentType)
 		return schedule.ID, schedule
 	})
 }
@@ -62,7 +64,7 @@ type batch[T any] struct {
 
 func (b batch[T]) create(ctx context.Context, count int, options []Option, itemAt func(int) (id string, body T)) ([]BatchResult, error) {
 	results := make([]BatchResult, count)
-	batchID := requestIDOf(options)
+	batchID := chooseRequestID(options)
 	var items []*batchItem[T]
 	size := 0
 	for i := range count {
@@ -82,12 +84,13 @@ func (b batch[T]) create(ctx context.Context, count int, options []Option, itemA
 		items = append(items, &batchItem[T]{body: body, requestID: requestID, result: &results[i]})
 	}
 	b.createAll(ctx, items, options)
-	return results, b.failure(results, batchID)
+	return results, b.combineErrors(results, batchID)
 }
 
-// failure is like the error that most needs a repetition, but has the batch's request id.
-// Repeating the batch under that of one item would create all items again.
-func (b batch[T]) failure(results []BatchResult, batchID string) error {
+// combineErrors returns the error of the whole batch, based on the item that most needs a retry. It
+// has the batch's request id, because repeating the batch with an item's id would create all items
+// again.
+func (b batch[T]) combineErrors(results []BatchResult, batchID string) error {
 	urgency := map[TryAgain]int{TryAgainYes: 1, TryAgainSameRequestID: 2}
 	var failures []error
 	var leading *Error
@@ -109,7 +112,7 @@ func (b batch[T]) failure(results []BatchResult, batchID string) error {
 	return &whole
 }
 
-// createAll sends the items, and again those that failed for a transient reason.
+// createAll sends the items, and retries those that failed for a transient reason.
 func (b batch[T]) createAll(ctx context.Context, items []*batchItem[T], options []Option) {
 	ctx, cancel := b.client.withDeadline(ctx, 0)
 	defer cancel()
@@ -123,7 +126,8 @@ func (b batch[T]) createAll(ctx context.Context, items []*batchItem[T], options 
 			if failures[i] == nil || failures[i].TryAgain == TryAgainNo {
 				continue
 			}
-			// Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+			// Unlike tasks, schedules do not go away by themselves, so waiting for the quota of
+			// schedules to free up would be pointless.
 			if failures[i].Metadata["limit"] == "max_schedules" {
 				continue
 			}
@@ -183,5 +187,5 @@ func (item *batchItem[T]) settle(err *Error) {
 	if own.TryAgain == TryAgainSameRequestID && item.maybeApplied == nil {
 		item.maybeApplied = &own
 	}
-	item.result.Err = own.inLightOf(item.maybeApplied)
+	item.result.Err = own.accountForEarlierTry(item.maybeApplied)
 }

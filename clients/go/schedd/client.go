@@ -25,8 +25,8 @@ const (
 
 // Config describes how to reach a cluster. Only Endpoints is required.
 type Config struct {
-	// Endpoints are the admin ports of some nodes, such as "http://10.0.0.1:7402". Any node
-	// accepts any call, so list as many as may fail at a time, and one more.
+	// Endpoints are the admin ports of some nodes, such as "http://10.0.0.1:7402". Any node accepts
+	// any call, so list one more node than may fail at the same time.
 	Endpoints []string
 	// Namespace is "default" if empty.
 	Namespace string
@@ -36,20 +36,21 @@ type Config struct {
 	Token func() (string, error)
 	// TLS names the cluster's CA or a client certificate. It needs https endpoints.
 	TLS *tls.Config
-	// Transport replaces the client's own, for example to add tracing. It excludes TLS.
+	// Transport replaces the default transport, for example to add tracing. It cannot be combined
+	// with TLS.
 	Transport http.RoundTripper
 	// Timeout bounds a call, with all its tries, if its context has no deadline. Default 10 s.
 	Timeout time.Duration
 	// AttemptTimeout is how long a node may stay silent before another is tried. It doubles with
 	// each such try, up to 20 s. Default 4 s.
 	AttemptTimeout time.Duration
-	// OnWarning is told of the warnings of calls that succeed, from their goroutines. Default: each
-	// is logged once through log/slog.
+	// OnWarning receives the warnings of successful calls, on the caller's goroutine. By default
+	// each warning is logged once through log/slog.
 	OnWarning func(Warning)
 }
 
-// ConfigFromEnv reads SCHEDD_ENDPOINTS (with commas; default http://127.0.0.1:7402), SCHEDD_API_KEY
-// and SCHEDD_NAMESPACE.
+// ConfigFromEnv reads SCHEDD_ENDPOINTS, SCHEDD_API_KEY and SCHEDD_NAMESPACE. The endpoints are
+// separated by commas, and default to http://127.0.0.1:7402.
 func ConfigFromEnv() Config {
 	endpoints := cmp.Or(os.Getenv("SCHEDD_ENDPOINTS"), "http://127.0.0.1:7402")
 	return Config{
@@ -73,7 +74,7 @@ type Client struct {
 	http   *http.Client
 }
 
-// NewClient checks the configuration. It does not connect yet.
+// NewClient validates the configuration and returns a client. It does not connect yet.
 func NewClient(config Config) (*Client, error) {
 	nodes, err := newNodes(config)
 	if err != nil {
@@ -85,7 +86,7 @@ func NewClient(config Config) (*Client, error) {
 	case config.AttemptTimeout < 0:
 		return nil, invalid("AttemptTimeout", "must not be negative")
 	case config.APIKey != "" && config.Token != nil:
-		return nil, invalid("Token", "is given beside APIKey: leave one out")
+		return nil, invalid("Token", "cannot be combined with APIKey: leave one out")
 	case config.TLS != nil && config.Transport != nil:
 		return nil, invalid("TLS", "has no effect on a Transport of your own: set it there")
 	}

@@ -1,5 +1,5 @@
-// Handlers that take many tasks at once. To the worker each task stays an attempt of its own, with
-// its lease, timeout and context; only the call is shared.
+// This file implements batch handlers. Each task of a batch remains a separate attempt, with its
+// own lease, timeout and context. Only the call of the handler is shared.
 
 package schedd
 
@@ -15,19 +15,20 @@ import (
 
 // BatchHandler runs many tasks in one call.
 type BatchHandler[In, Out any] struct {
-	// Size is the most tasks in a call. The worker's Concurrency has to be at least this.
+	// Size is the maximum number of tasks in a call. The worker's Concurrency must be at least
+	// this.
 	Size int
-	// Wait is how long a task waits for more, but no more than half of its timeout, towards which
-	// the time counts. A worker that stops does not wait.
+	// Wait is how long a task waits for the batch to fill. The wait counts towards the task's
+	// timeout, and is limited to half of it. A worker that is stopping does not wait.
 	Wait time.Duration
-	// Handle returns an outcome for each item, in their order. An error or a panic fails them all.
-	// ctx ends when the contexts of all items have.
+	// Handle returns an outcome for each item, in order. An error or a panic fails all items. ctx
+	// ends when the contexts of all items have ended.
 	Handle func(ctx context.Context, items []BatchItem[In]) ([]Outcome[Out], error)
 }
 
 // BatchItem is one task of a batch.
 type BatchItem[In any] struct {
-	// Context ends as that of a [Handler] does.
+	// Context is this task's own context. It ends for the same reasons as that of a [Handler].
 	Context context.Context
 	Job     *Job
 	Input   In
@@ -76,7 +77,8 @@ func (c *collector[In, Out]) run(ctx context.Context, job *Job, input In) (Out, 
 	}
 	c.mutex.Unlock()
 
-	// A task that waited until its timeout would never run, in any attempt.
+	// Wait for at most half of the remaining time. Otherwise every attempt could time out before it
+	// runs.
 	deadline, _ := ctx.Deadline()
 	select {
 	case outcome := <-own.outcome:
@@ -97,7 +99,7 @@ func (c *collector[In, Out]) run(ctx context.Context, job *Job, input In) (Out, 
 	return outcome.Result, outcome.Err
 }
 
-// start needs the mutex.
+// start runs the waiting tasks as a batch. The caller must hold the mutex.
 func (c *collector[In, Out]) start() {
 	go c.call(c.waiting)
 	c.waiting = nil
@@ -121,7 +123,7 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 	var outcomes []Outcome[Out]
 	var err error
 	hasReturned := false
-	// Deferred, so that a panic and runtime.Goexit have an outcome too.
+	// The outcomes are sent in a deferred call, so that this also happens after a panic or Goexit.
 	defer func() {
 		if !hasReturned {
 			err = &panicError{recover(), debug.Stack()}
@@ -140,7 +142,8 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 	watched := &watchedContext{inner: ctx}
 	outcomes, err = c.Handle(watched, items)
 	hasReturned = true
-	// Any of these contexts may have made the handler return early for all items (CLIENT-25).
+	// If the handler has checked any of the contexts, it may have returned early for all items.
+	// Mark them all, so that an aborted item is not reported as a success (CLIENT-25).
 	wasRead := func(one *member[In, Out]) bool { return findWatch(one.item.Context).wasRead.Load() }
 	if watched.wasRead.Load() || slices.ContainsFunc(members, wasRead) {
 		for _, member := range members {

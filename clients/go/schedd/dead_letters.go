@@ -11,7 +11,7 @@ type DeadLetters struct{ client *Client }
 
 // List yields the matching dead letters, the newest first. The filter must have no States.
 func (d DeadLetters) List(ctx context.Context, filter TaskFilter, options ListOptions) iter.Seq2[*DeadLetter, error] {
-	r := d.client.newRequest(http.MethodGet, "deadLetters", options.with(filter))
+	r := d.client.newRequest(http.MethodGet, "deadLetters", options.toRequestFields(filter))
 	return list[DeadLetter](ctx, d.client, r, "deadLetters")
 }
 

@@ -1,5 +1,5 @@
-// Tells the cluster which queues and schedules an application's code has. When a change is safe is
-// for the server to decide; this only asks, and says what happened.
+// This file declares an application's queues and schedules to the cluster, and logs the resulting
+// changes. The server decides when a change is safe to apply during a deploy.
 
 package schedd
 
@@ -29,13 +29,14 @@ const (
 
 // Declared is the cluster's answer to a declaration.
 type Declared struct {
-	// Changes were made, or failed. What was as declared already is left out.
+	// Changes lists the changes that were made or have failed. Unchanged resources are omitted.
 	Changes []Change
-	// Deferred wait until no worker of another revision of the application is left.
+	// Deferred lists the changes that wait until all workers with a different declaration have
+	// stopped.
 	Deferred []Change
 }
 
-// Change is about one queue or schedule.
+// Change describes what a declaration does to one queue or schedule.
 type Change struct {
 	// Kind is "queue" or "schedule".
 	Kind string
@@ -47,8 +48,8 @@ type Change struct {
 	Err *Error
 }
 
-// Declare creates, changes and removes queues and schedules, as far as a deploy allows it yet, and
-// logs what it did. Run does this by itself, about once a minute.
+// Declare creates, updates and deletes queues and schedules to match the application, and logs the
+// changes. During a deploy the server defers some of them. Run calls Declare about once a minute.
 func (a *Application) Declare(ctx context.Context) (*Declared, error) {
 	declarer, err := a.newDeclarer()
 	if err != nil {
@@ -62,10 +63,10 @@ type declarer struct {
 	log         *slog.Logger
 	application string
 	resources   []object
-	// revision is the same in all instances that declare the same.
+	// revision is a hash of the resources, so it is equal in all instances that declare the same.
 	revision string
-	// said is what the last declaration logged, which the next would mostly repeat.
-	said map[string]bool
+	// logged holds the messages of the previous declaration, so that they are not logged again.
+	logged map[string]bool
 }
 
 var applicationName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,63}$`)
@@ -78,7 +79,7 @@ func (a *Application) newDeclarer() (*declarer, error) {
 	if err != nil {
 		return nil, err
 	}
-	canonical, err := protojson.Marshal(resources) // It sorts the keys.
+	canonical, err := protojson.Marshal(resources) // Marshal sorts the keys, so the hash is stable.
 	if err != nil {
 		return nil, invalid("Application", err.Error())
 	}
@@ -109,7 +110,7 @@ func (a *Application) resources() ([]object, error) {
 		if _, hasSettings := queues[job.queue()]; !hasSettings {
 			queues[job.queue()] = Queue{ID: job.queue()}
 		}
-		schedule, err := job.ownSchedule(a.Name + ":" + name)
+		schedule, err := job.buildOwnSchedule(a.Name + ":" + name)
 		if err != nil {
 			return nil, fmt.Errorf("the schedule of the job %s: %w", name, err)
 		}
@@ -123,7 +124,8 @@ func (a *Application) resources() ([]object, error) {
 	return append(resources, schedules...), nil
 }
 
-// start declares until the cluster has answered, and from then on now and again, until ctx ends.
+// start makes the first declaration, retrying until the cluster answers. It then repeats the
+// declaration in the background until ctx ends.
 func (d *declarer) start(ctx context.Context) error {
 	declare := func() error {
 		_, err := d.declare(ctx)
@@ -132,7 +134,7 @@ func (d *declarer) start(ctx context.Context) error {
 		}
 		return err
 	}
-	err := outlast(ctx, func() error {
+	err := retryThroughOutages(ctx, func() error {
 		err := declare()
 		if failure := (*Error)(nil); errors.As(err, &failure) && failure.TryAgain != TryAgainNo {
 			d.log.Warn("schedd: could not declare yet", "error", err)
@@ -165,7 +167,7 @@ type resourceChange struct {
 }
 
 func (d *declarer) declare(ctx context.Context) (*Declared, error) {
-	// It has no request id: repeating it changes nothing more.
+	// The call needs no request id, because it is idempotent.
 	r := &request{
 		method: http.MethodPost,
 		path:   d.client.path("applications"),
@@ -175,12 +177,12 @@ func (d *declarer) declare(ctx context.Context) (*Declared, error) {
 	if err := d.client.call(ctx, r.on(d.application, ":declare"), &answer); err != nil {
 		return nil, err
 	}
-	declared := &Declared{changesOf(answer.Changes), changesOf(answer.Deferred)}
-	d.logNews(ctx, declared)
+	declared := &Declared{convertChanges(answer.Changes), convertChanges(answer.Deferred)}
+	d.logChanges(ctx, declared)
 	return declared, nil
 }
 
-func changesOf(sent []resourceChange) (changes []Change) {
+func convertChanges(sent []resourceChange) (changes []Change) {
 	short := func(name string) string { return strings.ToLower(name[strings.LastIndex(name, "_")+1:]) }
 	for _, one := range sent {
 		change := Change{Kind: short(one.Kind), ID: one.ResourceID, Action: short(one.Action), Warnings: one.Warnings}
@@ -192,12 +194,12 @@ func changesOf(sent []resourceChange) (changes []Change) {
 	return changes
 }
 
-func (d *declarer) logNews(ctx context.Context, declared *Declared) {
-	before := d.said
-	d.said = map[string]bool{}
+func (d *declarer) logChanges(ctx context.Context, declared *Declared) {
+	before := d.logged
+	d.logged = map[string]bool{}
 	say := func(level slog.Level, format string, values ...any) {
 		text := fmt.Sprintf(format, values...)
-		if d.said[text] = true; !before[text] {
+		if d.logged[text] = true; !before[text] {
 			d.log.Log(ctx, level, "schedd: "+text)
 		}
 	}

@@ -31,23 +31,25 @@ func DedupeHandler(
 	handle func(ctx context.Context, job *Job, tx *sql.Tx) (result any, err error),
 ) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
-		// The first task of an id is stored under the id. One that gets the id later, when it is
-		// free again, has a key of its own. A retry looks there first, since the id may be forgotten
-		// by now. The keys are those of sdk/worker-dedupe.ts.
+		// The first task with an id is stored under that id. A later task that reuses the id gets a
+		// key that includes its creation time. A retry checks that key first, because the first
+		// task's entry may have expired in the meantime. The keys match those of
+		// sdk/worker-dedupe.ts.
 		idKey := options.Scope + job.IdempotencyKey
 		ownKey, createdMs := idKey+"/undefined", int64(0)
-		// An occurrence has its time in its id, and stays the same if a restore makes it again.
+		// The creation time is ignored for a schedule's run, whose id contains its time. If a
+		// restore recreates the run, it is still the same run.
 		if job.Task.ScheduleID == "" && !job.Task.CreateTime.IsZero() {
 			createdMs = job.Task.CreateTime.UnixMilli()
 			ownKey = fmt.Sprint(idKey, "/", createdMs)
 		}
 		work := func(tx *sql.Tx) (string, bool, error) {
 			result, err := handle(ctx, job, tx)
-			// After the end of ctx, another attempt may have the task.
+			// Do not commit after ctx has ended, because another attempt may be running.
 			if err = cmp.Or(err, context.Cause(ctx), job.starts.finish()); err != nil {
 				return "", false, err
 			}
-			return storedResultOf(result, createdMs), true, nil
+			return encodeStoredResult(result, createdMs), true, nil
 		}
 		doNothing := func(*sql.Tx) (string, bool, error) { return "", false, nil }
 		once := func(key string, work webhook.Work) (*storedResult, error) {
@@ -74,7 +76,8 @@ func DedupeHandler(
 	}
 }
 
-// awaitTurn asks a store again while another attempt holds the key. An empty answer gives nil.
+// awaitTurn repeats a call to the store while another attempt holds the key. It returns nil if the
+// store's answer is empty.
 func awaitTurn(ctx context.Context, wait time.Duration, ask func() (string, error)) (stored *storedResult, _ error) {
 	giveUpAt := time.Now().Add(wait)
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
@@ -96,19 +99,20 @@ func awaitTurn(ctx context.Context, wait time.Duration, ask func() (string, erro
 	}
 }
 
-// storedResult is a handler's result as the stores of all languages hold it.
+// storedResult is a handler's result in the format that the clients of all languages store.
 type storedResult struct {
-	// CreatedMs tells tasks with the same id apart. An answer without it counts for all of them.
+	// CreatedMs distinguishes tasks with the same id. A result without it applies to all of them.
 	CreatedMs int64           `json:"createdMs,omitempty"`
 	Value     json.RawMessage `json:"value,omitempty"`
 	Bytes     *[]byte         `json:"base64,omitempty"`
 }
 
-// storedResultOf cannot fail, because that would roll back completed work.
-func storedResultOf(result any, createdMs int64) string {
+// encodeStoredResult encodes a result for the store. It never fails, because that would roll back
+// finished work.
+func encodeStoredResult(result any, createdMs int64) string {
 	stored := storedResult{CreatedMs: createdMs}
 	if data, isBytes := result.([]byte); isBytes {
-		data = append([]byte{}, data...) // Nil would be null.
+		data = append([]byte{}, data...) // A nil slice would be encoded as null.
 		stored.Bytes = &data
 	} else if result != nil {
 		var err error

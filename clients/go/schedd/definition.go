@@ -1,4 +1,4 @@
-// Jobs on the producer's side: their definition, and the tasks that are made of it.
+// This file is the producer's side of jobs: it defines them and builds their tasks.
 
 package schedd
 
@@ -13,7 +13,7 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
-// None is the input of a job that takes none, or the result of one that gives none.
+// None is the input type of a job without input, or the result type of a job without a result.
 type None struct{}
 
 // Definition is a job: a name, the types of its input and result, and options. It has neither a
@@ -23,17 +23,17 @@ type None struct{}
 // pointer or has the option omitempty or omitzero; unknown fields are ignored. If the value or a
 // part of it has a method Validate() error, that is called too.
 type Definition[In, Out any] struct {
-	name    string
-	options JobOptions
-	keyOf   func(In) string
-	digest  *Digest[In]
-	// when and input are those of the job's own schedule.
+	name       string
+	options    JobOptions
+	computeKey func(In) string
+	digest     *Digest[In]
+	// when and input are set if the job has its own schedule.
 	when  *When
 	input In
 }
 
-// Define returns a job. It panics at a mistake in the program, such as an input type whose fields
-// are all unexported.
+// Define returns a job. It panics on a programming error, such as an input type whose fields are
+// all unexported.
 func Define[In, Out any](name string, options ...JobOptions) *Definition[In, Out] {
 	own, err := atMostOne(options)
 	if err != nil {
@@ -50,23 +50,23 @@ func Define[In, Out any](name string, options ...JobOptions) *Definition[In, Out
 	return &Definition[In, Out]{name: name, options: own}
 }
 
-// Name is the handler that the job's tasks name as their target.
+// Name returns the job's name, which its tasks use as the name of their handler.
 func (d *Definition[In, Out]) Name() string { return d.name }
 
-// KeyedBy gives each task a concurrency key from its input, and returns d. Call it with Define.
+// KeyedBy derives each task's concurrency key from its input, and returns d. Chain it to Define.
 func (d *Definition[In, Out]) KeyedBy(key func(In) string) *Definition[In, Out] {
-	d.keyOf = key
+	d.computeKey = key
 	return d
 }
 
-// Enqueue returns once the task is durable. An input that does not fit is an ErrInvalidArgument
-// that names the field, and nothing is sent.
+// Enqueue creates a task for the job, and returns once the task is durable. If the input is
+// invalid, nothing is sent, and the error is an ErrInvalidArgument that names the field.
 func (d *Definition[In, Out]) Enqueue(ctx context.Context, client *Client, input In, options ...EnqueueOptions) (*JobHandle[Out], error) {
 	own, err := atMostOne(options)
 	if err != nil {
 		return nil, err
 	}
-	task, err := d.taskOf(input, "input", own)
+	task, err := d.buildTask(input, "input", own)
 	if err != nil {
 		return nil, err
 	}
@@ -77,19 +77,20 @@ func (d *Definition[In, Out]) Enqueue(ctx context.Context, client *Client, input
 	return d.ByID(client, created.ID), nil
 }
 
-// EnqueueMany enqueues any number of tasks with few requests, and none if an input does not fit.
-// If the cluster refuses some, their handles are nil and the error is as of [Tasks.CreateBatch].
+// EnqueueMany enqueues any number of tasks in batches. If any input is invalid, nothing is sent. If
+// the cluster refuses some tasks, their handles are nil, and the error is that of
+// [Tasks.CreateBatch].
 func (d *Definition[In, Out]) EnqueueMany(ctx context.Context, client *Client, inputs []In, options ...EnqueueOptions) ([]*JobHandle[Out], error) {
 	own, err := atMostOne(options)
 	if err != nil {
 		return nil, err
 	}
 	if own.ID != "" {
-		return nil, invalid("ID", "would be that of all tasks: make each with Task, for Tasks.CreateBatch")
+		return nil, invalid("ID", "cannot be shared by several tasks: build each with Task, and call Tasks.CreateBatch")
 	}
 	tasks := make([]Task, len(inputs))
 	for i, input := range inputs {
-		if tasks[i], err = d.taskOf(input, fmt.Sprintf("inputs[%d]", i), own); err != nil {
+		if tasks[i], err = d.buildTask(input, fmt.Sprintf("inputs[%d]", i), own); err != nil {
 			return nil, err
 		}
 	}
@@ -117,18 +118,18 @@ func (d *Definition[In, Out]) EnqueueTx(ctx context.Context, tx Execer, input In
 	return ids[0], nil
 }
 
-// Task returns what Enqueue would create: to change more of it, or to create tasks of several jobs
-// with [Tasks.CreateBatch] or an [Outbox].
+// Task returns the task that Enqueue would create. Use it to set further fields, or to create tasks
+// of several jobs with [Tasks.CreateBatch] or an [Outbox].
 func (d *Definition[In, Out]) Task(input In, options ...EnqueueOptions) (Task, error) {
 	own, err := atMostOne(options)
 	if err != nil {
 		return Task{}, err
 	}
-	return d.taskOf(input, "input", own)
+	return d.buildTask(input, "input", own)
 }
 
-func (d *Definition[In, Out]) taskOf(input In, field string, own EnqueueOptions) (Task, error) {
-	t, err := d.templateOf(input, field)
+func (d *Definition[In, Out]) buildTask(input In, field string, own EnqueueOptions) (Task, error) {
+	t, err := d.buildTemplate(input, field)
 	if err != nil {
 		return Task{}, err
 	}
@@ -140,27 +141,28 @@ func (d *Definition[In, Out]) taskOf(input In, field string, own EnqueueOptions)
 		maps.Copy(task.Labels, own.Labels)
 	}
 	task.Callbacks = d.addFailureCallback(task.Callbacks)
-	return d.asEvent(input, task)
+	return d.toDigestEvent(input, task)
 }
 
-// failureSuffix makes the name of a job's failure handler.
+// failureSuffix is appended to a job's name to form the name of its failure handler.
 const failureSuffix = ":failure"
 
-// templateOf returns what the job's tasks and schedules have in common. field names the input.
-func (d *Definition[In, Out]) templateOf(input In, field string) (TaskTemplate, error) {
-	payload, misfit := strictjson.Marshal(input)
-	if misfit != nil {
-		path := strings.Replace(strings.TrimSuffix(field+"."+misfit.Field, "."), ".[", "[", 1)
-		refusal := invalid(path, misfit.Err.Error())
-		refusal.cause = misfit.Err
+// buildTemplate builds the fields that the job's tasks and schedules share. field is the name of the
+// input in error messages.
+func (d *Definition[In, Out]) buildTemplate(input In, field string) (TaskTemplate, error) {
+	payload, mismatch := strictjson.Marshal(input)
+	if mismatch != nil {
+		path := strings.Replace(strings.TrimSuffix(field+"."+mismatch.Field, "."), ".[", "[", 1)
+		refusal := invalid(path, mismatch.Err.Error())
+		refusal.cause = mismatch.Err
 		return TaskTemplate{}, refusal
 	}
-	t := TaskTemplate{Target: ToWorker(d.name), Payload: payload, ContentType: contentTypeOf(payload, "")}
+	t := TaskTemplate{Target: ToWorker(d.name), Payload: payload, ContentType: detectContentType(payload, "")}
 	d.options.applyTo(&t)
 	// The maps are copied so that a change to one task does not change the job.
 	t.Labels, t.Metadata = maps.Clone(t.Labels), maps.Clone(t.Metadata)
-	if d.keyOf != nil {
-		t.ConcurrencyKey = d.keyOf(input)
+	if d.computeKey != nil {
+		t.ConcurrencyKey = d.computeKey(input)
 	}
 	return t, nil
 }
@@ -175,7 +177,7 @@ func (d *Definition[In, Out]) addFailureCallback(callbacks []Callback) []Callbac
 	return append(callbacks, Callback{Events: events, Target: ToWorker(d.name + failureSuffix), IncludePayload: true})
 }
 
-// atMostOne reads a last argument that may be left out.
+// atMostOne returns the value of a variadic parameter that stands for one optional argument.
 func atMostOne[Options any](options []Options) (one Options, err error) {
 	if len(options) > 1 {
 		return one, invalid("options", fmt.Sprintf("are given %d times: put them all in one %T", len(options), one))

@@ -127,7 +127,7 @@ func TestEnqueueTxWritesTheJobToTheOutbox(t *testing.T) {
 }
 
 func TestNotesKeepTheNewestLinesUntilTheyAreConfirmed(t *testing.T) {
-	n := newNotes()
+	n := newOutput()
 	numbers := func() []int {
 		unsent, _ := n.unsent()
 		return []int{unsent.Log[0].LineNumber, unsent.Log[len(unsent.Log)-1].LineNumber}

@@ -57,7 +57,7 @@ func (e *Error) Is(target error) bool { return target == e.Code }
 // Unwrap returns the error of the network or the context, if there was one.
 func (e *Error) Unwrap() error { return e.cause }
 
-// invalid is a refusal by the client itself; nothing was sent.
+// invalid builds the error for an argument that the client refuses before it sends anything.
 func invalid(field, description string) *Error {
 	return &Error{
 		Code:       ErrInvalidArgument,
@@ -82,7 +82,7 @@ type statusDetail struct {
 	RetryDelay      time.Duration
 }
 
-// parseError returns nil unless the body is an error as nodes write it.
+// parseError parses a node's error response. It returns nil if the body has another format.
 func parseError(body json.RawMessage) *Error {
 	var answer struct{ Error status }
 	if protojson.Unmarshal(body, &answer) != nil || answer.Error.Status == "" {
@@ -109,9 +109,10 @@ func (s status) toError() *Error {
 	return err
 }
 
-// inLightOf returns the error to give up with. If an earlier try of a write may have been applied,
-// its outcome stays unknown: a later, transient refusal proves nothing about that try.
-func (e *Error) inLightOf(maybeApplied *Error) *Error {
+// accountForEarlierTry returns the error to report when the client stops retrying. If an earlier try of a
+// write may have been applied, the outcome stays unknown, because a later transient error proves
+// nothing about that try.
+func (e *Error) accountForEarlierTry(maybeApplied *Error) *Error {
 	if maybeApplied == nil || e.TryAgain == TryAgainNo {
 		return e
 	}

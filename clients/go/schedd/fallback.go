@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// fallbacksMax bounds the refusals of one attempt's outcome; a snooze has the most steps to go.
+	// fallbacksMax is the most fallbacks that one outcome can need. A snooze has the longest chain.
 	fallbacksMax = 4
 	day          = 24 * time.Hour
 	waitMax      = 366 * day
@@ -15,33 +15,34 @@ const (
 	olderRetryAfterMax = 7 * day
 )
 
-// fallbackFor replaces an outcome that a node has refused as invalid by the nearest that it may
-// accept (CLIENT-20), and says what has changed. No change means that nothing is left to try.
-func fallbackFor(outcome report, why string) (_ report, change string) {
+// chooseFallback returns a simpler report for an outcome that a node has refused as invalid. Otherwise
+// the lease would expire, and finished work would run again (CLIENT-20). change describes the
+// difference, and is empty if there is nothing left to try.
+func chooseFallback(outcome report, why string) (_ report, change string) {
 	switch outcome.verb {
 	case ":complete":
-		note := completedWith("the result was left out: " + why)
+		note := encodeResult("the result was left out: " + why)
 		note["truncated"] = true
 		return report{":complete", object{"completed": note}}, "it completes without its result"
 	case ":snooze":
 		asked := outcome.fields["snoozed"].(object)["delay"].(time.Duration)
 		if wait := min(max(asked, time.Second), waitMax); wait != asked {
-			return snoozed(wait), "it is put off by " + spanText(wait)
+			return buildSnoozeReport(wait), "it is put off by " + formatWait(wait)
 		}
 		failed := object{"message": "the task could not be put off: " + why, "retryAfter": asked}
-		return failedWith(failed), "it fails, and its retry waits as long"
+		return buildFailureReport(failed), "it fails, and its retry waits as long"
 	case ":fail":
 		failed := maps.Clone(outcome.fields["failed"].(object))
-		return failedWith(failed), askForLess(failed, why)
+		return buildFailureReport(failed), simplifyFailure(failed, why)
 	}
 	return outcome, ""
 }
 
-func askForLess(failed object, why string) (change string) {
+func simplifyFailure(failed object, why string) (change string) {
 	asked, _ := failed["retryAfter"].(time.Duration)
 	for _, most := range []time.Duration{waitMax, olderRetryAfterMax} {
 		if asked > most {
-			change = "its retry waits " + spanText(most) + " or its backoff"
+			change = "its retry waits " + formatWait(most) + " or its backoff"
 			failed["retryAfter"] = most
 			failed["message"] = fmt.Sprintf("%s (%s: %s)", failed["message"], change, why)
 			return change
@@ -59,7 +60,7 @@ func askForLess(failed object, why string) (change string) {
 	return ""
 }
 
-func spanText(wait time.Duration) string {
+func formatWait(wait time.Duration) string {
 	if wait >= day {
 		return fmt.Sprintf("%d days", wait/day)
 	}

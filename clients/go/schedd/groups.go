@@ -1,4 +1,7 @@
-// Writes groups of any size from iterators, and seals each last (CLIENT-23).
+// This file implements groups. A group is a parent task that runs after its members have ended.
+// Members are read from an iterator and sent in parts, so a group can have any size. The last part
+// seals the group, which tells the server that no more members follow. Sealing comes last so that a
+// crash cannot make the parent run after only some of its members (CLIENT-23).
 
 package schedd
 
@@ -19,32 +22,32 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 )
 
-// Member is a task in a group. [Definition.With] makes one of a job.
+// Member is a task in a group. [Definition.With] builds a Member from a job.
 type Member struct {
-	// Name says what it works on, such as a customer's id. Adding it again changes nothing.
-	// Default: its position.
+	// Name identifies the member in its group, for example by a customer's id, so that a repeated
+	// call does not add it twice. The default is the member's position.
 	Name string
 	Task Task
-	// After names earlier members. It runs when they are over.
+	// After lists the names of earlier members that have to end before this member runs.
 	After []string
-	// RunIfFailed lets it run even if some of After did not succeed.
+	// RunIfFailed lets the member run even if a member in After did not succeed.
 	RunIfFailed bool
 
 	before *Members
-	// err is told to whoever sends it.
+	// err is an error from building the member. The call that sends the member returns it.
 	err error
 }
 
-// Members run side by side. [All] and [Stream] make them.
+// Members is a set of tasks that run concurrently. Create it with [All] or [Stream].
 type Members struct {
 	each iter.Seq2[Member, error]
-	// Tolerate is how many may fail, expire or be cancelled, or [TolerateAll].
+	// Tolerate is how many members may fail, expire or be cancelled, or [TolerateAll].
 	Tolerate int
-	// Timeout bounds the wait for them. Default 30 days.
+	// Timeout limits the wait for the members. The default is 30 days.
 	Timeout time.Duration
 }
 
-// TolerateAll lets a group go on however many of its members fail.
+// TolerateAll lets a group continue no matter how many of its members fail.
 const TolerateAll = -1
 
 // All returns a fixed list of members.
@@ -58,9 +61,10 @@ func All(members ...Member) Members {
 	}}
 }
 
-// Stream returns members that are read as they are sent, so a million need no more memory. An error
-// leaves the group open. They can be sent once, since a cursor that has moved on would seal half a
-// group: for another try, call Stream with an iterator that yields all of them again.
+// Stream returns members that are read while they are sent, so a million need no more memory than a
+// few. If the iterator yields an error, the group is left unsealed. The result can be sent only
+// once, because a partly read cursor would seal the group with members missing. To try again, call
+// Stream with a new iterator that yields all members.
 func Stream(each iter.Seq2[Member, error]) Members {
 	if each == nil {
 		return Members{}
@@ -75,7 +79,8 @@ func Stream(each iter.Seq2[Member, error]) Members {
 	}}
 }
 
-// Next returns a member that is a group itself: last runs when these are over.
+// Next returns a member that is itself a group, in which last runs after the members of m have
+// ended.
 func (m Members) Next(last Member) Member {
 	if last.before != nil {
 		last.err = invalid("Next", "takes one task, and this is a group already")
@@ -88,67 +93,72 @@ func (m Members) policy() object {
 	return object{"toleratedFailures": m.Tolerate, "timeout": m.Timeout}
 }
 
-// Groups makes tasks that wait for others. The client's Timeout holds for each of a method's requests.
+// Groups creates tasks that wait for other tasks. The client's Timeout applies to each request, not
+// to a whole method.
 type Groups struct{ client *Client }
 
-// Create makes a task that runs when the members are over, and returns its id once all are stored.
-// With an ID and [IfExistsKeep], a second call finishes what the first left open.
+// Create creates a task that runs after the members have ended, and returns its id once all members
+// are stored. If the task has an ID and [IfExistsKeep], repeating an interrupted call completes the
+// same group.
 func (g Groups) Create(ctx context.Context, task Task, members Members) (id string, err error) {
 	return g.create(ctx, task, members, true)
 }
 
-// Open is like Create, but more members follow by Add, until Seal.
+// Open is like Create, but leaves the group open. Call Add for further members, and then Seal.
 func (g Groups) Open(ctx context.Context, task Task, members Members) (id string, err error) {
 	return g.create(ctx, task, members, false)
 }
 
-// Add adds members to an open group. They need names.
+// Add adds members to an open group. Each member must have a Name.
 func (g Groups) Add(ctx context.Context, id string, members ...Member) error {
-	return g.fill(ctx, parent{id: id, checksSealed: true}, All(members...), "")
+	return g.sendMembers(ctx, parent{id: id, checksSealed: true}, All(members...), "")
 }
 
-// Seal says that no more members follow.
+// Seal tells the server that no more members will be added.
 func (g Groups) Seal(ctx context.Context, id string) error {
-	return g.fill(ctx, parent{id: id, seals: true}, All(), "")
+	return g.sendMembers(ctx, parent{id: id, seals: true}, All(), "")
 }
 
-// Start is [Job.Start] for the receiver of a webhook. The members need names. After an error, let
-// the attempt fail: its success would seal half a group.
+// Start is the equivalent of [Job.Start] for a webhook receiver. Each member must have a Name.
+// After an error, let the attempt fail, because its success would seal the group with members
+// missing.
 func (g Groups) Start(ctx context.Context, taskID string, fencingToken int64, members Members) error {
 	if fencingToken <= 0 {
 		return invalid("fencingToken", "is required: give that of the attempt")
 	}
-	return g.fill(ctx, parent{id: taskID, token: fencingToken, policy: members.policy()}, members, "")
+	return g.sendMembers(ctx, parent{id: taskID, token: fencingToken, policy: members.policy()}, members, "")
 }
 
-// Awaited is [Job.AwaitedTasks] for the receiver of a webhook.
+// Awaited is the equivalent of [Job.AwaitedTasks] for a webhook receiver.
 func (g Groups) Awaited(ctx context.Context, taskID, reportToken string, states ...TaskState) iter.Seq2[*AwaitedTask, error] {
 	return g.awaited(ctx, taskID, object{"reportToken": reportToken}, states)
 }
 
 func (g Groups) awaited(ctx context.Context, taskID string, attempt object, states []TaskState) iter.Seq2[*AwaitedTask, error] {
-	// A read has no request id, although this one is a POST.
+	// This POST is a read, so it gets no request id.
 	fields := object{"report": attempt, "states": states, "pageSize": 1000}
 	r := &request{method: http.MethodPost, path: g.client.path("tasks"), fields: fields}
 	return list[AwaitedTask](ctx, g.client, r.on(taskID, ":listAwaited"), "tasks")
 }
 
-// parent is where children are written.
+// parent describes the task that children are being added to.
 type parent struct {
 	id     string
 	seals  bool
 	token  int64
 	policy object
-	// checksSealed sends the children of a sealed inner group, so that the server refuses those that differ.
+	// checksSealed means that the children of a sealed inner group are sent again, so that the
+	// server can refuse them if they differ.
 	checksSealed bool
-	// isOnlyTry says that a second try would make another group, so what this one stored would run twice.
+	// isOnlyTry means that repeating the call would create a second group, so any children that
+	// this call has stored would run twice.
 	isOnlyTry bool
-	// names is set if several sets of members share them.
+	// names is set if several calls of Start add to the same parent and so share their names.
 	names *siblingNames
 }
 
-// siblingNames are those of one try. In another request, the server would take a second child of
-// one name for a retry of the first.
+// siblingNames detects duplicate names among the children of one parent. The server cannot do that
+// across requests, where it would treat the second child as a retry of the first.
 type siblingNames struct {
 	seen  sync.Map
 	count atomic.Int64
@@ -169,7 +179,7 @@ func (n *siblingNames) claim(member Member) error {
 type groupPart struct {
 	children []object
 	bytes    int
-	// inner is its last child, if that is a group.
+	// inner is the part's last child, if that child is itself a group.
 	inner  *Member
 	isLast bool
 }
@@ -184,18 +194,19 @@ type groupAnswer struct {
 func (a *groupAnswer) isSealed() bool { return a.Task.Awaited != nil && a.Task.Awaited.Sealed }
 
 const (
-	// positionMark begins a name that tells a child's position, and not what it works on.
+	// positionMark, followed by the position, is the name of a child that the caller did not name.
 	positionMark      = "#"
 	groupPartCountMax = 1000
 	groupPartBytesMax = 1 << 20
-	// Beyond these, only the names of groups are remembered, so that a stream needs little memory.
+	// Beyond this number of names, only those of inner groups are checked for duplicates, so that a
+	// long stream needs little memory.
 	rememberedNamesMax = 10_000
 )
 
 var errSealedBefore = errors.New("the group has all its members")
 
 func (g Groups) create(ctx context.Context, task Task, members Members, seals bool) (string, error) {
-	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
+	task.ContentType = detectContentType(task.Payload, task.ContentType)
 	to := parent{seals: seals, isOnlyTry: task.IfExists != IfExistsKeep}
 	err := members.split(positionMark, to, func(part groupPart) error {
 		if to.id != "" {
@@ -207,7 +218,7 @@ func (g Groups) create(ctx context.Context, task Task, members Members, seals bo
 		case err != nil:
 			return err
 		case !made.Existing:
-			return g.fillInner(ctx, to, part, made, false)
+			return g.sendInnerGroup(ctx, to, part, made, false)
 		case made.isSealed():
 			return errSealedBefore
 		}
@@ -219,7 +230,7 @@ func (g Groups) create(ctx context.Context, task Task, members Members, seals bo
 	return to.id, err
 }
 
-func (g Groups) fill(ctx context.Context, to parent, members Members, prefix string) error {
+func (g Groups) sendMembers(ctx context.Context, to parent, members Members, prefix string) error {
 	return members.split(prefix, to, func(part groupPart) error { return g.send(ctx, to, part) })
 }
 
@@ -231,22 +242,23 @@ func (g Groups) send(ctx context.Context, to parent, part groupPart) error {
 	if err != nil {
 		return err
 	}
-	return g.fillInner(ctx, to, part, added, added.AddedCount < len(part.children))
+	return g.sendInnerGroup(ctx, to, part, added, added.AddedCount < len(part.children))
 }
 
-func (g Groups) fillInner(ctx context.Context, outer parent, part groupPart, answer groupAnswer, mayExist bool) error {
+func (g Groups) sendInnerGroup(ctx context.Context, outer parent, part groupPart, answer groupAnswer, mayExist bool) error {
 	if part.inner == nil {
 		return nil
 	}
 	to := parent{id: answer.ChildIDs[len(part.children)-1], seals: true, isOnlyTry: outer.isOnlyTry}
-	// Another group may have had this position before. Only its children tell, so they are sent.
+	// An inner group that is named by its position may be a different group than in an earlier try.
+	// Only its children can reveal that, so they are sent even if it is sealed.
 	to.checksSealed = outer.checksSealed || strings.HasPrefix(part.inner.Name, positionMark)
 	if mayExist && !to.checksSealed {
 		if found, err := g.add(ctx, to, groupPart{}); err != nil || found.isSealed() {
 			return err
 		}
 	}
-	return g.fill(ctx, to, *part.inner.before, positionMark)
+	return g.sendMembers(ctx, to, *part.inner.before, positionMark)
 }
 
 func (g Groups) add(ctx context.Context, to parent, part groupPart) (groupAnswer, error) {
@@ -263,9 +275,9 @@ func (g Groups) write(ctx context.Context, r *request, part groupPart) (answer g
 		if refusal.Metadata["rule"] == "NO_PREDECESSOR" && found == 1 && at < uint(len(part.children)) {
 			refusal.Message += fmt.Sprintf(" (after: %q)", part.children[at]["after"])
 		}
-		refusal.Message = part.byName(refusal.Message)
+		refusal.Message = part.nameChildrenIn(refusal.Message)
 		for i, violation := range refusal.Violations {
-			refusal.Violations[i].Field = part.byName(violation.Field)
+			refusal.Violations[i].Field = part.nameChildrenIn(violation.Field)
 		}
 	}
 	if err == nil && answer.Task.ID == "" {
@@ -276,8 +288,9 @@ func (g Groups) write(ctx context.Context, r *request, part groupPart) (answer g
 
 var childPlace = regexp.MustCompile(`children\[\d+`)
 
-// byName replaces a child's place in one request, which the caller does not know.
-func (p groupPart) byName(said string) string {
+// nameChildrenIn replaces the children's indexes in a message by their names. The server refers to a child
+// by its index in one request, which the caller does not know.
+func (p groupPart) nameChildrenIn(said string) string {
 	return childPlace.ReplaceAllStringFunc(said, func(place string) string {
 		at, _ := strconv.Atoi(strings.TrimPrefix(place, "children["))
 		if at >= len(p.children) {
@@ -287,7 +300,8 @@ func (p groupPart) byName(said string) string {
 	})
 }
 
-// split ends with a part that isLast, which may be empty. Without a prefix, no position is a name.
+// split reads the members and sends them in parts. The final part has isLast set, and may be empty.
+// Unnamed members are named by prefix and position, or refused if prefix is empty.
 func (m Members) split(prefix string, to parent, send func(groupPart) error) error {
 	if m.each == nil {
 		return invalid("Members", "are missing: make them with All or Stream")
@@ -296,7 +310,8 @@ func (m Members) split(prefix string, to parent, send func(groupPart) error) err
 	var part groupPart
 	position := 0
 	for member, err := range m.each {
-		// A cursor does not give its rows twice, so those that were read are stored.
+		// The iterator has failed. A cursor does not return its rows twice, so the members that
+		// were read so far are stored.
 		if err != nil && !to.isOnlyTry && len(part.children) > 0 {
 			return cmp.Or(send(part), err)
 		}
@@ -304,7 +319,7 @@ func (m Members) split(prefix string, to parent, send func(groupPart) error) err
 			return err
 		}
 		if member.Name == "" && (prefix == "" || member.Task.IfExists == IfExistsKeep) {
-			return invalid("Member.Name", "is required here: a position may have been that of another")
+			return invalid("Member.Name", "is required here: in another call, the same position may hold another member")
 		}
 		member.Name = cmp.Or(member.Name, prefix+strconv.Itoa(position))
 		if err := names.claim(member); err != nil {
@@ -312,7 +327,7 @@ func (m Members) split(prefix string, to parent, send func(groupPart) error) err
 		}
 		position++
 		child := member.child()
-		encoded, _ := protojson.Marshal(child) // The request fails in the same way.
+		encoded, _ := protojson.Marshal(child) // If this fails, sending the request reports it.
 		if count := len(part.children); count == groupPartCountMax || count > 0 && part.bytes+len(encoded) > groupPartBytesMax {
 			if err := send(part); err != nil {
 				return err
@@ -320,7 +335,8 @@ func (m Members) split(prefix string, to parent, send func(groupPart) error) err
 			part = groupPart{}
 		}
 		part.children, part.bytes = append(part.children, child), part.bytes+len(encoded)
-		// Its members may come from the cursor that the next sibling moves on.
+		// An inner group ends the part, so that its members are read right away. They may come from
+		// a cursor that reading the next sibling would advance.
 		if member.before != nil {
 			if err := send(groupPart{children: part.children, inner: &member}); err != nil {
 				return err
@@ -333,7 +349,7 @@ func (m Members) split(prefix string, to parent, send func(groupPart) error) err
 }
 
 func (m Member) child() object {
-	m.Task.ContentType = contentTypeOf(m.Task.Payload, m.Task.ContentType)
+	m.Task.ContentType = detectContentType(m.Task.Payload, m.Task.ContentType)
 	child := object{"name": m.Name, "task": &m.Task, "after": m.After, "runIfFailed": m.RunIfFailed}
 	if m.before != nil {
 		child["group"] = m.before.policy()

@@ -11,13 +11,14 @@ import (
 
 // Handler runs one attempt of a task.
 //
-// Its result is kept with the task, up to 64 KiB: bytes and strings as they are, all else as JSON.
-// An error or a panic fails the attempt; see also [Permanent], [RetryAfter] and [Snooze].
+// The result is stored with the task, up to 64 KiB. Bytes and strings are stored as they are, and
+// other values as JSON. An error or a panic fails the attempt; see also [Permanent], [RetryAfter]
+// and [Snooze].
 //
-// It has to stop when ctx ends. [context.Cause] is then [ErrTaskCancelled], [ErrAttemptTimedOut],
-// [ErrLeaseLost], [ErrRunReplaced], [ErrRunTerminated] or [ErrWorkerStopped].
-// A handler that has looked at the end of ctx and returns after it has not succeeded, even without
-// an error, unless the cause is [ErrRunReplaced].
+// The handler has to stop when ctx ends. [context.Cause] is then [ErrTaskCancelled],
+// [ErrAttemptTimedOut], [ErrLeaseLost], [ErrRunReplaced], [ErrRunTerminated] or [ErrWorkerStopped].
+// A handler that checks ctx and returns after ctx has ended may have skipped work. Its attempt
+// therefore fails even if it returns no error, unless the cause is [ErrRunReplaced].
 type Handler func(ctx context.Context, job *Job) (result any, err error)
 
 // The causes with which the context of a [Handler] ends.
@@ -37,8 +38,8 @@ type Job struct {
 	Task Task
 	// Attempt counts from 1.
 	Attempt int
-	// LastAttempt means that a failure ends the task. False promises no other attempt: the task may
-	// grow too old for it.
+	// LastAttempt means that a failure ends the task. False does not guarantee another attempt,
+	// because the task may reach its maximum age first.
 	LastAttempt bool
 	// IdempotencyKey is the same for all attempts of a task. Deduplicate side effects by it.
 	IdempotencyKey string
@@ -46,13 +47,14 @@ type Job struct {
 	// writes of an attempt that was presumed dead.
 	FencingToken int64
 
-	// These are nil in a Job that a test has made.
+	// These fields are nil if the Job was not created by a worker, as in a user's unit test.
 	worker *Worker
-	notes  *notes
+	output *output
 	starts *starts
 }
 
-// JSONHandler decodes the payload for a handler. A payload that does not fit fails permanently.
+// JSONHandler decodes the payload for a handler. If it cannot be decoded, the task fails
+// permanently.
 func JSONHandler[Payload any](handle func(context.Context, *Job, Payload) (any, error)) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
 		var payload Payload
@@ -74,8 +76,8 @@ func Permanent(err error) error {
 	return &permanentError{err}
 }
 
-// RetryAfter marks an error so that the next attempt waits at least so long, up to 366 days. It
-// returns nil for nil.
+// RetryAfter marks an error so that the next attempt waits at least delay, up to 366 days. It
+// returns nil if err is nil.
 func RetryAfter(delay time.Duration, err error) error {
 	if err == nil {
 		return nil
@@ -83,8 +85,8 @@ func RetryAfter(delay time.Duration, err error) error {
 	return &retryAfterError{err, delay}
 }
 
-// Snooze returns an error that postpones the task, by 1 second to 366 days. The attempt does not
-// count.
+// Snooze returns an error that postpones the task by 1 second to 366 days, without using up an
+// attempt.
 func Snooze(delay time.Duration) error { return &snoozeError{delay} }
 
 type permanentError struct{ error }
@@ -113,24 +115,24 @@ func (e *panicError) ErrorType() string { return "panic" }
 
 func (e *panicError) Stack() []byte { return e.stack }
 
-// The server keeps or accepts no more than this.
+// These are the server's limits for a progress text and for the parts of an error.
 const (
 	progressBytesMax = 1 << 10
 	messageBytesMax  = 4 << 10
 	stackBytesMax    = 8 << 10
 )
 
-// outcomeOf turns what a handler returned into its report. An error that has a method
-// ErrorType() string names its type for the retry rules.
-func outcomeOf(result any, err error) report {
+// buildReport converts a handler's return values to a report. If the error has a method ErrorType()
+// string, that type is reported, so that retry rules can match it.
+func buildReport(result any, err error) report {
 	if err == nil {
-		return report{":complete", object{"completed": completedWith(result)}}
+		return report{":complete", object{"completed": encodeResult(result)}}
 	}
 	if snooze := (*snoozeError)(nil); errors.As(err, &snooze) {
-		return snoozed(snooze.delay)
+		return buildSnoozeReport(snooze.delay)
 	}
 	// Unlike err.Error(), Sprint survives an error that is a nil pointer.
-	failed := object{"message": clip(fmt.Sprint(err), messageBytesMax)}
+	failed := object{"message": truncate(fmt.Sprint(err), messageBytesMax)}
 	if permanent := (*permanentError)(nil); errors.As(err, &permanent) {
 		failed["permanent"] = true
 	}
@@ -138,22 +140,22 @@ func outcomeOf(result any, err error) report {
 		failed["retryAfter"] = max(later.delay, 0)
 	}
 	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
-		failed["stack"] = clip(string(panicked.stack), stackBytesMax)
+		failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
 	}
 	if typed := interface{ ErrorType() string }(nil); errors.As(err, &typed) {
 		failed["errorType"] = typed.ErrorType()
 	}
-	return failedWith(failed)
+	return buildFailureReport(failed)
 }
 
-func snoozed(delay time.Duration) report {
+func buildSnoozeReport(delay time.Duration) report {
 	return report{":snooze", object{"snoozed": object{"delay": delay}}}
 }
 
-func failedWith(failed object) report { return report{":fail", object{"failed": failed}} }
+func buildFailureReport(failed object) report { return report{":fail", object{"failed": failed}} }
 
-// clip cuts text between characters.
-func clip(text string, bytesMax int) string {
+// truncate shortens text to bytesMax without splitting a character.
+func truncate(text string, bytesMax int) string {
 	if len(text) <= bytesMax {
 		return text
 	}

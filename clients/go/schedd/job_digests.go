@@ -1,4 +1,5 @@
-// Digests: jobs whose inputs the server collects, so that they arrive as one task.
+// This file implements digests: jobs whose inputs, called events, the server collects into one
+// task.
 
 package schedd
 
@@ -14,15 +15,16 @@ import (
 
 // Digest says how the events of a job are collected.
 type Digest[In any] struct {
-	// Key tells which events are collected together. Default: all of the job.
+	// Key groups the events, and each key gets its own digest. By default the job has a single key.
 	Key func(In) string
 	// Wait is how long the first event waits for more.
 	Wait time.Duration
-	// Max events, up to 1,000, make the digest run at once.
+	// Max is the number of events at which the digest runs without waiting further, up to 1,000.
 	Max int
 }
 
-// Digested makes the job a digest, and returns d. Call it with Define. It panics at a wrong option.
+// Digested makes the job a digest, and returns d. Chain it to Define. It panics on an invalid
+// option.
 func (d *Definition[In, Out]) Digested(digest Digest[In]) *Definition[In, Out] {
 	if digest.Wait <= 0 || digest.Max < 0 || digest.Max > 1000 {
 		panic(fmt.Sprintf("schedd: the digest %s needs a positive Wait, and a Max of up to 1000", d.name))
@@ -31,10 +33,10 @@ func (d *Definition[In, Out]) Digested(digest Digest[In]) *Definition[In, Out] {
 	return d
 }
 
-// HandleDigest is Handle for a digest, whose events come oldest first.
+// HandleDigest is like Handle, for a digest. The handler receives the events oldest first.
 func (d *Definition[In, Out]) HandleDigest(app *Application, handle func(ctx context.Context, job *Job, events []In) (Out, error)) {
 	d.expectDigest(true)
-	app.implement(d, func(int, time.Duration) (Handler, error) { return d.checkedAll(handle), nil })
+	app.implement(d, func(int, time.Duration) (Handler, error) { return d.wrapListHandler(handle), nil })
 }
 
 // HandleDigestOnce is HandleOnce for a digest.
@@ -53,17 +55,17 @@ func (d *Definition[In, Out]) expectDigest(isDigest bool) {
 	}
 }
 
-func (d *Definition[In, Out]) digestCannot(what string) error {
+func (d *Definition[In, Out]) refuseForDigest(what string) error {
 	return invalid(d.name, "is a digest, whose events share a task: it cannot "+what)
 }
 
-// asEvent leaves the task as it is unless the job is a digest.
-func (d *Definition[In, Out]) asEvent(input In, task Task) (Task, error) {
+// toDigestEvent sets the fields that make the server collect the task. Tasks of other jobs are unchanged.
+func (d *Definition[In, Out]) toDigestEvent(input In, task Task) (Task, error) {
 	if d.digest == nil {
 		return task, nil
 	}
 	if task.ID != "" || task.Delay != 0 || !task.ScheduleTime.IsZero() || task.Dedupe != (Dedupe{}) {
-		return Task{}, d.digestCannot("take the options ID, In, At and Dedupe")
+		return Task{}, d.refuseForDigest("take the options ID, In, At and Dedupe")
 	}
 	task.Delay, task.ContentType = d.digest.Wait, "application/json"
 	task.Dedupe = Dedupe{Key: d.name, OnConflict: DedupeCollect, MaxCount: d.digest.Max}
@@ -79,18 +81,18 @@ func (d *Definition[In, Out]) asEvent(input In, task Task) (Task, error) {
 	return task, nil
 }
 
-// inputsIn returns the events of a digest, or the one input of another job. An event that does not
-// fit fails all: after a redrive, none has run twice.
-func (d *Definition[In, Out]) inputsIn(payload []byte) (inputs []In, err error) {
+// decodeInputs decodes the events of a digest, or the single input of any other job. One invalid event
+// fails the whole digest, so that a redrive does not run any event twice.
+func (d *Definition[In, Out]) decodeInputs(payload []byte) (inputs []In, err error) {
 	var events []json.RawMessage
-	// What is no list was enqueued before the job became a digest.
+	// A digest's payload that is not a list was enqueued before the job became a digest.
 	if d.digest == nil || json.Unmarshal(payload, &events) != nil || events == nil {
-		input, err := d.inputIn(payload, "the payload")
+		input, err := d.decodeInput(payload, "the payload")
 		return []In{input}, err
 	}
 	inputs = make([]In, len(events))
 	for i := 0; err == nil && i < len(events); i++ {
-		inputs[i], err = d.inputIn(events[i], fmt.Sprintf("event %d of %d", i+1, len(events)))
+		inputs[i], err = d.decodeInput(events[i], fmt.Sprintf("event %d of %d", i+1, len(events)))
 	}
 	return inputs, err
 }

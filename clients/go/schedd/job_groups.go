@@ -1,4 +1,4 @@
-// Jobs in groups: as members, as those that start them, and as those that read their results.
+// This file lets jobs be members of groups, start other jobs, and read the results of members.
 
 package schedd
 
@@ -12,23 +12,24 @@ import (
 	"sync"
 )
 
-// With returns the job as a member of a group. An empty name stands for its position. If the input
-// does not fit, the call that sends the member fails.
+// With returns the job as a member of a group. If name is empty, the member is named by its
+// position. If the input is invalid, the call that sends the member fails.
 func (d *Definition[In, Out]) With(name string, input In, options ...EnqueueOptions) Member {
 	task, err := d.Task(input, options...)
 	if d.digest != nil {
-		err = d.digestCannot("be in a group")
+		err = d.refuseForDigest("be in a group")
 	}
 	return Member{Name: name, Task: task, err: err}
 }
 
-// RunAfter returns the member with these names as its After.
+// RunAfter returns a copy of the member that waits for the earlier members with these names.
 func (m Member) RunAfter(names ...string) Member {
 	m.After = names
 	return m
 }
 
-// EnqueueAfter enqueues the members, and this job for when they are over: see [Groups.Create].
+// EnqueueAfter enqueues the members, and this job to run after they have ended. See
+// [Groups.Create].
 func (d *Definition[In, Out]) EnqueueAfter(ctx context.Context, client *Client, members Members, input In, options ...EnqueueOptions) (*JobHandle[Out], error) {
 	last := d.With("", input, options...)
 	if last.err != nil {
@@ -44,7 +45,8 @@ func (d *Definition[In, Out]) EnqueueAfter(ctx context.Context, client *Client, 
 	return d.ByID(client, id), nil
 }
 
-// starts are the calls of Start in one attempt, which succeeds only if all of them have (CLIENT-24).
+// starts tracks the Start calls of one attempt. The attempt succeeds only if all of them have, or
+// the job would complete with only some of its children (CLIENT-24).
 type starts struct {
 	sync.Mutex
 	first  Members
@@ -58,8 +60,8 @@ var (
 	errStartUnfinished = errors.New("the handler has returned before its Start: wait for that")
 )
 
-// Start starts other tasks now. After its handler has returned, this one lasts until they are over.
-// An error fails the attempt even if the handler ignores it.
+// Start starts other tasks from inside a handler. The handler's own task then completes only after
+// they have ended. An error fails the attempt even if the handler ignores it.
 func (j *Job) Start(ctx context.Context, members Members) (err error) {
 	s := j.starts
 	if s == nil {
@@ -80,18 +82,19 @@ func (j *Job) Start(ctx context.Context, members Members) (err error) {
 	case isOver:
 		err = errStartUnfinished
 	case members.Tolerate != first.Tolerate || members.Timeout != first.Timeout:
-		err = unmendable("InvalidGroup", errors.New("all that a job starts has one Tolerate and one Timeout: "+
-			"give each Start the same, or make each a group with Next"))
+		err = newPermanentError("InvalidGroup", errors.New("all that a job starts has one Tolerate and one Timeout: "+
+			"use the same values in each Start, or make each a group with Next"))
 	default:
 		to := parent{id: j.Task.ID, token: j.FencingToken, policy: members.policy(), names: &s.names}
-		err = j.worker.client.Groups.fill(ctx, to, members, prefix)
+		err = j.worker.client.Groups.sendMembers(ctx, to, members, prefix)
 	}
 	if err != nil {
-		// The attempt fails anyway. A handler that repeats this Start must not make that final.
+		// The attempt will fail and be retried. Forget the names, or a handler that repeats this
+		// Start would get a duplicate-name error, which would make the failure permanent.
 		s.names.seen.Clear()
 	}
 	if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValid(refusal) {
-		err = unmendable("InvalidGroup", err)
+		err = newPermanentError("InvalidGroup", err)
 	}
 	s.Lock()
 	defer s.Unlock()
@@ -101,17 +104,19 @@ func (j *Job) Start(ctx context.Context, members Members) (err error) {
 
 var (
 	groupField = regexp.MustCompile(`^(children\[|(policy|Members?|Next)\b)`)
-	// An operator can create the queue, secret or connection, or allow a larger payload.
-	mendableField = regexp.MustCompile(`\]\.task\.(queue|target|callbacks|payload)\b`)
+	// Errors in these fields are retried, because an operator can fix them by creating the queue,
+	// secret or connection, or by allowing larger payloads.
+	fixableField = regexp.MustCompile(`\]\.task\.(queue|target|callbacks|payload)\b`)
 )
 
 func isNeverValid(refusal *Error) bool {
 	return refusal.Metadata["rule"] != "" || slices.ContainsFunc(refusal.Violations, func(one Violation) bool {
-		return groupField.MatchString(one.Field) && !mendableField.MatchString(one.Field)
+		return groupField.MatchString(one.Field) && !fixableField.MatchString(one.Field)
 	})
 }
 
-// finish is called when the handler has returned.
+// finish refuses further starts and returns the errors so far. Call it when the handler has
+// returned.
 func (s *starts) finish() error {
 	if s == nil {
 		return nil
@@ -122,7 +127,8 @@ func (s *starts) finish() error {
 	return errors.Join(s.errors...)
 }
 
-// Awaited counts the members of the job's group, or those that it runs after. Zero if it has none.
+// Awaited counts the tasks that the job has waited for: the members of its group, or those in its
+// After. All counts are zero if it did not wait.
 func (j *Job) Awaited() GroupProgress {
 	if j.Task.Awaited == nil {
 		return GroupProgress{}
@@ -130,7 +136,8 @@ func (j *Job) Awaited() GroupProgress {
 	return *j.Task.Awaited
 }
 
-// AwaitedTasks yields those of them that are in one of the states, or all, in their order.
+// AwaitedTasks yields the tasks that the job has waited for, in order. If states are given, it
+// yields only tasks in those states.
 func (j *Job) AwaitedTasks(ctx context.Context, states ...TaskState) iter.Seq2[*AwaitedTask, error] {
 	if j.worker == nil {
 		return func(yield func(*AwaitedTask, error) bool) { yield(nil, errNoWorker) }
@@ -138,7 +145,7 @@ func (j *Job) AwaitedTasks(ctx context.Context, states ...TaskState) iter.Seq2[*
 	return j.worker.client.Groups.awaited(ctx, j.Task.ID, object{"leaseToken": j.FencingToken}, states)
 }
 
-// Failures yields those that have failed, expired or been cancelled.
+// Failures yields the awaited tasks that have failed, expired or been cancelled.
 func (j *Job) Failures(ctx context.Context) iter.Seq2[*AwaitedTask, error] {
 	return j.AwaitedTasks(ctx, TaskFailed, TaskExpired, TaskCancelled)
 }
@@ -150,8 +157,8 @@ type MemberResult[In, Out any] struct {
 	Result       Out
 }
 
-// Results yields the completed members of this job that waiter has waited for. One whose input or
-// result does not fit ends them with a permanent error.
+// Results yields the completed tasks of this job that waiter has waited for. If an input or a
+// result cannot be decoded, it yields a permanent error and stops.
 func (d *Definition[In, Out]) Results(ctx context.Context, waiter *Job) iter.Seq2[MemberResult[In, Out], error] {
 	return func(yield func(MemberResult[In, Out], error) bool) {
 		for task, err := range waiter.AwaitedTasks(ctx, TaskCompleted) {
@@ -161,10 +168,10 @@ func (d *Definition[In, Out]) Results(ctx context.Context, waiter *Job) iter.Seq
 			}
 			if err == nil {
 				one.Name, one.TaskID = task.Name, task.TaskID
-				one.Input, err = d.inputIn(task.Payload, fmt.Sprintf("the input of %q", task.Name))
+				one.Input, err = d.decodeInput(task.Payload, fmt.Sprintf("the input of %q", task.Name))
 			}
 			if err == nil {
-				one.Result, err = awaitedResult[Out](task)
+				one.Result, err = decodeAwaitedResult[Out](task)
 			}
 			if !yield(one, err) || err != nil {
 				return
@@ -173,24 +180,25 @@ func (d *Definition[In, Out]) Results(ctx context.Context, waiter *Job) iter.Seq
 	}
 }
 
-// ResultOf returns that of one member, which has to be completed. It reads through those before it.
+// ResultOf returns the result of the named member, which must have completed. It scans the members
+// in order, so use Results to read many of them.
 func (d *Definition[In, Out]) ResultOf(ctx context.Context, waiter *Job, name string) (result Out, err error) {
 	for task, err := range waiter.AwaitedTasks(ctx) {
 		if err != nil {
 			return result, err
 		}
 		if task.Name == name && task.Handler == d.name {
-			return awaitedResult[Out](task)
+			return decodeAwaitedResult[Out](task)
 		}
 	}
-	return result, unmendable("InvalidResult", fmt.Errorf("this job has waited for no %s named %q", d.name, name))
+	return result, newPermanentError("InvalidResult", fmt.Errorf("this job has waited for no %s named %q", d.name, name))
 }
 
-func awaitedResult[Out any](task *AwaitedTask) (result Out, err error) {
+func decodeAwaitedResult[Out any](task *AwaitedTask) (result Out, err error) {
 	if task.State != TaskCompleted {
-		return result, unmendable("InvalidResult", fmt.Errorf("%q is %s, and has no result", task.Name, task.State))
+		return result, newPermanentError("InvalidResult", fmt.Errorf("%q is %s, and has no result", task.Name, task.State))
 	}
-	return resultIn[Out](&task.Result, func(why string) error {
-		return unmendable("InvalidResult", fmt.Errorf("the result of %q %s", task.Name, why))
+	return decodeResult[Out](&task.Result, func(why string) error {
+		return newPermanentError("InvalidResult", fmt.Errorf("the result of %q %s", task.Name, why))
 	})
 }

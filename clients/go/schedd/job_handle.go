@@ -1,4 +1,4 @@
-// An enqueued job, and the one error that says that it has ended without a result.
+// This file defines JobHandle, which follows an enqueued job, and the error JobFailed.
 
 package schedd
 
@@ -13,10 +13,11 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
-// ErrInvalidResult means that a job has completed, but its result is truncated or does not fit.
+// ErrInvalidResult means that a job has completed, but its result is truncated or has the wrong
+// type.
 const ErrInvalidResult Code = "INVALID_RESULT"
 
-// JobHandle stands for an enqueued job. Keep its ID, and [Definition.ByID] gives it again.
+// JobHandle refers to an enqueued job. [Definition.ByID] recreates a handle from its ID.
 type JobHandle[Out any] struct {
 	ID     string
 	job    string
@@ -32,7 +33,7 @@ func (d *Definition[In, Out]) ByID(client *Client, id string) *JobHandle[Out] {
 // did not complete, the error is a [*JobFailed].
 func (h *JobHandle[Out]) Result(ctx context.Context) (result Out, err error) {
 	var task *Task
-	err = outlast(ctx, func() (err error) {
+	err = retryThroughOutages(ctx, func() (err error) {
 		task, err = h.client.Tasks.Wait(ctx, h.ID)
 		return err
 	})
@@ -40,31 +41,31 @@ func (h *JobHandle[Out]) Result(ctx context.Context) (result Out, err error) {
 		return result, err
 	}
 	if task.State != TaskCompleted {
-		return result, failureOf(h.job, task)
+		return result, newJobFailed(h.job, task)
 	}
-	return resultIn[Out](task.Result, h.unusable)
+	return decodeResult[Out](task.Result, h.newResultError)
 }
 
-func resultIn[Out any](stored *Result, unusable func(why string) error) (result Out, err error) {
-	// Who expects no result can do with any.
+func decodeResult[Out any](stored *Result, newResultError func(why string) error) (result Out, err error) {
+	// If the job is defined without a result, any stored result is ignored.
 	if _, isNone := any(&result).(*None); isNone {
 		return result, nil
 	}
 	var data []byte
 	if stored != nil {
 		if stored.Truncated {
-			return result, unusable("is truncated: a result holds 64 KiB, so store a larger one elsewhere")
+			return result, newResultError("is truncated: a result holds 64 KiB, so store a larger one elsewhere")
 		}
 		data = stored.Data
 	}
-	result, misfit := strictjson.Unmarshal[Out](data)
-	if misfit != nil {
-		return result, unusable("does not fit: " + misfit.Error())
+	result, mismatch := strictjson.Unmarshal[Out](data)
+	if mismatch != nil {
+		return result, newResultError("does not fit: " + mismatch.Error())
 	}
 	return result, nil
 }
 
-func (h *JobHandle[Out]) unusable(why string) error {
+func (h *JobHandle[Out]) newResultError(why string) error {
 	message := fmt.Sprintf("the job %s (%s) has completed, but its result %s", h.job, h.ID, why)
 	return &Error{Code: ErrInvalidResult, Message: message, TryAgain: TryAgainNo}
 }
@@ -74,7 +75,8 @@ var endStates = []TaskState{TaskCompleted, TaskFailed, TaskCancelled, TaskExpire
 // Cancel prevents further attempts, and tells a running one to stop. It returns false if the job
 // had ended or is gone.
 func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
-	// The server answers a repeated cancellation like the first.
+	// The response to a cancellation does not say whether the task was already cancelled, so read
+	// the task first.
 	task, err := h.client.Tasks.Get(ctx, h.ID)
 	if err == nil && slices.Contains(endStates, task.State) {
 		return false, nil
@@ -88,7 +90,8 @@ func (h *JobHandle[Out]) Cancel(ctx context.Context) (bool, error) {
 	return err == nil && task.State == TaskCancelled, err
 }
 
-// Progress counts the jobs that it has started, or else those that it runs after. Zero if it has none.
+// Progress counts the jobs that this job has started or, if there are none, that it waits for. All
+// counts are zero if it has neither.
 func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
 	task, err := h.client.Tasks.Get(ctx, h.ID)
 	if err != nil {
@@ -97,7 +100,8 @@ func (h *JobHandle[Out]) Progress(ctx context.Context) (GroupProgress, error) {
 	return *cmp.Or(task.Started, task.Awaited, &GroupProgress{}), nil
 }
 
-// Children yields the members of its group and the jobs that it has started. Parent.Name tells which.
+// Children yields the members of this job's group and the jobs that it has started. Each task's
+// Parent.Name is its name within the group.
 func (h *JobHandle[Out]) Children(ctx context.Context, states ...TaskState) iter.Seq2[*Task, error] {
 	return h.client.Tasks.List(ctx, TaskFilter{ParentID: h.ID, States: states}, ListOptions{})
 }
@@ -107,12 +111,13 @@ func (h *JobHandle[Out]) Watch(ctx context.Context) iter.Seq2[*TaskUpdate, error
 	return h.client.Tasks.FollowLog(ctx, h.ID)
 }
 
-// JobFailed says that a job has failed for good, was cancelled, started too late or was skipped.
+// JobFailed is the error for a job that has failed permanently, was cancelled, missed its start
+// deadline or was skipped.
 type JobFailed struct {
 	Job    string
 	TaskID string
 	State  TaskState
-	// EndReason is like [EndReasonMaxAttempts].
+	// EndReason is a constant such as [EndReasonMaxAttempts].
 	EndReason string
 	// Message and ErrorType are those of the last attempt that failed, if one did.
 	Message      string
@@ -127,7 +132,7 @@ func (f *JobFailed) Error() string {
 	return fmt.Sprintf("the job %s (%s) has ended as %s: %s", f.Job, f.TaskID, f.State, f.EndReason)
 }
 
-func failureOf(job string, task *Task) *JobFailed {
+func newJobFailed(job string, task *Task) *JobFailed {
 	failure := &JobFailed{
 		Job: job, TaskID: task.ID, State: task.State, EndReason: task.EndReason, AttemptCount: task.AttemptCount,
 	}

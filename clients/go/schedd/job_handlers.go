@@ -1,4 +1,5 @@
-// Jobs on the worker's side: plain handlers that check the payload and the result.
+// This file is the worker's side of jobs. It wraps typed handlers in plain ones that decode the
+// payload and encode the result.
 
 package schedd
 
@@ -17,15 +18,16 @@ import (
 	"schedd.invalid/schedd.git/clients/go/webhook"
 )
 
-// Handle adds the job to app, with its handler. Errors and the end of ctx mean what they do for a
-// [Handler]. A payload or result that does not fit makes a dead letter at once, of the error type
-// InvalidPayload or InvalidResult. Handle panics if app has a handler for this name.
+// Handle registers the job and its handler with app. Errors and ctx work as they do for a
+// [Handler]. An invalid payload or result makes the task a dead letter at once, with the error type
+// InvalidPayload or InvalidResult. Handle panics if app already has a handler for this name.
 func (d *Definition[In, Out]) Handle(app *Application, handle func(ctx context.Context, job *Job, input In) (Out, error)) {
 	d.expectDigest(false)
-	app.implement(d, func(int, time.Duration) (Handler, error) { return d.checked(handle), nil })
+	app.implement(d, func(int, time.Duration) (Handler, error) { return d.wrapHandler(handle), nil })
 }
 
-// HandleBatch is like Handle, for many tasks in one call. One that does not fit joins no batch.
+// HandleBatch is like Handle, but passes many tasks to one call. A task with an invalid payload
+// fails on its own, without joining a batch.
 func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[In, Out]) {
 	d.expectDigest(false)
 	app.implement(d, func(concurrency int, waitMax time.Duration) (Handler, error) {
@@ -34,7 +36,7 @@ func (d *Definition[In, Out]) HandleBatch(app *Application, batch BatchHandler[I
 			return nil, err
 		}
 		batches.Wait = min(batches.Wait, waitMax)
-		return d.checked(batches.run), nil
+		return d.wrapHandler(batches.run), nil
 	})
 }
 
@@ -52,9 +54,9 @@ func (d *Definition[In, Out]) HandleOnce(
 }
 
 func (d *Definition[In, Out]) handleAllOnce(app *Application, store webhook.Store, handle func(context.Context, *Job, *sql.Tx, []In) (Out, error)) {
-	// The result is checked inside, so that one that does not fit rolls the transaction back.
+	// The result is checked inside the transaction, so that an invalid result rolls it back.
 	once := DedupeHandler(store, DedupeOptions{}, func(ctx context.Context, job *Job, tx *sql.Tx) (any, error) {
-		return d.checkedAll(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
+		return d.wrapListHandler(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
 			return handle(ctx, job, tx, inputs)
 		})(ctx, job)
 	})
@@ -69,10 +71,10 @@ func (d *Definition[In, Out]) handleAllOnce(app *Application, store webhook.Stor
 	app.implement(d, func(int, time.Duration) (Handler, error) { return handler, nil })
 }
 
-// OnFailure attaches a handler for when the job has failed for good or started too late. That is a
-// task of its own, which the cluster makes with the failure, so no crash loses it; it is retried if
-// it fails. OnFailure panics unless the job has the option HasFailureHandler.
-// For a digest, the handler is called with each event.
+// OnFailure registers a handler that runs when the job has failed permanently or missed its start
+// deadline. It runs as a separate task, which the cluster creates together with the failure, so a
+// crash cannot lose it, and it is retried if it fails. For a digest, the handler is called once for
+// each event. OnFailure panics unless the job has the option HasFailureHandler.
 func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx context.Context, job *Job, input In, failure *JobFailed) error) {
 	own := app.add(d)
 	if !d.options.HasFailureHandler {
@@ -84,33 +86,33 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 	own.onFailure = func(ctx context.Context, job *Job) (any, error) {
 		var event struct{ Task *Task }
 		if protojson.Unmarshal(job.Task.Payload, &event) != nil || event.Task == nil {
-			return nil, d.misfit("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
+			return nil, d.newMismatchError("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
 		}
-		inputs, err := d.inputsIn(event.Task.Payload)
+		inputs, err := d.decodeInputs(event.Task.Payload)
 		for i := 0; err == nil && i < len(inputs); i++ {
-			err = handle(ctx, job, inputs[i], failureOf(d.name, event.Task))
+			err = handle(ctx, job, inputs[i], newJobFailed(d.name, event.Task))
 		}
 		return nil, err
 	}
 }
 
-func (d *Definition[In, Out]) inputIn(payload []byte, what string) (In, error) {
-	input, misfit := strictjson.Unmarshal[In](payload)
-	if misfit != nil {
-		return input, d.misfit("InvalidPayload", what, misfit)
+func (d *Definition[In, Out]) decodeInput(payload []byte, what string) (In, error) {
+	input, mismatch := strictjson.Unmarshal[In](payload)
+	if mismatch != nil {
+		return input, d.newMismatchError("InvalidPayload", what, mismatch)
 	}
 	return input, nil
 }
 
-func (d *Definition[In, Out]) checked(handle func(context.Context, *Job, In) (Out, error)) Handler {
-	return d.checkedAll(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
+func (d *Definition[In, Out]) wrapHandler(handle func(context.Context, *Job, In) (Out, error)) Handler {
+	return d.wrapListHandler(func(ctx context.Context, job *Job, inputs []In) (Out, error) {
 		return handle(ctx, job, inputs[0])
 	})
 }
 
-func (d *Definition[In, Out]) checkedAll(handle func(context.Context, *Job, []In) (Out, error)) Handler {
+func (d *Definition[In, Out]) wrapListHandler(handle func(context.Context, *Job, []In) (Out, error)) Handler {
 	return func(ctx context.Context, job *Job) (any, error) {
-		inputs, err := d.inputsIn(job.Task.Payload)
+		inputs, err := d.decodeInputs(job.Task.Payload)
 		if err != nil {
 			return nil, err
 		}
@@ -118,9 +120,9 @@ func (d *Definition[In, Out]) checkedAll(handle func(context.Context, *Job, []In
 		if err != nil {
 			return nil, err
 		}
-		data, misfit := strictjson.Marshal(result)
-		if misfit != nil {
-			return nil, d.misfit("InvalidResult", "the result", misfit)
+		data, mismatch := strictjson.Marshal(result)
+		if mismatch != nil {
+			return nil, d.newMismatchError("InvalidResult", "the result", mismatch)
 		}
 		if len(data) == 0 {
 			return nil, nil
@@ -129,12 +131,15 @@ func (d *Definition[In, Out]) checkedAll(handle func(context.Context, *Job, []In
 	}
 }
 
-func (d *Definition[In, Out]) misfit(errorType, what string, why error) error {
-	return unmendable(errorType, fmt.Errorf("%s does not fit the job %s: %w", what, d.name, why))
+func (d *Definition[In, Out]) newMismatchError(errorType, what string, why error) error {
+	return newPermanentError(errorType, fmt.Errorf("%s does not fit the job %s: %w", what, d.name, why))
 }
 
-// unmendable is an error that no retry would mend. Its types are the same in all languages.
-func unmendable(errorType string, err error) error { return Permanent(&typedError{err, errorType}) }
+// newPermanentError builds an error that a retry would not fix. The error types are the same in the
+// clients of all languages.
+func newPermanentError(errorType string, err error) error {
+	return Permanent(&typedError{err, errorType})
+}
 
 type typedError struct {
 	error
@@ -145,8 +150,9 @@ func (e *typedError) ErrorType() string { return e.errorType }
 
 func (e *typedError) Unwrap() error { return e.error }
 
-// expectingCallback warns once of a task whose producer knew nothing of the failure handler.
-func expectingCallback(name string, handler Handler) Handler {
+// warnIfCallbackMissing wraps a handler so that it warns, once, about a task that was enqueued without
+// the callback for the job's failure handler.
+func warnIfCallbackMissing(name string, handler Handler) Handler {
 	var warning sync.Once
 	isOurs := func(callback Callback) bool {
 		return callback.Target.Worker != nil && callback.Target.Worker.Handler == name+failureSuffix

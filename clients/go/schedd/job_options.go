@@ -6,7 +6,7 @@ import "time"
 
 // JobOptions apply to all tasks of a job. An option that is zero takes the queue's setting.
 type JobOptions struct {
-	// The queue of the task. The default is "default". If only a call names a queue, add it to the
+	// The queue of the task, by default "default". If only a call names a queue, add it to the
 	// application's queues, so that its workers poll it.
 	Queue string
 	// 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
@@ -40,7 +40,7 @@ type JobOptions struct {
 type EnqueueOptions struct {
 	// An id of your own, such as "trial-42". By default a new id is generated.
 	ID string
-	// The queue of the task. The default is "default". If only a call names a queue, add it to the
+	// The queue of the task, by default "default". If only a call names a queue, add it to the
 	// application's queues, so that its workers poll it.
 	Queue string
 	// The time at which the job is due. The default is now.

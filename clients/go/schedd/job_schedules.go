@@ -1,4 +1,5 @@
-// The schedules of a job: its own, and those for single customers.
+// This file implements the schedules of a job: the one in its definition, and those that a program
+// creates at run time, such as one for each customer.
 
 package schedd
 
@@ -12,43 +13,43 @@ import (
 type Monthly struct {
 	// Day is 1 to 31.
 	Day int
-	// At is like "09:00". Default midnight.
+	// At is a time of day such as "09:00". The default is midnight.
 	At string
 	// ShortMonths is required for a day above 28: [ShortMonthsLastDay] or [ShortMonthsSkip].
 	ShortMonths ShortMonths
 }
 
-// Scheduled gives the job a schedule of its own, and returns d. Call it with Define. An
-// [Application] declares it as "APPLICATION:JOB", and removes it when its code has it no more.
+// Scheduled gives the job its own schedule, and returns d. Chain it to Define. An [Application]
+// declares the schedule as "APPLICATION:JOB", and deletes it when it is removed from the code.
 func (d *Definition[In, Out]) Scheduled(when When, input In) *Definition[In, Out] {
 	d.when, d.input = &when, input
 	return d
 }
 
-// Schedule creates or replaces a schedule of this job, such as one for a customer. It lasts until
-// Unschedule, whatever the application declares.
+// Schedule creates or replaces a schedule of this job, such as one for a customer. Deploys do not
+// affect it, so it lasts until Unschedule.
 func (d *Definition[In, Out]) Schedule(ctx context.Context, client *Client, id string, when When, input In) (*Schedule, error) {
-	schedule, err := d.scheduleOf(id, when, input)
+	schedule, err := d.buildSchedule(id, when, input)
 	if err != nil {
 		return nil, err
 	}
 	return client.Schedules.Apply(ctx, *schedule)
 }
 
-// Unschedule deletes a schedule, if it is there.
+// Unschedule deletes a schedule if it exists.
 func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id string) error {
 	return client.Schedules.Delete(ctx, id, AllowMissing())
 }
 
-func (d *Definition[In, Out]) scheduleOf(id string, when When, input In) (*Schedule, error) {
+func (d *Definition[In, Out]) buildSchedule(id string, when When, input In) (*Schedule, error) {
 	if d.digest != nil {
-		return nil, d.digestCannot("have a schedule")
+		return nil, d.refuseForDigest("have a schedule")
 	}
 	schedule, err := when.toSchedule()
 	if err != nil {
 		return nil, err
 	}
-	template, err := d.templateOf(input, "input")
+	template, err := d.buildTemplate(input, "input")
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// avoidFor is how long a node that did not answer is passed over while others are left.
+// avoidFor is how long a node that did not answer is skipped, as long as other nodes are available.
 const avoidFor = 5 * time.Second
 
 // nodes spreads calls over the endpoints. It needs no shard map, since nodes forward calls.
@@ -45,26 +45,27 @@ func newNodes(config Config) (*nodes, error) {
 	return n, nil
 }
 
-// first returns the node for a new call, in round robin.
-func (n *nodes) first() int {
+// pickFirst returns the node for a new call, in round-robin order.
+func (n *nodes) pickFirst() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.turn = n.following(n.turn, len(n.endpoints))
+	n.turn = n.findNext(n.turn, len(n.endpoints))
 	return n.turn
 }
 
-// after returns the node for the next try of a call that failed at this one.
-func (n *nodes) after(failed int, err *Error) int {
+// pickAfter returns the node for the next try of a call that has failed at the given node.
+func (n *nodes) pickAfter(failed int, err *Error) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !err.Answered {
 		n.avoidedUntil[failed] = time.Now().Add(avoidFor)
 	}
-	return n.following(failed, len(n.endpoints)-1)
+	return n.findNext(failed, len(n.endpoints)-1)
 }
 
-// following returns the first of the next count nodes that is not avoided, or else the next one.
-func (n *nodes) following(node, count int) int {
+// findNext returns the first of the next count nodes that is not being avoided. If all of them are,
+// it returns the very next node.
+func (n *nodes) findNext(node, count int) int {
 	for step := 1; step <= count; step++ {
 		if next := (node + step) % len(n.endpoints); time.Now().After(n.avoidedUntil[next]) {
 			return next

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Option adds a field to a write. Each method names those it takes, apart from [WithRequestID],
-// which all of them do. Any other fails the call with ErrInvalidArgument.
+// Option adds a field to a write. Every write takes [WithRequestID], and each method's comment
+// lists the other options that it takes. Any other option fails the call with ErrInvalidArgument.
 type Option struct {
 	field string
 	value any
@@ -29,17 +29,17 @@ func Until(end time.Time) Option { return Option{"until", end} }
 // Force deletes a task that has not ended, by cancelling it first.
 func Force() Option { return Option{"force", true} }
 
-// AllowMissing makes the deletion of what does not exist a success.
+// AllowMissing makes a deletion succeed even if the resource does not exist.
 func AllowMissing() Option { return Option{"allowMissing", true} }
 
-// AllowExisting makes the creation of a schedule that exists with the same definition a success.
+// AllowExisting makes the creation of a schedule succeed if an identical schedule already exists.
 func AllowExisting() Option { return Option{"allowExisting", true} }
 
 // CancelTasks makes the deletion of a schedule cancel its unfinished tasks.
 func CancelTasks() Option { return Option{"cancelTasks", true} }
 
-// requestIDOf returns the caller's request id, or a new one.
-func requestIDOf(options []Option) string {
+// chooseRequestID returns the caller's request id, or a new one.
+func chooseRequestID(options []Option) string {
 	for _, option := range options {
 		if option.field == "requestId" && option.value != "" {
 			return option.value.(string)

@@ -13,9 +13,9 @@ import (
 // Outbox creates tasks atomically with other writes to PostgreSQL. It writes them to a table, from
 // which "schedctl outbox relay" forwards them. The zero value is ready to use.
 type Outbox struct {
-	// Table is by default schedd_outbox. It may name its schema too.
+	// Table defaults to schedd_outbox. The name may include a schema.
 	Table string
-	// Namespace is by default the relay's.
+	// Namespace is the namespace of the tasks. It defaults to the relay's namespace.
 	Namespace string
 }
 
@@ -38,7 +38,7 @@ func (exec pgxExecer[Tag]) ExecContext(ctx context.Context, statement string, ar
 	return nil, err
 }
 
-// Of two concurrent "create … if not exists", one would fail without the lock.
+// The lock is needed because one of two concurrent "create … if not exists" would fail.
 const outboxSchemaSQL = `select pg_advisory_xact_lock(hashtext('%[1]s'));
 create table if not exists %[1]s (
 	id bigint generated always as identity primary key,
@@ -59,7 +59,7 @@ func (o Outbox) CreateTable(ctx context.Context, db Execer) error {
 }
 
 // Enqueue writes tasks in the caller's transaction, and returns their ids. An id is empty if the
-// server has to choose it, which is so with Dedupe and OrderingKey. Malformed fields are refused
+// server has to choose it, as it does with Dedupe and OrderingKey. Malformed fields are refused
 // here, before any SQL.
 func (o Outbox) Enqueue(ctx context.Context, tx Execer, tasks ...Task) ([]string, error) {
 	table, err := o.table()
@@ -68,7 +68,7 @@ func (o Outbox) Enqueue(ctx context.Context, tx Execer, tasks ...Task) ([]string
 	}
 	ids, rows := make([]string, len(tasks)), make([]map[string]any, len(tasks))
 	for i, task := range tasks {
-		if rows[i], err = outboxRow(task, fmt.Sprintf("tasks[%d]", i)); err != nil {
+		if rows[i], err = buildOutboxRow(task, fmt.Sprintf("tasks[%d]", i)); err != nil {
 			return nil, err
 		}
 		if o.Namespace != "" {
@@ -76,7 +76,7 @@ func (o Outbox) Enqueue(ctx context.Context, tx Execer, tasks ...Task) ([]string
 		}
 		ids[i], _ = rows[i]["taskId"].(string)
 	}
-	// One text is what every driver can send.
+	// The rows are passed as a single string, which works with every database driver.
 	text, err := json.Marshal(rows)
 	if err != nil {
 		return nil, invalid("tasks", err.Error())
@@ -90,7 +90,7 @@ func (o Outbox) Enqueue(ctx context.Context, tx Execer, tasks ...Task) ([]string
 
 var plainTable = regexp.MustCompile(`^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$`)
 
-// table guards the name, which becomes part of the SQL.
+// table returns the table's name after validating it, because the name becomes part of the SQL.
 func (o Outbox) table() (string, error) {
 	table := cmp.Or(o.Table, "schedd_outbox")
 	if !plainTable.MatchString(table) {

@@ -1,7 +1,7 @@
 package schedd
 
-// A row of the outbox has the names and units of the TypeScript client. They follow from the Go
-// ones by rules, so a new field of the API needs no line here.
+// An outbox row uses the names and units of the TypeScript client. They are derived from the Go
+// names by rules, so a new API field needs no change here.
 
 import (
 	"cmp"
@@ -27,8 +27,9 @@ var (
 	wordStart      = regexp.MustCompile(`\B[A-Z]`)
 )
 
-// outboxRow refuses what the relay could not read, and what a node would for the usual mistakes.
-func outboxRow(task Task, path string) (map[string]any, error) {
+// buildOutboxRow converts a task to a row. It refuses tasks that the relay could not read, and the
+// mistakes that a node most often refuses.
+func buildOutboxRow(task Task, path string) (map[string]any, error) {
 	switch {
 	case !taskIDPattern.MatchString(task.ID):
 		return nil, invalid(path+".ID", "must be 1 to 200 of [A-Za-z0-9_.:~-]")
@@ -43,15 +44,16 @@ func outboxRow(task Task, path string) (map[string]any, error) {
 	case len(task.Payload) > 1<<20:
 		return nil, invalid(path+".Payload", "is longer than 1 MiB: store it elsewhere, and send a reference")
 	}
-	// With a key the server picks the id, so that the task lands on the key's shard.
+	// A task with a dedupe key or an ordering key has to be on that key's shard, so the server
+	// chooses its id.
 	if task.ID == "" && task.Dedupe == (Dedupe{}) && task.OrderingKey == "" {
 		task.ID = rand.Text()
 	}
-	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
-	return rowMembers(reflect.ValueOf(task), path)
+	task.ContentType = detectContentType(task.Payload, task.ContentType)
+	return convertRowFields(reflect.ValueOf(task), path)
 }
 
-func rowMembers(message reflect.Value, path string) (map[string]any, error) {
+func convertRowFields(message reflect.Value, path string) (map[string]any, error) {
 	members := map[string]any{}
 	for name, field := range protojson.Fields(message.Type()) {
 		value, path := message.FieldByIndex(field.Index), path+"."+field.Name
@@ -63,11 +65,12 @@ func rowMembers(message reflect.Value, path string) (map[string]any, error) {
 			err = putRowTarget(members, target, path)
 		case value.IsZero() || isTime && moment.IsZero():
 		case message.Type() == reflect.TypeFor[Task]() && field.Index[0] >= taskStateField.Index[0]:
-			// Create ignores these too, so a task that was read can be enqueued.
+			// Fields that the server sets are ignored, as in Create, so that a task that was read
+			// can be enqueued.
 		case field.Type == reflect.TypeFor[time.Duration]() || field.Type == reflect.TypeFor[[]time.Duration]():
-			members[name+"Ms"], err = rowValue(value, path)
+			members[name+"Ms"], err = convertRowValue(value, path)
 		default:
-			members[cmp.Or(rowNames[name], name)], err = rowValue(value, path)
+			members[cmp.Or(rowNames[name], name)], err = convertRowValue(value, path)
 		}
 		if err != nil {
 			return nil, err
@@ -76,7 +79,7 @@ func rowMembers(message reflect.Value, path string) (map[string]any, error) {
 	return members, nil
 }
 
-// The fields of a Task that the server sets begin with this one.
+// In the struct Task, State and all fields after it are set by the server.
 var taskStateField, _ = reflect.TypeFor[Task]().FieldByName("State")
 
 func putRowTarget(members map[string]any, target Target, path string) error {
@@ -84,13 +87,13 @@ func putRowTarget(members map[string]any, target Target, path string) error {
 		short := *hook
 		short.Method = strings.TrimPrefix(hook.Method, "HTTP_METHOD_")
 		if target.Webhook = &short; !methodPattern.MatchString(short.Method) {
-			return invalid(path+".Webhook.Method", "is no method: give one like HTTPMethodPost")
+			return invalid(path+".Webhook.Method", "is not an HTTP method: use a constant such as HTTPMethodPost")
 		}
 	}
 	if target.Worker != nil && !handlerPattern.MatchString(target.Worker.Handler) {
 		return invalid(path+".Worker.Handler", "must be 1 to 128 of [A-Za-z0-9_.:~-]")
 	}
-	given, err := rowMembers(reflect.ValueOf(target), path)
+	given, err := convertRowFields(reflect.ValueOf(target), path)
 	if err != nil {
 		return err
 	}
@@ -115,29 +118,29 @@ func putRowTarget(members map[string]any, target Target, path string) error {
 	return nil
 }
 
-func rowValue(value reflect.Value, path string) (any, error) {
+func convertRowValue(value reflect.Value, path string) (any, error) {
 	switch plain := value.Interface().(type) {
 	case string, []byte:
 		return plain, nil
 	case time.Time:
-		// Rounded up, so that a task is never early.
+		// The time is rounded up, so that a task never runs early.
 		return plain.Add(time.Millisecond - 1).UnixMilli(), nil
 	case time.Duration:
-		// The relay rounds it up.
+		// The relay rounds fractions of a millisecond up.
 		return float64(plain) / float64(time.Millisecond), nil
 	case HTTPStatusRange:
 		return []int{plain.First, plain.Last}, nil
 	}
 	switch value.Kind() {
 	case reflect.Pointer:
-		return rowValue(value.Elem(), path)
+		return convertRowValue(value.Elem(), path)
 	case reflect.Struct:
-		return rowMembers(value, path)
+		return convertRowFields(value, path)
 	case reflect.Slice:
 		items := make([]any, value.Len())
 		for i := range items {
 			var err error
-			if items[i], err = rowValue(value.Index(i), fmt.Sprintf("%s[%d]", path, i)); err != nil {
+			if items[i], err = convertRowValue(value.Index(i), fmt.Sprintf("%s[%d]", path, i)); err != nil {
 				return nil, err
 			}
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// contentTypeOf returns the given type, or else one that fits the payload.
-func contentTypeOf(payload []byte, given string) string {
+// detectContentType returns the given type, or else one that fits the payload.
+func detectContentType(payload []byte, given string) string {
 	switch {
 	case given != "" || len(payload) == 0:
 		return given
@@ -16,12 +16,13 @@ func contentTypeOf(payload []byte, given string) string {
 	return "application/octet-stream"
 }
 
-// resultBytesMax is as much of a result as the server keeps.
+// resultBytesMax is the size of the largest result that the server stores.
 const resultBytesMax = 64 << 10
 
-// completedWith encodes a handler's result: bytes and text as they are, all else as JSON. The work
-// is done, so a result that cannot be encoded becomes a note, never a failure.
-func completedWith(result any) object {
+// encodeResult encodes bytes and strings as they are, and other results as JSON. The work is
+// already done, so a result that cannot be encoded is replaced by a note instead of failing the
+// task.
+func encodeResult(result any) object {
 	var data []byte
 	contentType, isTruncated := "text/plain; charset=utf-8", false
 	switch result := result.(type) {
@@ -45,7 +46,7 @@ func completedWith(result any) object {
 	return object{"data": data, "contentType": contentType, "truncated": isTruncated}
 }
 
-// marshalSafely survives a MarshalJSON method that panics.
+// marshalSafely is json.Marshal, but returns an error if a MarshalJSON method panics.
 func marshalSafely(value any) (data []byte, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

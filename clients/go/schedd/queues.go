@@ -9,13 +9,13 @@ import (
 // Queues creates, reads and changes queues. Every namespace has the queue "default".
 type Queues struct{ client *Client }
 
-// Create fails with ErrResourceExists if the id is taken.
+// Create creates a queue. It fails with ErrResourceExists if the id is taken.
 func (q Queues) Create(ctx context.Context, queue Queue, options ...Option) (*Queue, error) {
 	r := q.client.newRequest(http.MethodPost, "queues", object{"queue": &queue}, options...)
 	return fetch[Queue](ctx, q.client, r, "queue")
 }
 
-// Apply creates the queue, or replaces its settings. A pause stays.
+// Apply creates the queue, or replaces its settings. A paused queue stays paused.
 func (q Queues) Apply(ctx context.Context, queue Queue, options ...Option) (*Queue, error) {
 	return q.Update(ctx, queue, queueFields, append([]Option{AllowMissing()}, options...)...)
 }
@@ -36,7 +36,7 @@ func (q Queues) Get(ctx context.Context, id string) (*Queue, error) {
 
 // List yields the matching queues in the order of their ids.
 func (q Queues) List(ctx context.Context, filter QueueFilter, options ListOptions) iter.Seq2[*Queue, error] {
-	r := q.client.newRequest(http.MethodGet, "queues", options.with(filter))
+	r := q.client.newRequest(http.MethodGet, "queues", options.toRequestFields(filter))
 	return list[Queue](ctx, q.client, r, "queues")
 }
 

@@ -13,9 +13,9 @@ import (
 // ErrStaleLease if the attempt is over.
 type Reports struct{ client *Client }
 
-// Complete reports success. The result is kept as that of a [Handler] is.
+// Complete reports success. The result is stored like the result of a [Handler].
 func (r Reports) Complete(ctx context.Context, taskID, token string, result any) error {
-	return r.send(ctx, taskID, token, outcomeOf(result, nil), &struct{}{})
+	return r.send(ctx, taskID, token, buildReport(result, nil), &struct{}{})
 }
 
 // Fail reports a failure. Like a [Handler], it understands [Permanent], [RetryAfter] and [Snooze].
@@ -23,15 +23,15 @@ func (r Reports) Fail(ctx context.Context, taskID, token string, failure error) 
 	if failure == nil {
 		return invalid("failure", "is nil: call Complete to report success")
 	}
-	outcome := outcomeOf(nil, failure)
+	outcome := buildReport(nil, failure)
 	for left := fallbacksMax; ; left-- {
 		err := r.send(ctx, taskID, token, outcome, &struct{}{})
 		var refusal *Error
-		if left == 0 || !errors.As(err, &refusal) || !isAboutTheWait(refusal) {
+		if left == 0 || !errors.As(err, &refusal) || !isInvalidDelay(refusal) {
 			return err
 		}
 		var change string
-		if outcome, change = fallbackFor(outcome, refusal.Message); change == "" {
+		if outcome, change = chooseFallback(outcome, refusal.Message); change == "" {
 			return err
 		}
 		message := "was refused (" + refusal.Message + "), so " + change
@@ -39,12 +39,13 @@ func (r Reports) Fail(ctx context.Context, taskID, token string, failure error) 
 	}
 }
 
-func isAboutTheWait(refusal *Error) bool {
+func isInvalidDelay(refusal *Error) bool {
 	fields := []string{"failed.retry_after", "snoozed.delay"}
 	return len(refusal.Violations) == 1 && slices.Contains(fields, refusal.Violations[0].Field)
 }
 
-// Extend promises the report within so long from now. It tells if the task has been cancelled.
+// Extend moves the deadline for the report to within from now. It also returns whether the task has
+// been cancelled.
 func (r Reports) Extend(ctx context.Context, taskID, token string, within time.Duration) (isCancelled bool, err error) {
 	var answer struct{ CancelRequested bool }
 	err = r.send(ctx, taskID, token, report{":heartbeat", object{"leaseTtl": within}}, &answer)

@@ -36,7 +36,7 @@ type request struct {
 	wait time.Duration
 	// attemptTimeout replaces the client's if it is not zero.
 	attemptTimeout time.Duration
-	// refusal is set if the request is not fit to be sent.
+	// refusal is set if the request is invalid and must not be sent.
 	refusal *Error
 }
 
@@ -48,20 +48,20 @@ func (c *Client) newRequest(method, collection string, fields object, options ..
 		r.fields[option.field] = option.value
 	}
 	if method != http.MethodGet {
-		r.requestID = requestIDOf(options)
+		r.requestID = chooseRequestID(options)
 		r.fields["requestId"] = r.requestID
 	}
 	return r
 }
 
-// on narrows the request to one resource. The suffix is empty, or like ":cancel" or "/attempts".
+// on appends a resource's id to the path, followed by a suffix such as ":cancel" or "/attempts".
 func (r *request) on(id, suffix string) *request {
-	// A URL with one of these would name the collection or its parent, unless a method follows the
-	// dots. A worker has to report on any task that it is given.
+	// In a URL, "", "." and ".." would address the collection or its parent. Dots are allowed if a
+	// method follows them, because a worker has to be able to report on any task that it receives.
 	if id == "" || (id == "." || id == "..") && !strings.HasPrefix(suffix, ":") {
 		r.refusal = invalid("id", fmt.Sprintf("%q cannot be addressed: give the resource's id", id))
 	}
-	// PathEscape leaves a colon, after which a node looks for the name of a method.
+	// PathEscape does not escape colons, but a node would read the text after one as a method name.
 	r.path += "/" + strings.ReplaceAll(url.PathEscape(id), ":", "%3A") + suffix
 	return r
 }
@@ -83,33 +83,33 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 	_, isTraced := c.config.Transport.(*http.Transport)
 	maybeSent.Store(!isTraced)
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) }}
-	outgoing, refusal := c.httpRequest(httptrace.WithClientTrace(ctx, trace), r, endpoint)
+	outgoing, refusal := c.buildHTTPRequest(httptrace.WithClientTrace(ctx, trace), r, endpoint)
 	if refusal != nil {
 		return refusal
 	}
 	response, err := c.http.Do(outgoing)
 	if err != nil {
-		return r.unanswered(ctx, endpoint, maybeSent.Load(), errors.Unwrap(err))
+		return r.newNoAnswerError(ctx, endpoint, maybeSent.Load(), errors.Unwrap(err))
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, responseBytesMax))
 	if err != nil {
-		return r.unanswered(ctx, endpoint, true, err)
+		return r.newNoAnswerError(ctx, endpoint, true, err)
 	}
 	if response.StatusCode != http.StatusOK {
 		if refusal := parseError(body); refusal != nil {
 			return refusal
 		}
-		return r.foreignAnswer(ctx, endpoint, response)
+		return r.newProxyError(ctx, endpoint, response)
 	}
 	if err := protojson.Unmarshal(body, answer); err != nil {
-		return r.unanswered(ctx, endpoint, true, fmt.Errorf("this is not a node's answer: %w", err))
+		return r.newNoAnswerError(ctx, endpoint, true, fmt.Errorf("this is not a node's answer: %w", err))
 	}
-	c.passOnWarnings(r, body)
+	c.reportWarnings(r, body)
 	return nil
 }
 
-func (c *Client) httpRequest(ctx context.Context, r *request, at string) (*http.Request, *Error) {
+func (c *Client) buildHTTPRequest(ctx context.Context, r *request, at string) (*http.Request, *Error) {
 	if r.refusal != nil {
 		return nil, r.refusal
 	}
@@ -140,8 +140,8 @@ func (c *Client) httpRequest(ctx context.Context, r *request, at string) (*http.
 	return outgoing, nil
 }
 
-// unanswered is the error of a try that ended without an answer from a node.
-func (r *request) unanswered(ctx context.Context, endpoint string, maybeSent bool, cause error) *Error {
+// newNoAnswerError builds the error for a try that ended without a response from a node.
+func (r *request) newNoAnswerError(ctx context.Context, endpoint string, maybeSent bool, cause error) *Error {
 	err := &Error{Code: ErrUnavailable, TryAgain: TryAgainYes, cause: cause}
 	if maybeSent && r.requestID != "" {
 		err.TryAgain = TryAgainSameRequestID
@@ -164,14 +164,15 @@ func (r *request) unanswered(ctx context.Context, endpoint string, maybeSent boo
 	return err
 }
 
-// foreignAnswer is the error for a response that no node wrote, such as a load balancer's.
-func (r *request) foreignAnswer(ctx context.Context, endpoint string, from *http.Response) *Error {
+// newProxyError builds the error for a response that came from a proxy or load balancer, not a
+// node.
+func (r *request) newProxyError(ctx context.Context, endpoint string, from *http.Response) *Error {
 	status := from.StatusCode
 	if status < 500 && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout {
 		message := fmt.Sprintf("%s answered %s, and not as a node does: check Endpoints", endpoint, from.Status)
 		return &Error{Code: "UNKNOWN", Message: message, TryAgain: TryAgainNo}
 	}
-	err := r.unanswered(ctx, endpoint, true, fmt.Errorf("a proxy answered %s", from.Status))
+	err := r.newNoAnswerError(ctx, endpoint, true, fmt.Errorf("a proxy answered %s", from.Status))
 	if seconds, bad := strconv.ParseUint(from.Header.Get("Retry-After"), 10, 16); bad == nil {
 		err.RetryAfter = time.Duration(seconds) * time.Second
 	}

@@ -12,7 +12,7 @@ import (
 // members is a response whose fields are not decoded yet.
 type members map[string]json.RawMessage
 
-// decode reads a field that has to be there.
+// decode decodes a required field of the response.
 func (m members) decode(name string, into any) error {
 	if err := protojson.Unmarshal(m[name], into); err != nil {
 		message := "the field " + name + " of the answer cannot be read: " + err.Error()
@@ -42,7 +42,7 @@ func list[T any](ctx context.Context, c *Client, first *request, field string) i
 			r := *first
 			r.fields = maps.Clone(first.fields)
 			r.fields["pageToken"] = token
-			items, next, err := page[T](ctx, c, &r, field)
+			items, next, err := fetchPage[T](ctx, c, &r, field)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -57,7 +57,7 @@ func list[T any](ctx context.Context, c *Client, first *request, field string) i
 	}
 }
 
-func page[T any](ctx context.Context, c *Client, r *request, field string) ([]T, string, error) {
+func fetchPage[T any](ctx context.Context, c *Client, r *request, field string) ([]T, string, error) {
 	var answer members
 	var items []T
 	var next string
@@ -79,7 +79,7 @@ type ListOptions struct {
 	Full bool
 }
 
-func (o ListOptions) with(filter any) object {
+func (o ListOptions) toRequestFields(filter any) object {
 	fields := object{"pageSize": o.PageSize, "filter": filter}
 	if o.Full {
 		fields["view"] = "VIEW_FULL"

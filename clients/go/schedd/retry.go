@@ -13,12 +13,14 @@ const (
 	backoffMax   = time.Second
 	// A try with less time than this would usually end with an unknown outcome.
 	attemptMin = 20 * time.Millisecond
-	// Timeouts double up to this. A node that works answers within ten seconds, if only to refuse.
+	// The timeout of a try doubles up to this limit. A healthy node responds within ten seconds, at
+	// least with an error.
 	attemptMax   = 20 * time.Second
 	doublingsMax = 16
 )
 
-// call tries a request on one node after another, until one settles it or the time is over.
+// call tries a request on one node after another, until it succeeds, fails permanently or times
+// out.
 func (c *Client) call(ctx context.Context, r *request, answer any) error {
 	ctx, cancel := c.withDeadline(ctx, r.wait)
 	defer cancel()
@@ -28,8 +30,8 @@ func (c *Client) call(ctx context.Context, r *request, answer any) error {
 	return nil
 }
 
-// outlast repeats a call through an outage of any length, until it is settled or ctx ends.
-func outlast(ctx context.Context, call func() error) error {
+// retryThroughOutages repeats a call until it succeeds, fails permanently or ctx ends.
+func retryThroughOutages(ctx context.Context, call func() error) error {
 	for {
 		err := call()
 		if failure := (*Error)(nil); !errors.As(err, &failure) || failure.TryAgain == TryAgainNo {
@@ -61,7 +63,7 @@ type tries struct {
 }
 
 func (c *Client) newTries() *tries {
-	return &tries{client: c, node: c.nodes.first()}
+	return &tries{client: c, node: c.nodes.pickFirst()}
 }
 
 func (t *tries) run(ctx context.Context, r *request, answer any) *Error {
@@ -71,13 +73,13 @@ func (t *tries) run(ctx context.Context, r *request, answer any) *Error {
 			return nil
 		}
 		if final := t.backOff(ctx, err); final != nil {
-			return final.inLightOf(t.maybeApplied)
+			return final.accountForEarlierTry(t.maybeApplied)
 		}
 	}
 }
 
-// next makes one try. Its timeout doubles with each that timed out, or a slow cluster would
-// never be heard.
+// next makes one try. The timeout doubles after each try that timed out, or a slow cluster would
+// never get to answer.
 func (t *tries) next(ctx context.Context, r *request, answer any) *Error {
 	timeout := cmp.Or(r.attemptTimeout, t.client.config.AttemptTimeout)
 	if timeout < attemptMax {
@@ -96,9 +98,9 @@ func (t *tries) next(ctx context.Context, r *request, answer any) *Error {
 	if err.TryAgain == TryAgainSameRequestID && t.maybeApplied == nil {
 		t.maybeApplied = err
 	}
-	// A call that its caller has ended says nothing about the node.
+	// Do not avoid a node just because the caller has cancelled the call.
 	if err.TryAgain != TryAgainNo && !errors.Is(ctx.Err(), context.Canceled) {
-		t.node = t.client.nodes.after(t.node, err)
+		t.node = t.client.nodes.pickAfter(t.node, err)
 	}
 	return err
 }
@@ -127,15 +129,15 @@ func (t *tries) backOff(ctx context.Context, err *Error) *Error {
 	return &final
 }
 
-// delay counts a failure, and returns an exponential backoff with full jitter: callers that failed
-// together do not come back together.
+// delay counts a failure and returns an exponential backoff. It has full jitter, so that callers
+// that failed together do not retry together.
 func (t *tries) delay(err *Error) time.Duration {
 	bound := min(backoffMax, backoffFirst<<min(t.failures, doublingsMax))
 	t.failures++
 	return max(err.RetryAfter, rand.N(bound))
 }
 
-// sleep returns false if the context ends first.
+// sleep waits for d. It returns false if the context ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -10,15 +10,16 @@ import (
 // Schedules creates, reads and changes schedules. [Tasks.List] finds their runs.
 type Schedules struct{ client *Client }
 
-// Create fails with ErrScheduleExists if the id is taken. It takes [AllowExisting].
+// Create creates a schedule. It fails with ErrScheduleExists if the id is taken. It takes
+// [AllowExisting].
 func (s Schedules) Create(ctx context.Context, schedule Schedule, options ...Option) (*Schedule, error) {
-	schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)
+	schedule.Task.ContentType = detectContentType(schedule.Task.Payload, schedule.Task.ContentType)
 	r := s.client.newRequest(http.MethodPost, "schedules", object{"schedule": &schedule}, options...)
 	return fetch[Schedule](ctx, s.client, r, "schedule")
 }
 
-// Apply creates the schedule, or replaces its definition. A pause stays. It suits the start of a
-// program, since any number of instances may call it.
+// Apply creates the schedule, or replaces its definition. A paused schedule stays paused. It is
+// safe for every instance of a program to call Apply at startup.
 func (s Schedules) Apply(ctx context.Context, schedule Schedule, options ...Option) (*Schedule, error) {
 	return s.Update(ctx, schedule, scheduleFields, append([]Option{AllowMissing()}, options...)...)
 }
@@ -26,13 +27,13 @@ func (s Schedules) Apply(ctx context.Context, schedule Schedule, options ...Opti
 // Update changes the fields that the mask names, such as "spec.cron", to their values in schedule.
 // With a nil mask, it changes those that are not zero.
 func (s Schedules) Update(ctx context.Context, schedule Schedule, mask []string, options ...Option) (*Schedule, error) {
-	schedule.Task.ContentType = contentTypeOf(schedule.Task.Payload, schedule.Task.ContentType)
+	schedule.Task.ContentType = detectContentType(schedule.Task.Payload, schedule.Task.ContentType)
 	fields := object{"schedule": &schedule, "updateMask": mask}
 	r := s.client.newRequest(http.MethodPatch, "schedules", fields, options...).on(schedule.ID, "")
 	return fetch[Schedule](ctx, s.client, r, "schedule")
 }
 
-// Get fails with ErrScheduleNotFound if there is no such schedule.
+// Get returns a schedule, or fails with ErrScheduleNotFound.
 func (s Schedules) Get(ctx context.Context, id string) (*Schedule, error) {
 	r := s.client.newRequest(http.MethodGet, "schedules", nil).on(id, "")
 	return fetch[Schedule](ctx, s.client, r, "schedule")
@@ -40,7 +41,7 @@ func (s Schedules) Get(ctx context.Context, id string) (*Schedule, error) {
 
 // List yields the matching schedules in the order of their ids.
 func (s Schedules) List(ctx context.Context, filter ScheduleFilter, options ListOptions) iter.Seq2[*Schedule, error] {
-	r := s.client.newRequest(http.MethodGet, "schedules", options.with(filter))
+	r := s.client.newRequest(http.MethodGet, "schedules", options.toRequestFields(filter))
 	return list[Schedule](ctx, s.client, r, "schedules")
 }
 
@@ -68,16 +69,17 @@ func (s Schedules) Delete(ctx context.Context, id string, options ...Option) err
 	return s.client.call(ctx, r, &struct{}{})
 }
 
-// Occurrence is one time of a schedule.
+// Occurrence is one of the times at which a schedule is due.
 type Occurrence struct {
 	Time time.Time `api:"nominalTime"`
-	// SkipReason is like "SKIP_REASON_CALENDAR", and empty if it would run.
+	// SkipReason is a value such as "SKIP_REASON_CALENDAR". It is empty if the occurrence would
+	// run.
 	SkipReason string
 }
 
-// Preview returns the first count times of a definition, up to 1,000. A zero from means now.
+// Preview returns the next count occurrences of spec, up to 1,000. If from is zero, it starts now.
 func (s Schedules) Preview(ctx context.Context, spec ScheduleSpec, from time.Time, count int) ([]Occurrence, error) {
-	// This is a read, although its fields travel in a body.
+	// This POST is a read, so it gets no request id.
 	r := &request{
 		method: http.MethodPost,
 		path:   s.client.path("schedules:matchingTimes"),

@@ -15,7 +15,7 @@ type TaskUpdate struct {
 	Ended bool
 }
 
-// Progress is that of the attempt in flight, and zero without one.
+// Progress returns the progress of the running attempt. It is zero if no attempt is running.
 func (u *TaskUpdate) Progress() Progress {
 	if attempt := u.Task.InFlightAttempt; attempt != nil {
 		return Progress{attempt.Done, attempt.Total, attempt.Progress}
@@ -24,7 +24,7 @@ func (u *TaskUpdate) Progress() Progress {
 }
 
 // FollowLog yields the log so far, and then each change of state, progress or log, until the task
-// has ended. It outlasts an outage of the cluster. After an error it yields nothing more.
+// has ended. It keeps trying during an outage. After an error it yields nothing more.
 func (t Tasks) FollowLog(ctx context.Context, id string) iter.Seq2[*TaskUpdate, error] {
 	return func(yield func(*TaskUpdate, error) bool) {
 		for cursor := ""; ; {
@@ -37,7 +37,7 @@ func (t Tasks) FollowLog(ctx context.Context, id string) iter.Seq2[*TaskUpdate, 
 			fields := object{"cursor": cursor, "wait": waitPoll}
 			r := t.client.newRequest(http.MethodGet, "tasks", fields).on(id, "/log")
 			r.wait = waitPoll
-			if err := outlast(ctx, func() error { return t.client.call(ctx, r, &answer) }); err != nil {
+			if err := retryThroughOutages(ctx, func() error { return t.client.call(ctx, r, &answer) }); err != nil {
 				yield(nil, err)
 				return
 			}

@@ -13,9 +13,9 @@ import (
 // Tasks creates, reads and changes tasks. The task that a write returns has no payload.
 type Tasks struct{ client *Client }
 
-// Create returns once a majority of replicas has the task on disk.
+// Create creates a task, and returns once a majority of replicas has it on disk.
 func (t Tasks) Create(ctx context.Context, task Task, options ...Option) (*Task, error) {
-	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
+	task.ContentType = detectContentType(task.Payload, task.ContentType)
 	var answer struct {
 		Task     Task
 		Existing bool
@@ -32,7 +32,7 @@ func (t Tasks) Create(ctx context.Context, task Task, options ...Option) (*Task,
 	return &answer.Task, nil
 }
 
-// Get fails with ErrTaskNotFound if there is no such task, or its retention has passed.
+// Get returns a task. It fails with ErrTaskNotFound if there is none, or its retention has passed.
 func (t Tasks) Get(ctx context.Context, id string) (*Task, error) {
 	r := t.client.newRequest(http.MethodGet, "tasks", nil).on(id, "")
 	return fetch[Task](ctx, t.client, r, "task")
@@ -40,11 +40,11 @@ func (t Tasks) Get(ctx context.Context, id string) (*Task, error) {
 
 // List yields the matching tasks, and fetches pages as they are needed.
 func (t Tasks) List(ctx context.Context, filter TaskFilter, options ListOptions) iter.Seq2[*Task, error] {
-	r := t.client.newRequest(http.MethodGet, "tasks", options.with(filter))
+	r := t.client.newRequest(http.MethodGet, "tasks", options.toRequestFields(filter))
 	return list[Task](ctx, t.client, r, "tasks")
 }
 
-// Count counts the matching tasks. If the count is not exact, there are at least so many.
+// Count counts the matching tasks. If isExact is false, the count is a lower bound.
 func (t Tasks) Count(ctx context.Context, filter TaskFilter) (count int64, isExact bool, err error) {
 	var answer struct {
 		Count      int64
@@ -64,13 +64,14 @@ func (t Tasks) Attempts(ctx context.Context, id string) iter.Seq2[*Attempt, erro
 // Update changes the fields that the mask names, such as "priority" or "labels.team", to their
 // values in task. With a nil mask, it changes those that are not zero.
 func (t Tasks) Update(ctx context.Context, task Task, mask []string, options ...Option) (*Task, error) {
-	// A task without a time is due at once, which an unset variable must not cause.
+	// Clearing the time would make the task due at once. A variable that is zero by mistake must
+	// not make a task run early.
 	namesTime := slices.Contains(mask, "scheduleTime") || slices.Contains(mask, "schedule_time")
 	hasDelay := slices.Contains(mask, "delay") && task.Delay != 0
 	if namesTime && task.ScheduleTime.IsZero() && !hasDelay {
 		return nil, invalid("ScheduleTime", "is in the mask, but zero: give a time, or call RunNow")
 	}
-	task.ContentType = contentTypeOf(task.Payload, task.ContentType)
+	task.ContentType = detectContentType(task.Payload, task.ContentType)
 	fields := object{"task": &task, "updateMask": mask}
 	r := t.client.newRequest(http.MethodPatch, "tasks", fields, options...).on(task.ID, "")
 	return fetch[Task](ctx, t.client, r, "task")
@@ -78,18 +79,18 @@ func (t Tasks) Update(ctx context.Context, task Task, mask []string, options ...
 
 // Reschedule changes when a task is due, also between attempts. It takes [WithEtag].
 func (t Tasks) Reschedule(ctx context.Context, id string, due time.Time, options ...Option) (*Task, error) {
-	return t.act(ctx, id, ":reschedule", object{"scheduleTime": due}, options)
+	return t.postAction(ctx, id, ":reschedule", object{"scheduleTime": due}, options)
 }
 
 // RunNow makes a waiting task due. It takes [WithEtag].
 func (t Tasks) RunNow(ctx context.Context, id string, options ...Option) (*Task, error) {
-	return t.act(ctx, id, ":run", nil, options)
+	return t.postAction(ctx, id, ":run", nil, options)
 }
 
 // Cancel prevents further attempts, and tells a running one to stop. A task that has ended stays
 // as it is. It takes [WithReason] and [WithEtag].
 func (t Tasks) Cancel(ctx context.Context, id string, options ...Option) (*Task, error) {
-	return t.act(ctx, id, ":cancel", nil, options)
+	return t.postAction(ctx, id, ":cancel", nil, options)
 }
 
 // Delete deletes a task that has ended. It takes [Force], [AllowMissing] and [WithEtag].
@@ -98,7 +99,7 @@ func (t Tasks) Delete(ctx context.Context, id string, options ...Option) error {
 	return t.client.call(ctx, r, &struct{}{})
 }
 
-func (t Tasks) act(ctx context.Context, id, verb string, fields object, options []Option) (*Task, error) {
+func (t Tasks) postAction(ctx context.Context, id, verb string, fields object, options []Option) (*Task, error) {
 	r := t.client.newRequest(http.MethodPost, "tasks", fields, options...).on(id, verb)
 	return fetch[Task](ctx, t.client, r, "task")
 }

@@ -12,25 +12,27 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 )
 
-// Warning is something that a successful call left out or reinterpreted, or that is unlikely to be
-// meant.
+// Warning says that a successful call ignored or reinterpreted an input, or looks like a mistake.
 type Warning struct {
-	// Code is for programs, such as "SHORT_MONTHS".
+	// Code is a stable code for programs, such as "SHORT_MONTHS".
 	Code string
-	// Field is the path of the field that it is about, as the API names it.
+	// Field is the API's path of the field that the warning is about.
 	Field   string
 	Message string
 }
 
 const (
 	rememberedMax = 1000
-	// bareNumberMax is above a month in seconds and an hour in milliseconds, read as nanoseconds.
+	// A duration below bareNumberMax may be a number that was written without a unit. The limit
+	// covers a month meant as seconds, and an hour meant as milliseconds.
 	bareNumberMax = 10 * time.Millisecond
 )
 
-// passOnWarnings tells of those in the answer to a request, and of the client's own.
-func (c *Client) passOnWarnings(r *request, body []byte) {
-	// A refusal would also hit the rare time.Until that is as short, and meant.
+// reportWarnings calls OnWarning for the warnings in a response, and for suspiciously short
+// durations in the request.
+func (c *Client) reportWarnings(r *request, body []byte) {
+	// This is a warning instead of an error, because time.Until can legitimately return such a
+	// value.
 	protojson.EachDuration(r.fields, func(path string, d time.Duration) {
 		// A queue that was read and is sent back carries the latencies that the server measured.
 		isMeasured := strings.HasPrefix(path, "queue.stats.")
@@ -49,12 +51,13 @@ func (c *Client) passOnWarnings(r *request, body []byte) {
 
 var itemOfBatch = regexp.MustCompile(`^(task|schedule)s\[\d+\]`)
 
-// newWarningLog logs each warning once: a program may make the same call a million times.
+// newWarningLog returns a function that logs each warning once, however often a program repeats the
+// call.
 func newWarningLog() func(Warning) {
 	var mutex sync.Mutex
 	logged := map[Warning]bool{}
 	return func(warning Warning) {
-		// One item of a batch stands for all that have the same warning.
+		// Ignore the index of a batch item, so that the same warning is logged for one item only.
 		kind := warning
 		kind.Field = itemOfBatch.ReplaceAllString(kind.Field, "$1")
 		mutex.Lock()

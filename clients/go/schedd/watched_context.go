@@ -6,15 +6,16 @@ import (
 	"time"
 )
 
-// watchedContext notes whether a handler has looked at the end of its context. If it has, a return
-// after that end may be an early one, and is no success (CLIENT-25). Deriving a context that can
-// be cancelled counts as a look, and reading a value does not.
+// watchedContext records whether a handler has checked its context for cancellation. If it has, and
+// returns after the context has ended, it may have skipped work, so the return is not a success
+// (CLIENT-25). Deriving a cancellable context counts as a check, and reading a value does not.
 type watchedContext struct {
 	inner   context.Context
 	wasRead atomic.Bool
 }
 
-// findWatch gives this package's wrappers of handlers access to a context without a look.
+// findWatch returns the watchedContext behind ctx. This package's handler wrappers use its inner
+// context, so that their checks are not attributed to the handler.
 func findWatch(ctx context.Context) *watchedContext {
 	if watched, ok := ctx.(*watchedContext); ok {
 		return watched
@@ -35,14 +36,15 @@ func (c *watchedContext) Err() error { return c.read().Err() }
 
 func (c *watchedContext) Value(key any) any {
 	value := c.inner.Value(key)
-	// This is how context.Cause reaches the inner context.
+	// context.Cause finds the inner context through Value, so this counts as a check.
 	if _, isContext := value.(context.Context); isContext {
 		c.wasRead.Store(true)
 	}
 	return value
 }
 
-// findSeenStop returns why the context has ended, if it has and the handler may know of it.
+// findSeenStop returns the cause if the context has ended and the handler has checked it, or else
+// nil.
 func (c *watchedContext) findSeenStop() error {
 	if !c.wasRead.Load() {
 		return nil

@@ -26,13 +26,14 @@ const (
 	leaseTTLMax        = 12 * time.Hour
 	defaultStopTimeout = 30 * time.Second
 	leaseTasksMax      = 100
-	// noTasks makes a poll lease nothing, and only tell of overdue handlers.
+	// A poll for noTasks leases nothing. It only reports handlers that ignore the end of their
+	// context.
 	noTasks = -1
-	// A task may be on its way when a poll is abandoned, and would then
-	// lose an attempt. So a worker that stops waits for its poll, which therefore has to be short.
+	// Polls are short because a stopping worker waits for the one in flight. If it cancelled the
+	// poll, a task that is already on its way would lose an attempt.
 	leaseWait = 2 * time.Second
-	// abortGrace is how long a worker still waits for handlers whose contexts it has ended, and then
-	// for the reports of those that have not.
+	// abortGrace is how long a stopping worker waits for handlers after it has ended their
+	// contexts. It then waits as long again to report the handlers that have not returned.
 	abortGrace = time.Second
 	pauseFirst = time.Millisecond
 	pauseMax   = 250 * time.Millisecond
@@ -40,19 +41,22 @@ const (
 
 // WorkerConfig describes a worker. Only Handlers, or Batches, is required.
 type WorkerConfig struct {
-	// Handlers by name; "*" takes all others. A sole handler also runs tasks that name none.
+	// Handlers maps names to handlers, and "*" matches all other names. If there is only one
+	// handler, it also runs tasks that name no handler.
 	Handlers map[string]Handler
 	// Batches are handlers that take many tasks at once, by name. An item's Input is its payload.
 	Batches map[string]BatchHandler[[]byte, any]
-	// Queues are by default only "default".
+	// Queues lists the queues to poll. The default is the queue "default".
 	Queues []string
-	// Concurrency is how many tasks run at a time, and at least the size of a batch. Default 10.
+	// Concurrency is how many tasks run at a time. It must be at least the size of each batch. The
+	// default is 10.
 	Concurrency int
-	// LeaseTTL is how long the worker may be out of reach before others get its tasks. It sends
-	// four heartbeats in this time, and at least one in 5 s, which also tell it of cancellations.
-	// Default 15 s, at least 5 s.
+	// LeaseTTL is how long the worker may be unreachable before other workers get its tasks. The
+	// worker sends four heartbeats in this time, and at least one every 5 s, from which it also
+	// learns of cancellations. The default is 15 s, and the minimum 5 s.
 	LeaseTTL time.Duration
-	// StopTimeout is how long handlers may go on after the context of Run has ended. Default 30 s.
+	// StopTimeout is how long handlers may continue after Run's context has ended. The default is
+	// 30 s.
 	StopTimeout time.Duration
 	// ID names the worker in the history of its tasks. Default: host, process id and a random part.
 	ID string
@@ -60,16 +64,18 @@ type WorkerConfig struct {
 	Labels map[string]string
 	// Logger also gets what handlers write to [Job.Log]. Default: [slog.Default].
 	Logger *slog.Logger
-	// OnError is told of errors that the worker survives, such as a lost node or a handler that
-	// ignores its context. It is called from several goroutines. Default: a warning to Logger.
+	// OnError receives errors that do not stop the worker, such as a lost node or a handler that
+	// ignores its context. It is called from several goroutines. By default it logs a warning to
+	// Logger.
 	OnError func(error)
-	// OnHandlerError is told of each error or panic with which a handler fails its attempt. The
-	// error of a panic has a method Stack() []byte. It is called from several goroutines. Default:
-	// an error to Logger, with the task, the handler and the stack of a panic.
+	// OnHandlerError receives each error or panic that fails an attempt. The error of a panic has a
+	// method Stack() []byte. It is called from several goroutines. By default it logs an error to
+	// Logger, with the task, the handler and the stack of a panic.
 	OnHandlerError func(job *Job, err error)
 }
 
-// logger looks for the default each time, since a program may set that after its start.
+// logger looks up slog.Default on each call, because a program may set it after the worker has
+// started.
 func (c *WorkerConfig) logger() *slog.Logger { return cmp.Or(c.Logger, slog.Default()) }
 
 // Worker runs the tasks whose target is a worker. It fails over between nodes and keeps its leases.
@@ -80,19 +86,19 @@ type Worker struct {
 	slots    chan struct{}
 	attempts sync.WaitGroup
 	hasRun   atomic.Bool
-	// overdueCount is of the handlers that ignore the request to stop.
+	// overdueCount is the number of handlers that keep running although their context has ended.
 	overdueCount atomic.Int32
-	// hasOlderNodes means that a node has refused that count, as those before 0.6.0 do.
+	// hasOlderNodes means that a node has refused overdueCount, as nodes before 0.6.0 do.
 	hasOlderNodes bool
 	// timeoutsRefusedAt is when a node last refused reportsTimeouts, as those before 0.7.0 do.
 	timeoutsRefusedAt time.Time
 
-	// A stop has four stages: no more tasks, handlers are told to stop, they are given up on, and
-	// nothing more is sent.
+	// A stopping worker ends these stages in order. It stops leasing tasks, ends the handlers'
+	// contexts, stops waiting for the handlers, and finally stops sending reports.
 	leasing, handling, waiting, reporting stage
 }
 
-// stage is something that the worker does until it calls end.
+// stage is the context of one of the worker's activities. Calling end stops that activity.
 type stage struct {
 	context.Context
 	end context.CancelCauseFunc
@@ -103,7 +109,7 @@ func newStage() stage {
 	return stage{ctx, end}
 }
 
-// NewWorker checks the configuration. [Worker.Run] starts the worker.
+// NewWorker validates the configuration and returns a worker. [Worker.Run] starts it.
 func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	config.Labels = maps.Clone(config.Labels)
 	config.Concurrency = cmp.Or(config.Concurrency, defaultConcurrency)
@@ -154,10 +160,11 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 }
 
 // Run takes tasks until ctx ends or Shutdown is called. It then lets running handlers finish,
-// reports their outcomes and returns nil. Handlers get the values of ctx, but not its end.
+// reports their outcomes and returns nil. Handlers inherit the values of ctx, but not its
+// cancellation.
 //
-// Run outlasts any outage. It fails only if the cluster refuses its first request, as it does for
-// a wrong key. A worker runs once.
+// Run keeps trying during an outage. It fails only if the cluster refuses its first request, as it
+// does for an invalid key. A worker can be run only once.
 func (w *Worker) Run(ctx context.Context) error {
 	if w.hasRun.Swap(true) {
 		return errors.New("schedd: this worker has run already; make a new one")
@@ -177,8 +184,8 @@ func (w *Worker) Run(ctx context.Context) error {
 	return err
 }
 
-// Shutdown stops the worker as the end of Run's context does, but gives handlers until ctx ends.
-// After that their contexts end, which uses up no attempt, and it returns the error of ctx.
+// Shutdown stops the worker gracefully, and gives handlers until ctx ends to finish. After that it
+// cancels their contexts, which does not use up an attempt, and returns the error of ctx.
 func (w *Worker) Shutdown(ctx context.Context) error {
 	w.leasing.end(nil)
 	if !w.hasRun.Load() {
@@ -213,7 +220,8 @@ func (w *Worker) leaseLoop(values context.Context) error {
 			w.attempts.Add(1)
 			go func() {
 				defer w.attempts.Done()
-				// A repeated poll returns what all its tries have leased, which can be too much.
+				// A retried poll returns the tasks that all its tries have leased, which can be
+				// more than there are slots for.
 				if i >= count {
 					attempt.release()
 					return
@@ -225,8 +233,9 @@ func (w *Worker) leaseLoop(values context.Context) error {
 		for range count - len(assignments) {
 			<-w.slots
 		}
-		// A node that is stopping answers at once, with nothing. So does a test cluster whenever its
-		// clock moves, and that clock then waits for the next poll: the first pauses are short.
+		// Back off if a poll returns early and empty, as it does on a node that is stopping. The
+		// first pauses are short, because a test cluster also ends polls whenever its clock moves,
+		// and then waits for the next poll.
 		if len(assignments) > 0 || time.Since(sentAt) > leaseWait/2 {
 			pause = 0
 			continue
@@ -236,8 +245,8 @@ func (w *Worker) leaseLoop(values context.Context) error {
 	}
 }
 
-// takeSlots waits for room, and returns how many tasks to ask for: 0 once the worker stops, and
-// noTasks if there is no room but something to tell.
+// takeSlots waits for free slots, takes them and returns their number. It returns 0 if the worker
+// is stopping, and noTasks if no slot is free but overdue handlers have to be reported.
 func (w *Worker) takeSlots() int {
 	for hasSlot := false; !hasSlot && w.leasing.Err() == nil; {
 		select {
@@ -253,7 +262,7 @@ func (w *Worker) takeSlots() int {
 	if w.leasing.Err() != nil {
 		return 0
 	}
-	// Nobody else takes slots, so those that are free now stay free.
+	// Only this goroutine takes slots, so the sends below cannot block.
 	more := min(cap(w.slots)-len(w.slots), leaseTasksMax-1)
 	for range more {
 		w.slots <- struct{}{}
@@ -261,8 +270,8 @@ func (w *Worker) takeSlots() int {
 	return 1 + more
 }
 
-// lease makes one long poll, and repeats it under its request id until it is answered: the node
-// then returns the tasks whose assignment was lost. sentAt is when the last try began.
+// lease makes one long poll, and retries it under the same request id until it is answered. The
+// node then also returns tasks whose earlier response was lost. sentAt is when the last try began.
 func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Time, _ error) {
 	fields := object{
 		"workerId": w.config.ID, "queues": w.config.Queues, "labels": w.config.Labels,
@@ -303,7 +312,8 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 		w.config.OnError(fmt.Errorf("asking for tasks: %w", err))
 		delay := tries.delay(err)
 		if err.TryAgain == TryAgainSameRequestID {
-			// Until then, the node may still lease a task for the try that was cut off.
+			// Wait out the lost poll. Until it ends, its node may still lease a task that an
+			// earlier retry would miss.
 			delay = max(delay, time.Until(tries.sentAt.Add(leaseWait)))
 		}
 		if !sleep(w.leasing, delay) {
@@ -312,7 +322,7 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 	}
 }
 
-func (w *Worker) handlerFor(target Target) Handler {
+func (w *Worker) findHandler(target Target) Handler {
 	handlers, name := w.config.Handlers, ""
 	if target.Worker != nil {
 		name = target.Worker.Handler
@@ -333,5 +343,5 @@ func (w *Worker) handlerFor(target Target) Handler {
 func newWorkerID() string {
 	host, _ := os.Hostname() // The id is unique without it.
 	host = regexp.MustCompile(`[^A-Za-z0-9_.-]`).ReplaceAllString(host, "-")
-	return fmt.Sprintf("%s:%d:%s", clip(host, 80), os.Getpid(), rand.Text()[:8])
+	return fmt.Sprintf("%s:%d:%s", truncate(host, 80), os.Getpid(), rand.Text()[:8])
 }

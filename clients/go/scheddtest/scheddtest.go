@@ -26,13 +26,14 @@ import (
 )
 
 const (
-	// batchWait is real time, in which the tasks that are due together arrive.
+	// batchWait is how long, in real time, a batch waits for tasks that are due at the same moment.
 	batchWait = 100 * time.Millisecond
-	// patience bounds the start and the end of the server, and the start of a worker.
-	patience = time.Minute
+	// startTimeout limits how long the server or a worker may take to start.
+	startTimeout = time.Minute
 )
 
-// Cluster is one test's own, and ends with it. Its methods fail the test at any error.
+// Cluster belongs to one test, and stops when the test ends. Its methods fail the test on any
+// error.
 type Cluster struct {
 	Client *schedd.Client
 	// URL is the address of the REST API.
@@ -51,7 +52,8 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	if err != nil {
 		t.Fatalf("scheddtest: %v: unpack the release tarball and put its bin/ on PATH, or set SCHEDD_TESTING_BIN", err)
 	}
-	// Workers stop with the test's context, and the server after them: its end answers their polls.
+	// The server has its own context so that it stops after the workers, which use the test's.
+	// Stopping the server then ends their last polls.
 	ctx, stop := context.WithCancel(context.Background())
 	server := exec.CommandContext(ctx, program, flags...)
 	server.Cancel = func() error { return server.Process.Signal(syscall.SIGTERM) }
@@ -67,7 +69,7 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	output, err := server.StdoutPipe()
 	cluster.check(err)
 	cluster.check(server.Start())
-	defer time.AfterFunc(patience, stop).Stop()
+	defer time.AfterFunc(startTimeout, stop).Stop()
 	var ready struct{ URL string }
 	if err := json.NewDecoder(output).Decode(&ready); err != nil {
 		stop()
@@ -79,8 +81,9 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	return cluster
 }
 
-// Work makes this cluster's client the application's, declares it and runs its jobs until the test
-// ends. It returns when the worker takes tasks. The worker logs to the test, and batches hardly wait.
+// Work connects app to this cluster, declares its queues and schedules, and runs its jobs until the
+// test ends. It returns once the worker is polling. The worker logs to the test, and collects
+// batches only briefly.
 func (c *Cluster) Work(app *schedd.Application) {
 	c.t.Helper()
 	app.Client = c.Client
@@ -95,19 +98,20 @@ func (c *Cluster) Work(app *schedd.Application) {
 		defer c.workers.Done()
 		ended <- own.Run(c.t.Context())
 	}()
-	// The clock waits for a worker only from its first poll.
-	for giveUp := time.After(patience); !c.lists(own.Worker.ID); {
+	// Wait for the worker's first poll. Before that, the clock would advance without waiting for
+	// it.
+	for giveUp := time.After(startTimeout); !c.hasWorker(own.Worker.ID); {
 		select {
 		case err := <-ended:
 			c.t.Fatalf("scheddtest: the application did not start: %v", err)
 		case <-giveUp:
-			c.t.Fatalf("scheddtest: the worker did not ask for tasks within %v", patience)
+			c.t.Fatalf("scheddtest: the worker did not ask for tasks within %v", startTimeout)
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
 }
 
-func (c *Cluster) lists(workerID string) bool {
+func (c *Cluster) hasWorker(workerID string) bool {
 	c.t.Helper()
 	type worker struct{ WorkerID string }
 	var answer struct{ Workers []worker }
@@ -123,14 +127,14 @@ func (c *Cluster) Now() time.Time {
 	return clock.Time
 }
 
-// Advance moves the clock, and returns when all that was due on the way has run, in order. With 0
-// it runs what is due now.
+// Advance moves the clock, and returns when all tasks that became due have run, in order. With 0 it
+// runs the tasks that are due now.
 func (c *Cluster) Advance(by time.Duration) {
 	c.t.Helper()
 	c.AdvanceTo(c.Now().Add(by))
 }
 
-// AdvanceTo is like Advance.
+// AdvanceTo is like Advance, but moves the clock to the given time.
 func (c *Cluster) AdvanceTo(to time.Time) {
 	c.t.Helper()
 	body := fmt.Appendf(nil, `{"time": %q}`, to.UTC().Format("2006-01-02T15:04:05.000Z"))
@@ -160,7 +164,8 @@ func (c *Cluster) check(err error) {
 	}
 }
 
-// testLog falls silent at the end of the test, after which t.Log would panic.
+// testLog writes to the test's log. It discards output after the test has ended, when t.Log would
+// panic.
 type testLog struct {
 	t        testing.TB
 	mutex    sync.Mutex

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Delivery is one attempt of a task, as it came by HTTP.
+// Delivery is one attempt of a task, received as an HTTP request.
 type Delivery struct {
 	// ID is the task's id, the same for all its attempts.
 	ID     string
@@ -24,34 +24,34 @@ type Delivery struct {
 	ScheduleID string
 	// Awaited is nil unless the task has waited for children or predecessors.
 	Awaited *AwaitedCounts
-	// ReportToken is for the client's Reports, after a response made with [ReportLater].
+	// ReportToken is the token to pass to the client's Reports after responding with [ReportLater].
 	ReportToken string
-	// Tx is the transaction of a [PostgresStore], and otherwise nil. Write through it, but never
-	// commit it: the store does, together with the key.
+	// Tx is the transaction of a [PostgresStore], and nil with other stores. Write through it, but
+	// do not commit it. The store commits it together with the record that the task is done.
 	Tx *sql.Tx
 }
 
 func newDelivery(id string, header http.Header, body []byte) Delivery {
-	// What cannot be parsed stays zero, as if the header were missing.
+	// A header that cannot be parsed leaves its field at zero, as if it were missing.
 	scheduled, _ := time.Parse(time.RFC3339, header.Get("Scheduled-Time"))
 	return Delivery{
 		// The sender escapes full stops, which separate the parts of the signed content.
 		ID:            strings.ReplaceAll(id, "%2E", "."),
 		Body:          body,
 		Header:        header,
-		Attempt:       max(1, int(countIn(header, "Task-Attempt"))),
-		FencingToken:  countIn(header, "Task-Fencing-Token"),
+		Attempt:       max(1, int(parseCount(header, "Task-Attempt"))),
+		FencingToken:  parseCount(header, "Task-Fencing-Token"),
 		ScheduledTime: scheduled,
 		ScheduleID:    header.Get("Schedule-Id"),
-		Awaited:       awaitedIn(header.Get("Task-Awaited")),
+		Awaited:       parseAwaited(header.Get("Task-Awaited")),
 		ReportToken:   header.Get("Task-Report-Token"),
 	}
 }
 
-// AwaitedCounts says how the tasks have ended that another has waited for.
+// AwaitedCounts counts the tasks that a task has waited for, by their outcome.
 type AwaitedCounts struct{ Completed, Failed, Cancelled, Unfinished int }
 
-func awaitedIn(header string) *AwaitedCounts {
+func parseAwaited(header string) *AwaitedCounts {
 	if header == "" {
 		return nil
 	}
@@ -63,8 +63,8 @@ func awaitedIn(header string) *AwaitedCounts {
 	return &AwaitedCounts{counts["completed"], counts["failed"], counts["cancelled"], counts["unfinished"]}
 }
 
-// countIn returns 0 unless the header is a number that every client can hold: below 2^53.
-func countIn(header http.Header, name string) int64 {
+// parseCount parses a header as a number below 2^53, which all clients can represent, or returns 0.
+func parseCount(header http.Header, name string) int64 {
 	count, err := strconv.ParseUint(header.Get(name), 10, 53)
 	if err != nil {
 		return 0

@@ -11,18 +11,18 @@ import (
 
 const defaultMaxKeys = 1_000_000
 
-// MemoryStore is a [Store] for tests, and for a single process that may forget when it restarts.
-// Its zero value is ready to use.
+// MemoryStore is a [Store] for tests, or for a single process that may forget its keys when it
+// restarts. Its zero value is ready to use.
 type MemoryStore struct {
 	// Keep is how long a key is kept after its last attempt. Default ten days.
 	Keep time.Duration
-	// MaxKeys is how many are kept. More are refused, because evicting one could repeat its work.
-	// Default 1,000,000.
+	// MaxKeys limits the number of keys. A full store refuses new keys, because evicting an old one
+	// could repeat its work. The default is 1,000,000.
 	MaxKeys int
 
 	mu      sync.Mutex
 	entries map[string]*memoryEntry
-	// idle holds the entries that nobody works on, in the order of their expiry.
+	// idle holds the entries without a running attempt, ordered by expiry.
 	idle list.List
 }
 

@@ -17,7 +17,7 @@ import (
 // can share its table with the TypeScript receiver.
 type PostgresStore struct {
 	DB *sql.DB
-	// Table is by default schedd_done. It may name its schema too.
+	// Table defaults to schedd_done. The name may include a schema.
 	Table string
 	// Keep is how long a key is kept after its last attempt. Default ten days.
 	Keep time.Duration
@@ -29,7 +29,7 @@ type PostgresStore struct {
 const claimsPerSweep = 100
 
 const (
-	// Of two concurrent "create … if not exists", one would fail without the lock.
+	// The lock is needed because one of two concurrent "create … if not exists" would fail.
 	migrationLockSQL = `select pg_advisory_xact_lock(hashtext('{table}'))`
 	createTableSQL   = `create table if not exists {table} (
 		key text primary key,
@@ -37,7 +37,8 @@ const (
 		answer text,
 		forgotten_at timestamptz not null)`
 	createIndexSQL = `create index if not exists {index} on {table} (forgotten_at)`
-	// A concurrent attempt gets no row at once, instead of blocking a connection.
+	// The claim only tries the lock, so a concurrent attempt gets no row instead of blocking a
+	// connection.
 	claimSQL = `insert into {table} as known (key, token, forgotten_at)
 		select $1::text, $2::bigint, now() + $3::bigint * interval '1 millisecond'
 		where pg_try_advisory_xact_lock(hashtextextended('{table}:' || $1::text, 0))
@@ -66,7 +67,7 @@ func (s *PostgresStore) CreateTable(ctx context.Context) error {
 	}
 	defer tx.Rollback()
 	for _, statement := range []string{migrationLockSQL, createTableSQL, createIndexSQL} {
-		if _, err := tx.ExecContext(ctx, s.named(statement)); err != nil {
+		if _, err := tx.ExecContext(ctx, s.insertTableName(statement)); err != nil {
 			return err
 		}
 	}
@@ -84,9 +85,9 @@ func (s *PostgresStore) Once(ctx context.Context, key string, token int64, work 
 	}
 	defer tx.Rollback()
 	keepMs := cmp.Or(s.Keep, defaultKeep).Milliseconds()
-	err = tx.QueryRowContext(ctx, s.named(claimSQL), key, token, keepMs).Scan(new(string))
+	err = tx.QueryRowContext(ctx, s.insertTableName(claimSQL), key, token, keepMs).Scan(new(string))
 	if errors.Is(err, sql.ErrNoRows) {
-		return s.whyUnclaimed(ctx, tx, key, token)
+		return s.explainFailedClaim(ctx, tx, key, token)
 	}
 	if err == nil {
 		_, err = tx.ExecContext(ctx, "savepoint schedd_work")
@@ -96,22 +97,22 @@ func (s *PostgresStore) Once(ctx context.Context, key string, token int64, work 
 	}
 	answer, isFinal, err := work(tx)
 	if err == nil && isFinal {
-		if _, err = tx.ExecContext(ctx, s.named(answerSQL), key, answer, keepMs); err == nil {
+		if _, err = tx.ExecContext(ctx, s.insertTableName(answerSQL), key, answer, keepMs); err == nil {
 			return answer, tx.Commit()
 		}
 	}
-	// The work is undone, but its token stays, so that no earlier attempt can follow. If that
-	// fails, the deferred rollback undoes the work.
+	// Roll back the work but commit its fencing token, so that older attempts are still refused. If
+	// that fails, the deferred rollback undoes everything.
 	if _, undo := tx.ExecContext(ctx, "rollback to savepoint schedd_work"); undo == nil {
 		_ = tx.Commit()
 	}
 	return answer, err
 }
 
-func (s *PostgresStore) whyUnclaimed(ctx context.Context, tx *sql.Tx, key string, token int64) (string, error) {
+func (s *PostgresStore) explainFailedClaim(ctx context.Context, tx *sql.Tx, key string, token int64) (string, error) {
 	var answer sql.NullString
 	var knownToken int64
-	err := tx.QueryRowContext(ctx, s.named(knownSQL), key).Scan(&answer, &knownToken)
+	err := tx.QueryRowContext(ctx, s.insertTableName(knownSQL), key).Scan(&answer, &knownToken)
 	switch {
 	case err != nil && !errors.Is(err, sql.ErrNoRows):
 		return "", err
@@ -127,7 +128,7 @@ func (s *PostgresStore) sweep(ctx context.Context) error {
 	if s.claimCount.Add(1)%claimsPerSweep != 0 || s.check() != nil {
 		return nil
 	}
-	_, err := s.DB.ExecContext(ctx, s.named(sweepSQL))
+	_, err := s.DB.ExecContext(ctx, s.insertTableName(sweepSQL))
 	return err
 }
 
@@ -139,7 +140,7 @@ func (s *PostgresStore) begin(ctx context.Context) (*sql.Tx, error) {
 	return s.DB.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelReadCommitted})
 }
 
-// check guards the name of the table, which becomes part of the SQL.
+// check validates the configuration, including the table's name, which becomes part of the SQL.
 func (s *PostgresStore) check() error {
 	if s.DB == nil {
 		return errors.New("webhook: the PostgresStore has no DB")
@@ -150,7 +151,7 @@ func (s *PostgresStore) check() error {
 	return nil
 }
 
-func (s *PostgresStore) named(statement string) string {
+func (s *PostgresStore) insertTableName(statement string) string {
 	table := cmp.Or(s.Table, "schedd_done")
 	index := strings.ReplaceAll(table, ".", "_") + "_forgotten_at"
 	return strings.NewReplacer("{table}", table, "{index}", index).Replace(statement)

@@ -28,14 +28,16 @@ const (
 // Handler does the work of a task. A nil response means 204. A successful response is replayed to
 // later attempts; after an error or a panic the receiver answers 500, and the task is retried.
 //
-// ctx ends at the Timeout, but not when the sender hangs up: its next attempt gets the result.
+// ctx ends after Config.Timeout. It does not end when the sender hangs up, because the next attempt
+// can still collect the result.
 type Handler func(ctx context.Context, delivery *Delivery) (*Response, error)
 
 // Config describes a receiver. Secrets, Store and Handler are required.
 type Config struct {
-	// Secrets are like "whsec_…" or "whpk_…"; give several during a rotation.
+	// Secrets have the form "whsec_…" or "whpk_…". Give several during a rotation.
 	Secrets []string
-	// Unsigned accepts anybody's requests, instead of Secrets.
+	// Unsigned accepts requests from anyone, without a signature. It cannot be combined with
+	// Secrets.
 	Unsigned bool
 	Store    Store
 	Handler  Handler
@@ -43,19 +45,21 @@ type Config struct {
 	Scope string
 	// Tolerance is how far the time of a request may be from now. Default five minutes.
 	Tolerance time.Duration
-	// Timeout is the handler's. Default one minute.
+	// Timeout limits each call of the handler. The default is one minute.
 	Timeout time.Duration
 	// Wait is how long an attempt waits for another that is still running. Default 10 s.
 	Wait time.Duration
 	// MaxBodyBytes is by default 1 MiB, which no payload exceeds.
 	MaxBodyBytes int64
-	// MaxRequests is how many are served at a time; more get a 503. Default 1,000.
+	// MaxRequests limits concurrent requests. Further ones get the status 503. The default is
+	// 1,000.
 	MaxRequests int
-	// OnError is told of the errors of the handler and the store. Default: log/slog.
+	// OnError receives the errors of the handler and the store. By default they go to log/slog.
 	OnError func(taskID string, err error)
 }
 
-// Receiver is an [http.Handler]. Nothing before it may read or change the body of a request.
+// Receiver is an [http.Handler]. Middleware in front of it must not read or change the request
+// body.
 type Receiver struct {
 	config Config
 	// verifier is nil if requests are unsigned.
@@ -63,7 +67,7 @@ type Receiver struct {
 	requests chan struct{}
 }
 
-// NewReceiver checks the configuration.
+// NewReceiver validates the configuration and returns a receiver.
 func NewReceiver(config Config) (*Receiver, error) {
 	switch {
 	case config.Store == nil:
@@ -71,7 +75,7 @@ func NewReceiver(config Config) (*Receiver, error) {
 	case config.Handler == nil:
 		return nil, errors.New("webhook: Handler is needed")
 	case config.Unsigned && len(config.Secrets) > 0:
-		return nil, errors.New("webhook: Unsigned is given beside Secrets: leave one out")
+		return nil, errors.New("webhook: Unsigned cannot be combined with Secrets: leave one out")
 	case min(config.Tolerance, config.Timeout, config.Wait) < 0:
 		return nil, errors.New("webhook: Tolerance, Timeout and Wait must not be negative")
 	case config.MaxBodyBytes < 0 || config.MaxRequests < 0:
@@ -125,7 +129,8 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// authenticate reads and verifies the request. If it is not ok, it has been answered.
+// authenticate reads and verifies the request. If ok is false, it has already sent an error
+// response.
 func (r *Receiver) authenticate(w http.ResponseWriter, request *http.Request) (id string, body []byte, ok bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, request.Body, r.config.MaxBodyBytes))
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
@@ -134,7 +139,7 @@ func (r *Receiver) authenticate(w http.ResponseWriter, request *http.Request) (i
 		return "", nil, false
 	}
 	if err != nil {
-		// A 400 would fail the task for good.
+		// Use a status that is retried. A 400 would fail the task permanently.
 		http.Error(w, "the body did not arrive whole", http.StatusRequestTimeout)
 		return "", nil, false
 	}
@@ -148,7 +153,8 @@ func (r *Receiver) authenticate(w http.ResponseWriter, request *http.Request) (i
 	return id, body, id != ""
 }
 
-// runOnce asks the store again while another attempt holds the key, as long as the sender waits.
+// runOnce runs the handler through the store. While another attempt holds the key it retries, until
+// Config.Wait has passed or the sender hangs up.
 func (r *Receiver) runOnce(sender context.Context, key string, delivery Delivery) (string, error) {
 	giveUpAt := time.Now().Add(r.config.Wait)
 	for pause := pollFirst; ; pause = min(2*pause, pollMax) {
@@ -178,7 +184,7 @@ func (r *Receiver) tryOnce(ctx context.Context, key string, delivery Delivery) (
 		if err != nil {
 			return "", false, err
 		}
-		stored, warning := storedFrom(response)
+		stored, warning := toStoredResponse(response)
 		if warning != nil {
 			r.config.OnError(delivery.ID, warning)
 		}

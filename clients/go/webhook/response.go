@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Response is what a [Handler] answers. A status below 300 marks the work as done for good.
+// Response is the result of a [Handler]. A status below 300 marks the task as done, unless it comes
+// from [ReportLater].
 type Response struct {
 	// Status is by default 200, or 204 without a body.
 	Status int
@@ -18,7 +19,7 @@ type Response struct {
 	Body []byte
 }
 
-// ReportLater answers that the work goes on, and that its outcome will be reported in time. If the
+// ReportLater returns a response that promises to report the outcome within the given time. If the
 // report never comes, the next attempt runs the handler again.
 func ReportLater(within time.Duration) *Response {
 	seconds := strconv.Itoa(int(max(1, (within+time.Second-1)/time.Second)))
@@ -35,9 +36,9 @@ type storedResponse struct {
 	Body    []byte            `json:"base64"`
 }
 
-// storedFrom fills in the defaults. The handler has done its work, so an impossible status is
-// replaced, and returned as a warning.
-func storedFrom(response *Response) (stored storedResponse, warning error) {
+// toStoredResponse applies the defaults. The handler has already done its work, so an invalid status is
+// replaced and returned as a warning, instead of failing the task.
+func toStoredResponse(response *Response) (stored storedResponse, warning error) {
 	if response == nil {
 		response = &Response{}
 	}
@@ -55,7 +56,7 @@ func storedFrom(response *Response) (stored storedResponse, warning error) {
 	for name, values := range response.Header {
 		switch name = strings.ToLower(name); name {
 		case "connection", "content-length", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade":
-			// The server sets these itself.
+			// The HTTP server sets these headers itself.
 		default:
 			stored.Headers[name] = strings.Join(values, ", ")
 		}

@@ -45,7 +45,7 @@ type Verifier struct {
 	keys []key
 }
 
-// key tells whether a signature was made with it.
+// key is a function that reports whether a signature was made with one particular secret.
 type key func(signed []byte, version string, signature []byte) bool
 
 // NewVerifier takes secrets like "whsec_…" (HMAC-SHA256) or "whpk_…" (ed25519). One of them has to
@@ -65,8 +65,8 @@ func NewVerifier(secrets ...string) (*Verifier, error) {
 	return verifier, nil
 }
 
-// Verify returns the request's id, which is the same for all attempts of a task. The body has to
-// be the bytes that came: JSON that was parsed and written again does not match.
+// Verify checks a request and returns its id, which is the same for all attempts of a task. body
+// must be the raw bytes, because JSON that was parsed and serialized again would not match.
 func (v *Verifier) Verify(header http.Header, body []byte) (id string, err error) {
 	for _, name := range []string{"webhook-id", "webhook-timestamp", "webhook-signature"} {
 		if header.Get(name) == "" {
@@ -91,7 +91,7 @@ func (v *Verifier) Verify(header http.Header, body []byte) (id string, err error
 			}
 		}
 	}
-	return "", fmt.Errorf("%w: no signature is of one of the secrets", ErrNoMatch)
+	return "", fmt.Errorf("%w: no signature matches any of the secrets", ErrNoMatch)
 }
 
 func (v *Verifier) checkTime(timestamp string) error {
@@ -105,7 +105,7 @@ func (v *Verifier) checkTime(timestamp string) error {
 		return fmt.Errorf("%w: webhook-timestamp is too long ago, or a clock is wrong", ErrTooOld)
 	}
 	if sent.After(now.Add(v.Tolerance)) {
-		return fmt.Errorf("%w: webhook-timestamp lies ahead: a clock is wrong", ErrTooNew)
+		return fmt.Errorf("%w: webhook-timestamp is in the future: a clock is wrong", ErrTooNew)
 	}
 	return nil
 }

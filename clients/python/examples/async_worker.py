@@ -11,7 +11,7 @@ async def greet(task: WorkerTask) -> dict[str, str]:
 
 
 async def count(task: WorkerTask) -> int:
-    """If its task is cancelled, so is this coroutine."""
+    """Counts slowly. If the task is cancelled, the worker cancels this coroutine."""
     to: int = task.payload["to"]
     for number in range(1, to + 1):
         task.report_progress(f"{number} of {to}")

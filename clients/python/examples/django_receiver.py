@@ -54,7 +54,7 @@ receiver = Receiver(charge, secrets=os.environ["WEBHOOK_SECRET"], store=store)
 urlpatterns = [path("hooks/charge", view(receiver)), path("charges", charges)]
 
 if __name__ == "__main__":
-    # A project with migrations makes both tables there.
+    # A real project would create both tables in a migration.
     store.create_table()
     if Charge._meta.db_table not in connection.introspection.table_names():
         with connection.schema_editor() as editor:

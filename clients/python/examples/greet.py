@@ -1,4 +1,4 @@
-"""Has a worker greet somebody, and waits for it: python3 greet.py Ada 127.0.0.1:7402 ..."""
+"""Creates a task and waits for its result: python3 greet.py Ada 127.0.0.1:7402 ..."""
 
 import sys
 

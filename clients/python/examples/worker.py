@@ -11,7 +11,7 @@ def greet(task: WorkerTask) -> dict[str, str]:
 
 
 def count(task: WorkerTask) -> int:
-    """Long work says how far it is, and ends when its task is cancelled."""
+    """A long handler should report its progress, and stop when its task is cancelled."""
     to: int = task.payload["to"]
     for number in range(1, to + 1):
         task.report_progress(f"{number} of {to}")

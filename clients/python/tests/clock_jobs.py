@@ -1,4 +1,4 @@
-"""Jobs on a test cluster, which SCHEDD_TESTING_BIN names."""
+"""Tests jobs on a test cluster. SCHEDD_TESTING_BIN has to name the cluster's program."""
 
 import asyncio
 import contextlib

@@ -121,7 +121,7 @@ class ForeignServerTest(unittest.TestCase):
         for answer, expected in {
             b"\0\0\0\4\0\0\0\0\0": "OUTCOME_UNKNOWN: .*admin port",
             b"HTTP/1.0 200 OK\r\n\r\n<html>": "OUTCOME_UNKNOWN: .*not as a node",
-            b"HTTP/1.0 200 OK\r\n\r\n{}": "INTERNAL: the node's answer is no",
+            b"HTTP/1.0 200 OK\r\n\r\n{}": "INTERNAL: the node's response is not",
             b"HTTP/1.0 301 Moved\r\nlocation: /\r\n\r\n": "UNKNOWN: .*HTTP 301",
             b'HTTP/1.0 401 No\r\n\r\n{"error": "no"}': "UNAUTHENTICATED",
             b"HTTP/1.0 429 Slow\r\n\r\n": "UNAVAILABLE",

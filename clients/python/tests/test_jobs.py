@@ -39,12 +39,12 @@ def job_taking(hint: Any) -> "Job[..., None]":
     return App("test").job(take)
 
 
-def payload_of(job: "Job[..., Any]", *args: object, **kwargs: object) -> Any:
+def encode_payload(job: "Job[..., Any]", *args: object, **kwargs: object) -> Any:
     return job.prepare(*args, **kwargs).fields["payload"]
 
 
-def arguments_in(job: "Job[..., Any]", payload: bytes) -> dict[str, Any]:
-    return dict(job._definition.signature.arguments_in(payload).arguments)
+def decode_arguments(job: "Job[..., Any]", payload: bytes) -> dict[str, Any]:
+    return dict(job._definition.signature.decode_arguments(payload).arguments)
 
 
 class Refund(TypedDict):
@@ -66,7 +66,7 @@ class ArgumentsTest(unittest.TestCase):
         ]
         for hint, value in cases:
             with self.subTest(hint), self.assertRaisesRegex(SchedulerError, "value"):
-                payload_of(job_taking(hint), value)
+                encode_payload(job_taking(hint), value)
 
     def test_no_waits_mean_no_retry_and_failure_handlers_keep_their_names(self) -> None:
         app = App("test")
@@ -102,9 +102,9 @@ class ArgumentsTest(unittest.TestCase):
         for hint, value, data in cases:
             with self.subTest(hint=hint):
                 job = job_taking(hint)
-                payload = payload_of(job, value)
+                payload = encode_payload(job, value)
                 self.assertEqual(json.loads(payload), {"value": data})
-                self.assertEqual(arguments_in(job, payload), {"value": value})
+                self.assertEqual(decode_arguments(job, payload), {"value": value})
 
     def test_a_wrong_value_is_refused_by_its_path(self) -> None:
         wrong: Any = "2"
@@ -131,11 +131,11 @@ class ArgumentsTest(unittest.TestCase):
         def mail(self: str, /, queue: Optional[int], *, delay: Plan = Plan.FREE) -> None: ...
 
         job: Any = mail
-        self.assertEqual(payload_of(job, "a", queue=1), b'{"self":"a","queue":1}')
+        self.assertEqual(encode_payload(job, "a", queue=1), b'{"self":"a","queue":1}')
         expected = {"self": "a", "queue": None, "delay": Plan.FREE}
-        self.assertEqual(arguments_in(job, b'{"self":"a","newer":1}'), expected)
+        self.assertEqual(decode_arguments(job, b'{"self":"a","newer":1}'), expected)
         with self.assertRaisesRegex(InvalidPayload, "fit the job mail: self: is required"):
-            arguments_in(job, b"")
+            decode_arguments(job, b"")
         cases: list[tuple[list[object], dict[str, object], str]] = [
             (["a"], {}, "queue: is required"),
             (["a", 1], {"queue": 1}, "queue: is given twice"),
@@ -160,7 +160,7 @@ class ArgumentsTest(unittest.TestCase):
             card: Optional[SecretStr] = None
 
         job, order = job_taking(Order), Order(orderId=ID, counts=[1])
-        self.assertEqual(arguments_in(job, payload_of(job, order)), {"value": order})
+        self.assertEqual(decode_arguments(job, encode_payload(job, order)), {"value": order})
         order.counts.append(0)
         with self.assertRaisesRegex(SchedulerError, r"value.counts\[1\]: .*greater than 0"):
             job.prepare(order)
@@ -222,14 +222,14 @@ class OptionsTest(unittest.TestCase):
 class OutputTest(unittest.TestCase):
     def test_the_newest_lines_wait_until_they_are_confirmed(self) -> None:
         output = AttemptOutput()
-        self.assertEqual((output.has_news, output.news().json), (False, None))
+        self.assertEqual((output.has_update, output.build_update().json), (False, None))
         for _ in range(250):
             output.add_line(20, "a")
-        sent = output.news()
+        sent = output.build_update()
         output.add_line(20, "b")
 
         def numbers() -> list[int]:
-            return [line["lineNumber"] for line in (output.news().json or {})["log"]]
+            return [line["lineNumber"] for line in (output.build_update().json or {})["log"]]
 
         self.assertEqual(numbers(), list(range(52, 252)))
         output.confirm(sent)

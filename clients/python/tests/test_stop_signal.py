@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from schedd import Batch, WorkerTask, models
 from schedd._worker.batches import Collector
-from schedd._worker.handlers import Handlers, outcome_of
+from schedd._worker.handlers import Handlers, run_attempt
 from schedd._worker.task import Assignment
 from schedd._worker.threads import HandlerThreads
 
@@ -23,9 +23,9 @@ async def time_out_batch(*, looks: bool) -> list[tuple[str, bool]]:
     collector = Collector(Batch(handle, size=2, wait="1h"), threads)
     handlers = Handlers({"*": collector}, threads, lambda *_: None)
     given = Assignment(models.Task(), models.InFlightAttempt(), overrun_limit=timedelta(minutes=5))
-    outcomes = await asyncio.gather(*(outcome_of(handlers, WorkerTask(given)) for _ in range(2)))
+    outcomes = await asyncio.gather(*(run_attempt(handlers, WorkerTask(given)) for _ in range(2)))
     threads.close()
-    return [(outcome.verb, outcome.counts_late) for outcome in outcomes]
+    return [(outcome.verb, outcome.is_accepted_late) for outcome in outcomes]
 
 
 class StopSignalTest(unittest.TestCase):

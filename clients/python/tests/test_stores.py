@@ -17,7 +17,7 @@ from datetime import timedelta
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
-from schedd._worker.threads import HandlerThreads, Job
+from schedd._worker.threads import HandlerCall, HandlerThreads
 from schedd.receiver import (
     Answer,
     AsyncMemoryStore,
@@ -218,7 +218,7 @@ if DATABASE_URL:
                 look()
                 ended.set()
 
-            threads.start(Job("query", query, on_end))
+            threads.start(HandlerCall("query", query, on_end))
             ended.wait(WAIT_SECONDS)
             threads.close()
             self.assertEqual(is_open, [True, False])

@@ -1,4 +1,4 @@
-// Command worker runs the tasks of the handler "greet". On SIGTERM it finishes those it has begun.
+// Command worker runs the tasks of the handler "greet". On SIGTERM it finishes its running tasks.
 //
 //	SCHEDD_ENDPOINTS=http://127.0.0.1:7402 go run ./examples/worker
 package main

@@ -62,7 +62,7 @@ func call[T any](resources collection[T], s step, idOf func(*T) *string) any {
 	return value
 }
 
-// decodeModel drops what the struct has no field for, which the test then misses.
+// decodeModel drops any field that the struct lacks, so the test reports that field as lost.
 func decodeModel[T any](data []byte) (value T) {
 	check(protojson.Unmarshal(data, &value))
 	return value

@@ -43,9 +43,9 @@ func (s *session) handle(ctx context.Context, started message) outcome {
 	run, waiting := int(runCount.Add(1)), make(chan outcome, 1)
 	runs.Store(run, waiting)
 	started["event"], started["session"], started["run"] = "started", s.name, run
-	say(started)
+	writeMessage(started)
 	defer context.AfterFunc(ctx, func() {
-		say(message{"event": "aborted", "session": s.name, "run": run, "cause": causes[context.Cause(ctx)]})
+		writeMessage(message{"event": "aborted", "session": s.name, "run": run, "cause": causes[context.Cause(ctx)]})
 	})()
 	return <-waiting
 }
@@ -57,7 +57,7 @@ func (s *session) startWorker(c command) (err error) {
 		Handlers:       map[string]schedd.Handler{"job": s.runJob, "unaware": s.runUnaware},
 		Concurrency:    c.Concurrency,
 		LeaseTTL:       c.LeaseTTLMs.duration(),
-		OnError:        func(err error) { s.tell(err.Error()) },
+		OnError:        func(err error) { s.reportText(err.Error()) },
 		Queues:         []string{cmp.Or(c.Queue, "default")},
 		OnHandlerError: func(*schedd.Job, error) {},
 	})
@@ -67,8 +67,8 @@ func (s *session) startWorker(c command) (err error) {
 	return err
 }
 
-func (s *session) tell(text string) {
-	say(message{"event": "said", "session": s.name, "text": text})
+func (s *session) reportText(text string) {
+	writeMessage(message{"event": "said", "session": s.name, "text": text})
 }
 
 func (s *session) runUnaware(_ context.Context, job *schedd.Job) (any, error) {
@@ -122,5 +122,5 @@ func (s *session) receive(ctx context.Context, d *webhook.Delivery) (*webhook.Re
 	if o.Type != "respond" {
 		return nil, errors.New(o.Text)
 	}
-	return &webhook.Response{Status: o.Status, Header: headerOf(o.Headers), Body: []byte(o.Text)}, nil
+	return &webhook.Response{Status: o.Status, Header: toHeader(o.Headers), Body: []byte(o.Text)}, nil
 }

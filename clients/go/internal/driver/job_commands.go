@@ -84,9 +84,9 @@ func watch[Out any](ctx context.Context, handle *schedd.JobHandle[Out], lineCoun
 			return nil, err
 		}
 		for _, line := range update.Lines {
-			lines = append(lines, message{"level": short(line.Level), "message": line.Message})
+			lines = append(lines, message{"level": trimEnumPrefix(line.Level), "message": line.Message})
 		}
-		seen["state"], seen["lines"] = short(update.Task.State), lines
+		seen["state"], seen["lines"] = trimEnumPrefix(update.Task.State), lines
 		if p := update.Progress(); p != (schedd.Progress{}) {
 			seen["progress"] = message{"done": p.Done, "total": p.Total, "message": p.Message}
 		}
@@ -99,4 +99,6 @@ func watch[Out any](ctx context.Context, handle *schedd.JobHandle[Out], lineCoun
 
 var enumPrefix = regexp.MustCompile(`^(TASK_STATE|END_REASON|LOG_LEVEL)_`)
 
-func short[Name ~string](name Name) string { return enumPrefix.ReplaceAllString(string(name), "") }
+func trimEnumPrefix[Name ~string](name Name) string {
+	return enumPrefix.ReplaceAllString(string(name), "")
+}

@@ -77,9 +77,9 @@ func newApplication() *schedd.Application {
 		return schedd.None{}, fmt.Errorf("the card of %s was declined", in.Customer)
 	})
 	charge.OnFailure(app, func(_ context.Context, _ *schedd.Job, in bill, failure *schedd.JobFailed) error {
-		say(message{
+		writeMessage(message{
 			"event": "failure", "customer": in.Customer, "taskId": failure.TaskID, "message": failure.Message,
-			"state": short(failure.State), "endReason": short(failure.EndReason),
+			"state": trimEnumPrefix(failure.State), "endReason": trimEnumPrefix(failure.EndReason),
 		})
 		return nil
 	})

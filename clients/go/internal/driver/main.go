@@ -1,4 +1,4 @@
-// Command driver lets the conformance suite use this client. clients/conformance/README.md
+// Command driver lets the cluster tests use this client. clients/conformance/README.md
 // describes the protocol.
 package main
 
@@ -53,7 +53,7 @@ var (
 	calls sync.Map
 )
 
-func say(m message) {
+func writeMessage(m message) {
 	output.Lock()
 	defer output.Unlock()
 	check(json.NewEncoder(os.Stdout).Encode(m))
@@ -89,19 +89,19 @@ func answer(ctx context.Context, c command) {
 	result, err := execute(ctx, c)
 	switch {
 	case err != nil:
-		say(message{"id": c.ID, "error": describe(err)})
+		writeMessage(message{"id": c.ID, "error": describeError(err)})
 	case result == nil:
-		say(message{"id": c.ID, "ok": message{}})
+		writeMessage(message{"id": c.ID, "ok": message{}})
 	default:
-		say(message{"id": c.ID, "ok": result})
+		writeMessage(message{"id": c.ID, "ok": result})
 	}
 }
 
-func describe(err error) message {
+func describeError(err error) message {
 	if failed := (*schedd.JobFailed)(nil); errors.As(err, &failed) {
 		return message{
 			"code": "JOB_FAILED", "tryAgain": "no", "message": err.Error(), "errorType": failed.ErrorType,
-			"state": short(failed.State), "endReason": short(failed.EndReason),
+			"state": trimEnumPrefix(failed.State), "endReason": trimEnumPrefix(failed.EndReason),
 		}
 	}
 	var failure *schedd.Error

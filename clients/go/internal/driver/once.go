@@ -49,7 +49,7 @@ var full = schedd.Task{
 	}},
 	ConcurrencyKey: "customer",
 	Fairness:       schedd.Fairness{Key: "tenant", Weight: 2},
-	// As in a task that was read.
+	// A task that was read from the server has a state, which the outbox has to ignore.
 	State: schedd.TaskPending,
 }
 
@@ -61,7 +61,7 @@ var keyed = schedd.Task{
 	Jitter:  schedd.Jitter{Max: time.Second, Mode: schedd.JitterRandom},
 }
 
-// likePgx has the method of a pgx.Tx, whose result is a type of its own.
+// likePgx imitates the Exec method of a pgx.Tx, which does not return an sql.Result.
 type likePgx struct{ *sql.Tx }
 
 func (tx likePgx) Exec(ctx context.Context, statement string, args ...any) (struct{}, error) {

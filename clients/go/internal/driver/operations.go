@@ -20,7 +20,8 @@ type session struct {
 	client *schedd.Client
 	worker *schedd.Worker
 	server *httptest.Server
-	// The suite orders the commands that set and use these, which the race detector cannot see.
+	// The mutex is for the race detector, which cannot see that the suite sends the commands that
+	// set and use these fields one after the other.
 	sync.Mutex
 }
 
@@ -51,7 +52,7 @@ func execute(ctx context.Context, c command) (message, error) {
 		}
 		client.Close()
 	case "createTask":
-		return describeTask(client.Tasks.Create(ctx, taskOf(c), requestID))
+		return describeTask(client.Tasks.Create(ctx, buildTask(c), requestID))
 	case "getTask":
 		return describeTask(client.Tasks.Get(ctx, c.TaskID))
 	case "cancelTask":
@@ -97,12 +98,12 @@ func (s *session) connect(c command) (err error) {
 		APIKey:         c.APIKey,
 		Timeout:        c.DeadlineMs.duration(),
 		AttemptTimeout: c.AttemptTimeoutMs.duration(),
-		OnWarning:      func(w schedd.Warning) { s.tell(w.Message) },
+		OnWarning:      func(w schedd.Warning) { s.reportText(w.Message) },
 	})
 	return err
 }
 
-func taskOf(c command) schedd.Task {
+func buildTask(c command) schedd.Task {
 	task := schedd.Task{
 		ID: c.TaskID, Target: schedd.ToWorker("job"), Labels: c.Labels, Priority: c.Priority,
 		Payload: []byte(c.Payload), ContentType: "text/plain",
@@ -119,7 +120,7 @@ func describeTask(task *schedd.Task, err error) (message, error) {
 	}
 	return message{
 		"taskId":  task.ID,
-		"state":   short(task.State),
+		"state":   trimEnumPrefix(task.State),
 		"payload": string(task.Payload),
 		"dueMs":   task.ScheduleTime.UnixMilli(),
 	}, nil
@@ -155,11 +156,11 @@ func verify(c command) (message, error) {
 		return nil, errors.Join(webhook.Fault("BAD_SECRET"), err)
 	}
 	verifier.Now = func() time.Time { return time.UnixMilli(c.NowMs) }
-	id, err := verifier.Verify(headerOf(c.Headers), c.BodyBase64)
+	id, err := verifier.Verify(toHeader(c.Headers), c.BodyBase64)
 	return message{"id": id}, err
 }
 
-func headerOf(fields map[string]string) http.Header {
+func toHeader(fields map[string]string) http.Header {
 	header := http.Header{}
 	for name, value := range fields {
 		header.Set(name, value)

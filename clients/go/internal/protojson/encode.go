@@ -17,7 +17,7 @@ func Marshal(message any) ([]byte, error) {
 	return json.Marshal(encode(reflect.ValueOf(message)))
 }
 
-// Query returns a message as URL parameters, in which dots reach nested fields.
+// Query returns a message as URL parameters. The names of nested fields are joined by dots.
 func Query(message any) url.Values {
 	query := url.Values{}
 	flatten(query, "", encode(reflect.ValueOf(message)))

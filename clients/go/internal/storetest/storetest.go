@@ -17,7 +17,7 @@ func Answering(answer string) webhook.Work {
 	return func(*sql.Tx) (string, bool, error) { return answer, true, nil }
 }
 
-// Run tests stores that newStore makes. They may share their keys.
+// Run tests the stores that newStore creates. Those stores may share one table.
 func Run(t *testing.T, newStore func(keep time.Duration) webhook.Store) {
 	store := newStore(0)
 	expect := func(t *testing.T, token int64, work webhook.Work, want string, wantErr error) {

@@ -1,4 +1,4 @@
-// Compares a JSON document with a type.
+// This file walks a decoded JSON document and checks it against a Go type.
 
 package strictjson
 
@@ -15,50 +15,53 @@ import (
 )
 
 type checker struct {
-	// isSearching means that encoding/json has refused some value, without saying exactly which.
+	// isSearching is set if encoding/json has refused the document. Each leaf is then decoded
+	// separately, to find the path of the invalid value.
 	isSearching bool
 	hasFilled   bool
 }
 
-// value returns the node, or what stands in for it if it is null.
-func (c *checker) value(node any, goType reflect.Type, path string) (any, *Misfit) {
+// checkValue checks a node against goType. It returns the node, or a replacement if the node is
+// null.
+func (c *checker) checkValue(node any, goType reflect.Type, path string) (any, *Mismatch) {
 	if node == nil {
-		return c.null(goType, path)
+		return c.checkNull(goType, path)
 	}
 	goType = pointee(goType)
 	object, isObject := node.(map[string]any)
 	list, isList := node.([]any)
-	var misfit *Misfit
+	var mismatch *Mismatch
 	switch kind := goType.Kind(); {
-	case readsItself(goType):
-		misfit = c.leaf(node, goType, path)
+	case hasCustomUnmarshaler(goType):
+		mismatch = c.checkLeaf(node, goType, path)
 	case isObject && kind == reflect.Struct:
-		misfit = c.fields(object, goType, path)
+		mismatch = c.checkFields(object, goType, path)
 	case isObject && kind == reflect.Map:
 		for _, key := range slices.Sorted(maps.Keys(object)) {
-			if object[key], misfit = c.value(object[key], goType.Elem(), join(path, key)); misfit != nil {
+			if object[key], mismatch = c.checkValue(object[key], goType.Elem(), join(path, key)); mismatch != nil {
 				break
 			}
 		}
 	case isList && kind == reflect.Array && len(list) != goType.Len():
-		misfit = &Misfit{path, fmt.Errorf("must have %d items, not %d", goType.Len(), len(list))}
+		mismatch = &Mismatch{path, fmt.Errorf("must have %d items, not %d", goType.Len(), len(list))}
 	case isList && (kind == reflect.Array || kind == reflect.Slice):
-		for i := 0; i < len(list) && misfit == nil; i++ {
-			list[i], misfit = c.value(list[i], goType.Elem(), fmt.Sprintf("%s[%d]", path, i))
+		for i := 0; i < len(list) && mismatch == nil; i++ {
+			list[i], mismatch = c.checkValue(list[i], goType.Elem(), fmt.Sprintf("%s[%d]", path, i))
 		}
 	default:
-		misfit = c.leaf(node, goType, path)
+		mismatch = c.checkLeaf(node, goType, path)
 	}
-	return node, misfit
+	return node, mismatch
 }
 
-// null fills in for a nil slice or map, which the schemas of other languages would refuse.
-func (c *checker) null(goType reflect.Type, path string) (any, *Misfit) {
+// checkNull checks that goType allows null. It replaces a nil slice or map by an empty one, because
+// the schemas of other languages would refuse null.
+func (c *checker) checkNull(goType reflect.Type, path string) (any, *Mismatch) {
 	switch kind := goType.Kind(); {
 	case kind == reflect.Pointer || kind == reflect.Interface:
 		return nil, nil
-	case has[json.Unmarshaler](goType) && goType != reflect.TypeFor[time.Time]():
-		return nil, c.leaf(nil, goType, path) // It may have a meaning for null.
+	case implements[json.Unmarshaler](goType) && goType != reflect.TypeFor[time.Time]():
+		return nil, c.checkLeaf(nil, goType, path) // A custom unmarshaler may accept null.
 	case kind == reflect.Map:
 		c.hasFilled = true
 		return map[string]any{}, nil
@@ -69,29 +72,29 @@ func (c *checker) null(goType reflect.Type, path string) (any, *Misfit) {
 		c.hasFilled = true
 		return []any{}, nil
 	}
-	return nil, &Misfit{path, fmt.Errorf("must be %s, not null", wanted(goType))}
+	return nil, &Mismatch{path, fmt.Errorf("must be %s, not null", describeType(goType))}
 }
 
-func (c *checker) fields(object map[string]any, goType reflect.Type, path string) (misfit *Misfit) {
-	for _, field := range fieldsOf(goType) {
-		key, isThere := keyFor(object, field.name)
+func (c *checker) checkFields(object map[string]any, goType reflect.Type, path string) (mismatch *Mismatch) {
+	for _, field := range listFields(goType) {
+		key, isThere := findKey(object, field.name)
 		at := join(path, field.name)
 		switch {
 		case object[key] == nil && field.isOptional:
 		case !isThere:
-			return &Misfit{at, errors.New("is missing")}
+			return &Mismatch{at, errors.New("is missing")}
 		case field.isQuoted && object[key] != nil:
 		default:
-			if object[key], misfit = c.value(object[key], field.goType, at); misfit != nil {
-				return misfit
+			if object[key], mismatch = c.checkValue(object[key], field.goType, at); mismatch != nil {
+				return mismatch
 			}
 		}
 	}
 	return nil
 }
 
-// keyFor ignores case if it has to, as encoding/json does.
-func keyFor(object map[string]any, name string) (string, bool) {
+// findKey finds a field's key. Like encoding/json, it falls back to a case-insensitive match.
+func findKey(object map[string]any, name string) (string, bool) {
 	if _, ok := object[name]; ok {
 		return name, true
 	}
@@ -103,24 +106,24 @@ func keyFor(object map[string]any, name string) (string, bool) {
 	return name, false
 }
 
-func (c *checker) leaf(node any, goType reflect.Type, path string) *Misfit {
+func (c *checker) checkLeaf(node any, goType reflect.Type, path string) *Mismatch {
 	if !c.isSearching {
 		return nil
 	}
-	data, _ := json.Marshal(node) // It was read from JSON.
+	data, _ := json.Marshal(node) // This cannot fail, because node was decoded from JSON.
 	err := decode(data, reflect.New(goType).Interface())
 	if err == nil {
 		return nil
 	}
 	if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
-		err = fmt.Errorf("must be %s, not a JSON %s", wanted(goType), wrong.Value)
+		err = fmt.Errorf("must be %s, not a JSON %s", describeType(goType), wrong.Value)
 	}
-	return &Misfit{path, err}
+	return &Mismatch{path, err}
 }
 
-func wanted(goType reflect.Type) string {
+func describeType(goType reflect.Type) string {
 	switch kind := goType.Kind(); {
-	case readsItself(goType):
+	case hasCustomUnmarshaler(goType):
 	case kind == reflect.Struct || kind == reflect.Map:
 		return "an object"
 	case kind == reflect.Slice || kind == reflect.Array:
@@ -129,11 +132,11 @@ func wanted(goType reflect.Type) string {
 	return "of the type " + goType.String()
 }
 
-func readsItself(goType reflect.Type) bool {
-	return has[json.Unmarshaler](goType) || has[encoding.TextUnmarshaler](goType)
+func hasCustomUnmarshaler(goType reflect.Type) bool {
+	return implements[json.Unmarshaler](goType) || implements[encoding.TextUnmarshaler](goType)
 }
 
-func has[Methods any](goType reflect.Type) bool {
+func implements[Methods any](goType reflect.Type) bool {
 	return reflect.PointerTo(goType).Implements(reflect.TypeFor[Methods]())
 }
 

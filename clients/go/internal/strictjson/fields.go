@@ -1,4 +1,4 @@
-// The fields of a struct as encoding/json sees them.
+// This file lists the fields of a struct by the same rules as encoding/json.
 
 package strictjson
 
@@ -14,20 +14,21 @@ type field struct {
 	name   string
 	index  []int
 	goType reflect.Type
-	// isQuoted is the option "string".
+	// isQuoted is set if the field's tag has the option "string".
 	isTagged, isOptional, isQuoted bool
 }
 
 var knownFields sync.Map
 
-func fieldsOf(goType reflect.Type) []field {
+func listFields(goType reflect.Type) []field {
 	if known, ok := knownFields.Load(goType); ok {
 		return known.([]field)
 	}
-	all := candidates(goType, field{}, nil)
+	all := collectFields(goType, field{}, nil)
 	var fields []field
 	for i, one := range all {
-		// Of two with one name, the outer or else the tagged one counts; of equals, neither.
+		// If two fields have the same name, the less deeply embedded one wins, and then the tagged
+		// one. In a tie, both are dropped.
 		isHidden := false
 		for j, other := range all {
 			isHidden = isHidden || i != j && other.name == one.name && other.rank() <= one.rank()
@@ -47,8 +48,9 @@ func (f field) rank() int {
 	return 2 * len(f.index)
 }
 
-// candidates includes the fields of embedded structs. outer are the types that embed this one.
-func candidates(goType reflect.Type, parent field, outer []reflect.Type) (fields []field) {
+// collectFields returns all fields, including those of embedded structs. outer lists the types that
+// embed goType, to stop at a cycle.
+func collectFields(goType reflect.Type, parent field, outer []reflect.Type) (fields []field) {
 	if slices.Contains(outer, goType) {
 		return nil
 	}
@@ -69,7 +71,7 @@ func candidates(goType reflect.Type, parent field, outer []reflect.Type) (fields
 		switch {
 		case name == "-" && len(options) == 0:
 		case isEmbedded && name == "":
-			fields = append(fields, candidates(pointee(declared.Type), one, append(outer, goType))...)
+			fields = append(fields, collectFields(pointee(declared.Type), one, append(outer, goType))...)
 		case isEmbedded || declared.IsExported():
 			fields = append(fields, one)
 		}

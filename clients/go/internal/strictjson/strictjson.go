@@ -1,8 +1,8 @@
-// Package strictjson is encoding/json for the inputs and results of jobs.
+// Package strictjson is a stricter encoding/json for the inputs and results of jobs.
 //
-// encoding/json leaves a field at zero if it is missing or null, so that a job would charge 0 cents.
-// Here that is an error, unless the field is a pointer or has the option omitempty or omitzero.
-// Each error names its field. Unknown fields are ignored, since a newer producer may add some.
+// encoding/json leaves a missing or null field at zero, so a job might charge 0 cents. Here that is
+// an error, unless the field is a pointer or has the option omitempty or omitzero. Each error names
+// its field. Unknown fields are ignored, since a newer producer may add some.
 package strictjson
 
 import (
@@ -15,76 +15,77 @@ import (
 	"unicode/utf8"
 )
 
-// Misfit says which part of a value is wrong.
-type Misfit struct {
-	// Field is like "lines[2].cents", and empty for the whole value.
+// Mismatch says which part of a value is wrong.
+type Mismatch struct {
+	// Field is a path such as "lines[2].cents". It is empty for the whole value.
 	Field string
 	Err   error
 }
 
-func (m *Misfit) Error() string { return strings.TrimPrefix(m.Field+": ", ": ") + m.Err.Error() }
+func (m *Mismatch) Error() string { return strings.TrimPrefix(m.Field+": ", ": ") + m.Err.Error() }
 
-func (m *Misfit) Unwrap() error { return m.Err }
+func (m *Mismatch) Unwrap() error { return m.Err }
 
 // Marshal returns JSON that Unmarshal accepts. It is empty for nil and for a struct without fields.
-func Marshal[T any](value T) ([]byte, *Misfit) {
+func Marshal[T any](value T) ([]byte, *Mismatch) {
 	if goType := reflect.TypeFor[T](); goType.Kind() == reflect.Struct && goType.NumField() == 0 {
 		return nil, nil
 	}
-	// Through a pointer, so that methods on pointers count as they do when it is read.
+	// Marshal a pointer, so that methods with pointer receivers apply, as they do when decoding.
 	data, err := json.Marshal(&value)
 	if err != nil {
-		return nil, unwritable(reflect.ValueOf(&value), "", err, 0)
+		return nil, findUnencodable(reflect.ValueOf(&value), "", err, 0)
 	}
-	_, filled, misfit := unmarshal[T](data)
+	_, filled, mismatch := unmarshal[T](data)
 	if filled != nil {
-		data, _ = json.Marshal(filled) // It was read from JSON.
+		data, _ = json.Marshal(filled) // This cannot fail, because filled was decoded from JSON.
 	}
-	if misfit != nil || string(data) == "null" {
-		return nil, misfit
+	if mismatch != nil || string(data) == "null" {
+		return nil, mismatch
 	}
 	return data, nil
 }
 
-// Unmarshal also calls the method Validate() error of the value and of its parts. Numbers in an
-// interface are of the type [json.Number], which is exact. No data at all counts as null.
-func Unmarshal[T any](data []byte) (T, *Misfit) {
-	value, _, misfit := unmarshal[T](bytes.TrimPrefix(data, []byte("\uFEFF")))
-	return value, misfit
+// Unmarshal decodes and checks data, and calls the method Validate() error on the value and its
+// parts if they have one. Numbers in an interface become [json.Number], which is exact. Empty data
+// counts as null.
+func Unmarshal[T any](data []byte) (T, *Mismatch) {
+	value, _, mismatch := unmarshal[T](bytes.TrimPrefix(data, []byte("\uFEFF")))
+	return value, mismatch
 }
 
 // unmarshal also returns the document, if it has put empty lists or maps in place of null.
-func unmarshal[T any](data []byte) (value T, filled any, _ *Misfit) {
+func unmarshal[T any](data []byte) (value T, filled any, _ *Mismatch) {
 	var zero T
 	goType := reflect.TypeFor[T]()
 	if len(bytes.TrimSpace(data)) == 0 {
 		if kind := goType.Kind(); kind == reflect.Slice || kind == reflect.Map {
-			return zero, nil, &Misfit{"", errors.New("it is empty")}
+			return zero, nil, &Mismatch{"", errors.New("it is empty")}
 		}
 		data = []byte("null")
 	}
 	if !utf8.Valid(data) {
-		return zero, nil, &Misfit{"", errors.New("it is not UTF-8")}
+		return zero, nil, &Mismatch{"", errors.New("it is not UTF-8")}
 	}
 	if !json.Valid(data) {
-		return zero, nil, &Misfit{"", fmt.Errorf("it is not JSON: %w", json.Unmarshal(data, new(any)))}
+		return zero, nil, &Mismatch{"", fmt.Errorf("it is not JSON: %w", json.Unmarshal(data, new(any)))}
 	}
 	var document any
-	_ = decode(data, &document) // It is valid.
-	if document == nil && goType.Kind() == reflect.Struct && !readsItself(goType) {
+	_ = decode(data, &document) // This cannot fail, because the JSON is valid.
+	if document == nil && goType.Kind() == reflect.Struct && !hasCustomUnmarshaler(goType) {
 		document = map[string]any{}
 	}
 	err := decode(data, &value)
 	check := checker{isSearching: err != nil}
-	document, misfit := check.value(document, goType, "")
-	if misfit == nil && err != nil {
-		misfit = &Misfit{"", err}
+	document, mismatch := check.checkValue(document, goType, "")
+	if mismatch == nil && err != nil {
+		mismatch = &Mismatch{"", err}
 	}
-	if misfit == nil {
-		misfit = validate(reflect.ValueOf(&value).Elem(), "")
+	if mismatch == nil {
+		mismatch = validate(reflect.ValueOf(&value).Elem(), "")
 	}
-	if misfit != nil {
-		return zero, nil, misfit
+	if mismatch != nil {
+		return zero, nil, mismatch
 	}
 	if check.hasFilled {
 		filled = document
@@ -98,25 +99,25 @@ func decode(data []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// Opaque returns a struct within a type whose fields all stay out of JSON, as happens when their
-// names are in lower case; or nil.
-func Opaque(goType reflect.Type) reflect.Type { return opaqueIn(goType, map[reflect.Type]bool{}) }
+// Opaque returns a struct type within goType that has fields but would encode none of them, as
+// happens when all are unexported. It returns nil if there is no such type.
+func Opaque(goType reflect.Type) reflect.Type { return findOpaque(goType, map[reflect.Type]bool{}) }
 
-func opaqueIn(goType reflect.Type, seen map[reflect.Type]bool) reflect.Type {
-	if seen[goType] || readsItself(goType) {
+func findOpaque(goType reflect.Type, seen map[reflect.Type]bool) reflect.Type {
+	if seen[goType] || hasCustomUnmarshaler(goType) {
 		return nil
 	}
 	seen[goType] = true
 	switch goType.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return opaqueIn(goType.Elem(), seen)
+		return findOpaque(goType.Elem(), seen)
 	case reflect.Struct:
-		fields := fieldsOf(goType)
+		fields := listFields(goType)
 		if goType.NumField() > 0 && len(fields) == 0 {
 			return goType
 		}
 		for _, one := range fields {
-			if found := opaqueIn(goType.FieldByIndex(one.index).Type, seen); found != nil {
+			if found := findOpaque(goType.FieldByIndex(one.index).Type, seen); found != nil {
 				return found
 			}
 		}

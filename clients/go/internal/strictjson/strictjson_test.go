@@ -68,9 +68,9 @@ func TestUnmarshalNamesWhatDoesNotFit(t *testing.T) {
 		`{"by": "", "lines": [{"cents": "1"}]}`:            "lines[0].cents: must be of the type int64, not a JSON string",
 		`{"by": "", "lines": [{"cents": 1.5}]}`:            "lines[0].cents: must be of the type int64, not a JSON number 1.5",
 	} {
-		_, misfit := Unmarshal[order]([]byte(payload))
-		if (misfit == nil) != (want == "") || misfit != nil && !strings.HasPrefix(misfit.Error(), want) {
-			t.Errorf("%s: got %v, want %q", payload, misfit, want)
+		_, mismatch := Unmarshal[order]([]byte(payload))
+		if (mismatch == nil) != (want == "") || mismatch != nil && !strings.HasPrefix(mismatch.Error(), want) {
+			t.Errorf("%s: got %v, want %q", payload, mismatch, want)
 		}
 	}
 }
@@ -78,9 +78,9 @@ func TestUnmarshalNamesWhatDoesNotFit(t *testing.T) {
 func TestIntegersStayExact(t *testing.T) {
 	// The nil slice makes Marshal write the document anew.
 	data, _ := Marshal(order{Gift: &line{math.MaxInt64}, Extra: uint64(math.MaxUint64)})
-	read, misfit := Unmarshal[order](data)
-	if misfit != nil || read.Gift.Cents != math.MaxInt64 || read.Extra != json.Number("18446744073709551615") {
-		t.Errorf("%s is read as %+v, %v", data, read, misfit)
+	read, mismatch := Unmarshal[order](data)
+	if mismatch != nil || read.Gift.Cents != math.MaxInt64 || read.Extra != json.Number("18446744073709551615") {
+		t.Errorf("%s is read as %+v, %v", data, read, mismatch)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestMarshal(t *testing.T) {
 	type loop struct{ Next *loop }
 	endless := &loop{}
 	endless.Next = endless
-	text := func(data []byte, misfit *Misfit) string { return fmt.Sprintf("%s|%v", data, misfit) }
+	text := func(data []byte, mismatch *Mismatch) string { return fmt.Sprintf("%s|%v", data, mismatch) }
 	for _, pair := range [][2]string{
 		{text(Marshal(struct{}{})), "|<nil>"},
 		{text(Marshal[*line](nil)), "|<nil>"},

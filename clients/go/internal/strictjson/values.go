@@ -1,4 +1,4 @@
-// Searches a Go value for the part that is invalid, or that JSON cannot hold.
+// This file searches a Go value for a part that is invalid or that JSON cannot represent.
 
 package strictjson
 
@@ -11,20 +11,20 @@ import (
 
 type validator interface{ Validate() error }
 
-// validate checks the parts first, so that a method can rely on them.
-func validate(value reflect.Value, path string) *Misfit {
+// validate calls the Validate methods from the inside out, so that each can rely on valid parts.
+func validate(value reflect.Value, path string) *Mismatch {
 	for value.Kind() == reflect.Pointer {
 		value = value.Elem()
 	}
 	if !value.IsValid() || !value.CanInterface() {
 		return nil
 	}
-	for at, part := range parts(value, path) {
-		if misfit := validate(part, at); misfit != nil {
-			return misfit
+	for at, part := range iterateParts(value, path) {
+		if mismatch := validate(part, at); mismatch != nil {
+			return mismatch
 		}
 	}
-	if !has[validator](value.Type()) {
+	if !implements[validator](value.Type()) {
 		return nil
 	}
 	if !value.CanAddr() {
@@ -33,7 +33,7 @@ func validate(value reflect.Value, path string) *Misfit {
 		value = copied
 	}
 	if err := value.Addr().Interface().(validator).Validate(); err != nil {
-		return &Misfit{path, err}
+		return &Mismatch{path, err}
 	}
 	return nil
 }
@@ -41,28 +41,28 @@ func validate(value reflect.Value, path string) *Misfit {
 // searchDepthMax ends the search in a value that contains itself.
 const searchDepthMax = 16
 
-// unwritable finds the innermost part that json.Marshal refuses.
-func unwritable(value reflect.Value, path string, err error, depth int) *Misfit {
-	for at, part := range parts(value, path) {
+// findUnencodable finds the innermost part that json.Marshal refuses.
+func findUnencodable(value reflect.Value, path string, err error, depth int) *Mismatch {
+	for at, part := range iterateParts(value, path) {
 		if depth == searchDepthMax || !part.CanInterface() {
 			continue
 		}
 		if _, err := json.Marshal(part.Interface()); err != nil {
-			return unwritable(part, at, err, depth+1)
+			return findUnencodable(part, at, err, depth+1)
 		}
 	}
-	return &Misfit{path, err}
+	return &Mismatch{path, err}
 }
 
-// parts yields what a value contains, by path.
-func parts(value reflect.Value, path string) iter.Seq2[string, reflect.Value] {
+// iterateParts yields the fields, items or entries of a value, each with its path.
+func iterateParts(value reflect.Value, path string) iter.Seq2[string, reflect.Value] {
 	return func(yield func(string, reflect.Value) bool) {
 		switch kind := value.Kind(); {
 		case kind == reflect.Pointer || kind == reflect.Interface:
 			_ = value.IsNil() || yield(path, value.Elem())
-		case readsItself(value.Type()) || value.Type() == reflect.TypeFor[[]byte]():
+		case hasCustomUnmarshaler(value.Type()) || value.Type() == reflect.TypeFor[[]byte]():
 		case kind == reflect.Struct:
-			for _, field := range fieldsOf(value.Type()) {
+			for _, field := range listFields(value.Type()) {
 				part, err := value.FieldByIndexErr(field.index)
 				// An optional field that was left out has nothing to check.
 				isAbsent := err != nil || field.isOptional && part.IsZero()

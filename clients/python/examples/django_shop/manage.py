@@ -1,4 +1,4 @@
-"""A shop whose orders are confirmed by jobs. It needs PostgreSQL, by the PG* variables.
+"""A shop whose orders are confirmed by jobs. It finds PostgreSQL through the PG* variables.
 
 python manage.py migrate
 python manage.py runserver

@@ -1,8 +1,8 @@
 """Client for the schedd task scheduler.
 
-`App` makes jobs of functions. It is built on the client and the worker:
-`Client` and `Worker` block; `AsyncClient` and `AsyncWorker` are the same for asyncio.
-`schedd.models` has the resources and policies, and `schedd.receiver` receives webhooks.
+`App` turns functions into jobs. It is built on `Client` and `Worker`, which block, and on
+`AsyncClient` and `AsyncWorker`, which do the same for asyncio. `schedd.models` defines the
+resources and policies, and `schedd.receiver` receives webhooks.
 """
 
 from schedd._async.awaited import AsyncAwaitedJobs

@@ -1,13 +1,13 @@
-"""The items of `create_many`, without I/O: their batches, and which of them to send again."""
+"""Splits the items of `create_many` into batches and tracks their outcomes. It does no I/O."""
 
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Optional
 
-from schedd._errors import SchedulerError, final_error
+from schedd._errors import SchedulerError, choose_final_error
 from schedd._fields import ScheduleFields, TaskFields
-from schedd._inputs import schedule_json, task_json
+from schedd._inputs import encode_schedule, encode_task
 from schedd._tracing import active_trace_context
 from schedd._wire import Json
 
@@ -17,7 +17,7 @@ BATCH_BYTES_MAX = 2 * 1024 * 1024
 
 @dataclass
 class Item:
-    """One task or schedule. It has a request id of its own, so it can be repeated in any batch."""
+    """One task or schedule. It has its own request id, so it can be resent in any batch."""
 
     body: Json
     request_id: str
@@ -32,44 +32,45 @@ class Item:
             error = replace(error, request_id=self.request_id)
             if error.try_again == "sameRequestId":
                 self.maybe_done = self.maybe_done or error
-            self.error = final_error(error, self.maybe_done)
+            self.error = choose_final_error(error, self.maybe_done)
 
     @property
     def transient_error(self) -> Optional[SchedulerError]:
         error = self.error
         if error is None or error.try_again == "no":
             return None
-        # Schedules do not leave by themselves as tasks do, so a batch does not wait for room.
+        # Unlike tasks, schedules do not go away by themselves, so waiting for the quota of
+        # schedules to free up would be pointless.
         return None if error.metadata.get("limit") == "max_schedules" else error
 
 
-def new_task_json(fields: TaskFields, prefix: str = "") -> Json:
-    return {"traceContext": active_trace_context(), **task_json(TaskFields, fields, prefix)}
+def encode_new_task(fields: TaskFields, prefix: str = "") -> Json:
+    return {"traceContext": active_trace_context(), **encode_task(TaskFields, fields, prefix)}
 
 
-def items_of(tasks: Iterable[TaskFields], request_id: str) -> list[Item]:
+def build_task_items(tasks: Iterable[TaskFields], request_id: str) -> list[Item]:
     items = [(Item({}, f"{request_id}.{at}"), fields) for at, fields in enumerate(tasks)]
     for at, (item, fields) in enumerate(items):
         try:
-            item.body = new_task_json(fields, f"tasks[{at}].")
+            item.body = encode_new_task(fields, f"tasks[{at}].")
             item.id = item.body.get("taskId") or ""
         except SchedulerError as error:
             item.record(error)
     return [item for item, _ in items]
 
 
-def schedule_items_of(schedules: Mapping[str, ScheduleFields], request_id: str) -> list[Item]:
+def build_schedule_items(schedules: Mapping[str, ScheduleFields], request_id: str) -> list[Item]:
     items = [Item({}, f"{request_id}.{at}", name) for at, name in enumerate(schedules)]
     for item in items:
         try:
-            item.body = {**schedule_json(schedules[item.id]), "scheduleId": item.id}
+            item.body = {**encode_schedule(schedules[item.id]), "scheduleId": item.id}
         except SchedulerError as error:
             item.record(error)
     return items
 
 
-def batches_of(items: Sequence[Item]) -> Iterator[list[Item]]:
-    """Leaves out the items that have failed already."""
+def split_into_batches(items: Sequence[Item]) -> Iterator[list[Item]]:
+    """Yields batches within the size limits, and skips items that have already failed."""
     batch: list[Item] = []
     batch_bytes = 0
     for item in (item for item in items if item.error is None):

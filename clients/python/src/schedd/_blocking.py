@@ -28,12 +28,12 @@ Interruption = KeyboardInterrupt
 
 
 def run_handler(handler: Callable[[], T], seconds: float) -> T:
-    """Nothing can interrupt a thread, so the handler has to keep to its time by itself."""
-    return returned_by(handler())
+    """Runs the handler. A thread cannot be interrupted, so `seconds` is not enforced."""
+    return resolve_result(handler())
 
 
-def returned_by(returned: T) -> T:
-    """The result of a handler's call. A coroutine's work has not even begun."""
+def resolve_result(returned: T) -> T:
+    """Returns a handler's result. A coroutine is refused, because its work has not started."""
     if inspect.iscoroutine(returned):
         returned.close()
         raise TypeError("the handler is a coroutine function: use AsyncReceiver, or an async store")
@@ -46,13 +46,13 @@ def each(items: Union[Iterable[T], AsyncIterable[T]]) -> Iterator[T]:
     return iter(items)
 
 
-def to_its_end(work: T) -> T:
-    """Blocking work has ended by the time it is passed."""
+def run_shielded(work: T) -> T:
+    """Returns its argument. Blocking work has already finished, so it needs no shielding."""
     return work
 
 
 class Transport:
-    """Exchanges requests for responses over kept connections. Threads may share it."""
+    """Sends HTTP requests over a pool of keep-alive connections. It is thread-safe."""
 
     def __init__(self, tls: Optional[ssl.SSLContext]) -> None:
         self._tls = tls
@@ -62,24 +62,24 @@ class Transport:
         self.is_closed = False
 
     def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
-        """Raises NoAnswer, at the latest when the monotonic clock reaches `deadline`."""
+        """Sends a request. Raises NoAnswer on failure or at `deadline` on the monotonic clock."""
         connection = response = None
         try:
             connection = self._take_idle(endpoint) or self._connect(endpoint, deadline)
-            connection.settimeout(_left(deadline))
+            connection.settimeout(_seconds_until(deadline))
             connection.sendall(request)
             parser = ResponseParser()
             while response is None:
-                connection.settimeout(_left(deadline))
+                connection.settimeout(_seconds_until(deadline))
                 response = parser.feed(connection.recv(READ_BYTES_MAX))
             return response
         except OSError as error:
-            # Before Python 3.10, a socket's timeout is no TimeoutError.
+            # Before Python 3.10, socket.timeout is not a TimeoutError.
             cause = TimeoutError("timed out") if isinstance(error, socket.timeout) else error
             raise NoAnswer(cause, was_sent=connection is not None) from error
         finally:
             if connection is not None:
-                self._give_back(endpoint, connection, response is not None and response.is_reusable)
+                self._release(endpoint, connection, response is not None and response.is_reusable)
 
     def close(self) -> None:
         with self._lock:
@@ -88,12 +88,14 @@ class Transport:
                 self._idle.pop()[2].close()
 
     def _connect(self, endpoint: Endpoint, deadline: float) -> socket.socket:
-        connection = socket.create_connection((endpoint.host, endpoint.port), _left(deadline))
+        connection = socket.create_connection(
+            (endpoint.host, endpoint.port), _seconds_until(deadline)
+        )
         try:
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if self._tls is None or not endpoint.is_tls:
                 return connection
-            connection.settimeout(_left(deadline))
+            connection.settimeout(_seconds_until(deadline))
             return self._tls.wrap_socket(connection, server_hostname=endpoint.host)
         except BaseException:
             connection.close()
@@ -101,7 +103,8 @@ class Transport:
 
     def _take_idle(self, endpoint: Endpoint) -> Optional[socket.socket]:
         if self._pid != os.getpid():
-            # After a fork, as in gunicorn, two processes would read each other's answers.
+            # The process has forked, as under gunicorn. Drop the inherited connections, or parent
+            # and child would read each other's responses.
             inherited, self._idle = self._idle, []
             self._lock, self._pid = threading.Lock(), os.getpid()
             for _, _, connection in inherited:
@@ -115,7 +118,7 @@ class Transport:
                 connection.close()
         return None
 
-    def _give_back(self, endpoint: Endpoint, connection: socket.socket, is_reusable: bool) -> None:
+    def _release(self, endpoint: Endpoint, connection: socket.socket, is_reusable: bool) -> None:
         with self._lock:
             if is_reusable and not self.is_closed and len(self._idle) < IDLE_CONNECTIONS_MAX:
                 self._idle.append((endpoint, time.monotonic(), connection))
@@ -123,7 +126,7 @@ class Transport:
                 connection.close()
 
 
-def _left(deadline: float) -> float:
+def _seconds_until(deadline: float) -> float:
     seconds = deadline - time.monotonic()
     if seconds <= 0:
         raise TimeoutError("timed out")
@@ -131,7 +134,7 @@ def _left(deadline: float) -> float:
 
 
 def _is_readable(connection: socket.socket) -> bool:
-    """An idle connection is readable once its node has closed it."""
+    """Detects a closed connection: an idle socket becomes readable when the node closes it."""
     with selectors.DefaultSelector() as selector:
         selector.register(connection, selectors.EVENT_READ)
         return bool(selector.select(0))

@@ -1,4 +1,4 @@
-"""The children of a group, and their JSON."""
+"""Defines the children of a group, checks their names, and packs them into requests."""
 
 import contextlib
 import json
@@ -8,7 +8,7 @@ from collections.abc import AsyncIterable, AsyncIterator, Iterable, Iterator, Se
 from dataclasses import dataclass, field, replace
 from typing import Optional, TypeVar, Union
 
-from schedd._batch import new_task_json
+from schedd._batch import encode_new_task
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
 from schedd._wire import Json, encode
@@ -17,49 +17,53 @@ from schedd.models import GroupPolicy
 T = TypeVar("T")
 AnyIterable = Union[Iterable[T], AsyncIterable[T]]
 
-# Begins a name that tells a child's position, and not what it works on.
+# A child that the caller did not name gets this prefix followed by its position.
 POSITION_MARK = "#"
 PART_COUNT_MAX = 1000
 PART_BYTES_MAX = 1024 * 1024
-# Beyond these, only the names of groups are remembered, so that a stream needs little memory.
+# Names are remembered to detect duplicates. Beyond this number only the names of inner groups are
+# kept, so that a long stream of children needs little memory.
 REMEMBERED_NAMES_MAX = 10_000
 
 
 @dataclass(frozen=True)
 class Child:
-    """A task in a group. Adding its name again changes nothing."""
+    """A task in a group. Sending the same child again, as after a crash, changes nothing."""
 
     name: str
     task: TaskFields
     after: Sequence[str] = ()
-    """It runs when these earlier siblings are over."""
+    """The names of earlier siblings that have to end before this child runs."""
     run_if_failed: bool = False
-    """It runs even if some of `after` did not succeed."""
+    """Whether the child runs even if a sibling in `after` did not succeed."""
     children: Optional[AnyIterable["Child"]] = None
-    """Makes it a group, whose `task` runs after these."""
+    """If set, the child is itself a group, and its `task` runs after these children."""
     policy: Optional[GroupPolicy] = None
 
 
 @dataclass
 class Part:
-    """The children of one call."""
+    """The children that are sent in one request."""
 
     children: list[Json] = field(default_factory=list)
     size: int = 0
     inner: Optional[Child] = None
-    """Its last child, if that is a group."""
+    """The part's last child, if that child is itself a group."""
     is_last: bool = False
 
     def take(self, child: Json) -> bool:
-        """False if it has no room."""
+        """Adds a child. Returns False if the part is full."""
         self.size += len(json.dumps(child))
         if len(self.children) == PART_COUNT_MAX or (self.children and self.size > PART_BYTES_MAX):
             return False
         self.children.append(child)
         return True
 
-    def naming(self, error: SchedulerError) -> SchedulerError:
-        """The server names a child by its place in one call, which the caller does not know."""
+    def name_children_in(self, error: SchedulerError) -> SchedulerError:
+        """Replaces the children's indexes in an error by their names.
+
+        The server refers to a child by its index in one request, which the caller does not know.
+        """
         names = {str(at): f'"{one["name"]}"' for at, one in enumerate(self.children)}
 
         def by_name(said: str) -> str:
@@ -75,17 +79,20 @@ class Part:
 
 
 def claim_name(names: dict[str, object], child: Child) -> None:
-    """In another call, the server would take a second child of this name for a retry."""
+    """Records the child's name, and raises if an earlier child has the same name.
+
+    The server cannot detect this across requests, where it would treat the second child as a retry.
+    """
     is_kept = child.children is not None or len(names) < REMEMBERED_NAMES_MAX
     claim = object()
-    # In one step, since the threads of a handler share the names.
+    # setdefault checks and records atomically, because a handler's threads share `names`.
     holder = names.setdefault(child.name, claim) if is_kept else names.get(child.name, claim)
     if holder is not claim:
         why = "is that of an earlier child; choose another"
         raise invalid_argument(f'children["{child.name}"].name', why)
 
 
-def child_json(child: Child) -> Json:
+def encode_child(child: Child) -> Json:
     if not isinstance(child, Child):
         raise invalid_argument("children", "give Child(name, task) for each")
     path = f'children["{child.name}"].'
@@ -94,22 +101,26 @@ def child_json(child: Child) -> Json:
     policy = None if child.children is None else child.policy or GroupPolicy()
     return {
         "name": encode(str, child.name, f"{path}name"),
-        "task": new_task_json(child.task, f"{path}task."),
+        "task": encode_new_task(child.task, f"{path}task."),
         "after": encode(Sequence[str], child.after, f"{path}after"),
         "runIfFailed": encode(bool, child.run_if_failed, f"{path}run_if_failed"),
         "group": encode(GroupPolicy, policy, f"{path}policy"),
     }
 
 
-_begun: "weakref.WeakSet[object]" = weakref.WeakSet()
+_used_iterators: "weakref.WeakSet[object]" = weakref.WeakSet()
 
 
-def unread(items: AnyIterable[T]) -> AnyIterable[T]:
-    """A generator that has raised or ended looks empty, which would seal its group too soon."""
+def ensure_unread(items: AnyIterable[T]) -> AnyIterable[T]:
+    """Returns `items`, and raises if it is an iterator that was passed here before.
+
+    A generator that has raised or ended looks empty. Using it again would seal its group although
+    children are missing.
+    """
     if isinstance(items, (Iterator, AsyncIterator)):
-        # Built-in iterators such as `map` have no weak references.
+        # Built-in iterators such as `map` do not support weak references, so they are not checked.
         with contextlib.suppress(TypeError):
-            if items in _begun:
+            if items in _used_iterators:
                 raise invalid_argument("members", "were read before: make a new iterator")
-            _begun.add(items)
+            _used_iterators.add(items)
     return items

@@ -1,4 +1,4 @@
-"""Payloads and results: Python values to bytes with a content type, and back."""
+"""Converts payloads and results between Python values and bytes with a content type."""
 
 import json
 from typing import Any, NamedTuple
@@ -15,9 +15,9 @@ class Content(NamedTuple):
 
 
 def encode_content(value: object) -> Content:
-    """Bytes and text pass through, None is nothing, and the rest is JSON.
+    """Encodes bytes and strings as they are, None as empty content, and other values as JSON.
 
-    Raises TypeError or ValueError for what JSON cannot hold.
+    Raises TypeError or ValueError if JSON cannot represent the value.
     """
     if isinstance(value, Content):
         return value
@@ -32,7 +32,10 @@ def encode_content(value: object) -> Content:
 
 
 def encode_result(value: object, bytes_max: int = RESULT_BYTES_MAX) -> Content:
-    """Never raises: no return value turns completed work into a failure (CLIENT-13)."""
+    """Encodes a handler's result, and truncates it if necessary.
+
+    It never raises, because a return value must not turn finished work into a failure (CLIENT-13).
+    """
     try:
         data, content_type, _ = encode_content(value)
     except Exception as error:
@@ -46,17 +49,19 @@ def encode_result(value: object, bytes_max: int = RESULT_BYTES_MAX) -> Content:
 
 
 def omitted_result(why: str) -> Content:
-    """A note that stands for a result."""
-    return Content(cut_text(f"the result was left out: {why}", 4096).encode(), TEXT, truncated=True)
+    """Returns a note that is stored in place of a result that cannot be stored."""
+    return Content(
+        truncate_text(f"the result was left out: {why}", 4096).encode(), TEXT, truncated=True
+    )
 
 
-def cut_text(text: str, bytes_max: int) -> str:
-    """Cuts between characters, and replaces what UTF-8 cannot hold."""
+def truncate_text(text: str, bytes_max: int) -> str:
+    """Truncates at a character boundary, and replaces characters that UTF-8 cannot encode."""
     return text.encode(errors="replace")[:bytes_max].decode(errors="ignore")
 
 
 def decode_content(data: bytes, content_type: str) -> Any:
-    """Raises ValueError if the data is not what its type says."""
+    """Decodes data by its content type. Raises ValueError if JSON is malformed."""
     media_type = content_type.partition(";")[0].strip().lower()
     if media_type.startswith("text/"):
         return data.decode(errors="replace")

@@ -21,15 +21,15 @@ def dedupe(
     scope: str = "",
     wait_timeout: timedelta = timedelta(seconds=10),
 ) -> Callable[[WorkerTask], Any]:
-    """Wraps a handler so that it succeeds at most once per task; later attempts get its result.
+    """Wraps a handler so that it succeeds at most once per task. Later attempts get its result.
 
     Args:
-        handler: Gets the task and the store's context. With PostgreSQL that is the transaction
-            which records the result: write through it, and leave the commit to the store. It rolls
-            back if the handler raises or is told to stop.
-        store: From `schedd.receiver`. A coroutine function needs an async one.
-        scope: A prefix for the keys, for when namespaces or clusters share a store.
-        wait_timeout: How long an attempt waits for another that is still running.
+        handler: Is called with the task and the store's context. With PostgreSQL the context is
+            the transaction that records the result: write through it, and leave the commit to the
+            store. The transaction rolls back if the handler raises or the attempt is aborted.
+        store: A store from `schedd.receiver`. A coroutine function needs an async store.
+        scope: A prefix for the store's keys. Set it if namespaces or clusters share a store.
+        wait_timeout: How long an attempt waits for another attempt that is still running.
     """
     if inspect.iscoroutinefunction(store.once):
         return AsyncOnce(cast(Any, handler), cast(Any, store), scope, wait_timeout).run

@@ -1,4 +1,4 @@
-"""Durations as `schedctl` takes them, such as "90s" or "1d12h"."""
+"""Parses durations in the syntax of `schedctl`, such as "90s" or "1d12h"."""
 
 import re
 from datetime import timedelta
@@ -20,21 +20,21 @@ _UNITS = {
 }
 
 
-def duration_of(value: object, name: str) -> timedelta:
-    """A bare number is refused, since nothing says its unit."""
+def parse_duration(value: object, name: str) -> timedelta:
+    """Converts a timedelta or a string. A bare number is refused, because it has no unit."""
     if isinstance(value, timedelta):
         return value
     wrong = invalid_argument(name, f'is {value!r}; give a timedelta, or a text such as "90s"')
     if not isinstance(value, str) or not re.fullmatch(f"(?:{_PART})+", value.strip()):
         raise wrong
     try:
-        parts = (float(number) * _unit_of(unit) for number, unit in re.findall(_PART, value))
+        parts = (float(number) * _parse_unit(unit) for number, unit in re.findall(_PART, value))
         return sum(parts, timedelta())
     except (LookupError, OverflowError):
         raise wrong from None
 
 
-def _unit_of(name: str) -> timedelta:
+def _parse_unit(name: str) -> timedelta:
     for names, unit in _UNITS.items():
         if re.fullmatch(names, name):
             return unit

@@ -1,4 +1,4 @@
-"""SchedulerError, and its construction from what a node answers."""
+"""Defines SchedulerError, and builds it from a node's error response."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -11,7 +11,7 @@ TryAgain = Literal["yes", "no", "sameRequestId"]
 
 @dataclass(frozen=True)
 class FieldViolation:
-    """A wrong field of a request, and how to fix it."""
+    """An invalid field of a request, and how to fix it."""
 
     field: str
     description: str
@@ -19,22 +19,27 @@ class FieldViolation:
 
 @dataclass(eq=False)
 class SchedulerError(Exception):
-    """What every failed call raises."""
+    """The exception that every failed call raises."""
 
     code: str
-    """The server's code, such as `TASK_NOT_FOUND`, or one of the client: `UNAVAILABLE` (no node
-    answered), `DEADLINE_EXCEEDED` (a read took too long), `OUTCOME_UNKNOWN` (a write was sent, and
-    its answer is missing), `CLOSED`."""
+    """The server's error code, such as `TASK_NOT_FOUND`, or one of the client's own codes.
+
+    Those are `UNAVAILABLE` (no node answered), `DEADLINE_EXCEEDED` (a read took too long),
+    `OUTCOME_UNKNOWN` (a write was sent, but no response arrived) and `CLOSED`.
+    """
     message: str
     try_again: TryAgain = "no"
-    """`yes`: nothing happened. `no`: a retry will not help. `sameRequestId`: the write may have
-    been applied; repeat it with `request_id` to find out."""
+    """Whether to retry the call.
+
+    `yes` means that nothing was changed, and `no` that a retry will not help. `sameRequestId` means
+    that the write may have been applied, so repeat it with `request_id` to find out.
+    """
     violations: Sequence[FieldViolation] = ()
-    """With `INVALID_ARGUMENT`: each wrong field and its fix."""
+    """The invalid fields, if the code is `INVALID_ARGUMENT`."""
     metadata: Mapping[str, str] = field(default_factory=dict)
     """Details from the server, such as the current etag or the name of a limit."""
     request_id: Optional[str] = None
-    """Set for writes."""
+    """The request id, if the call was a write."""
     endpoint: Optional[str] = None
     """The last node that was tried."""
     retry_after: timedelta = timedelta()
@@ -43,7 +48,7 @@ class SchedulerError(Exception):
     """True if a node returned the error, false if the client raised it."""
 
     def __post_init__(self) -> None:
-        # Pickle calls the class with `args`, as when an error leaves a process pool.
+        # Pickle rebuilds an exception from `args`, for example when it leaves a process pool.
         self.args = (self.code, self.message)
 
     def __str__(self) -> str:
@@ -51,21 +56,21 @@ class SchedulerError(Exception):
 
 
 def invalid_argument(name: str, description: str) -> SchedulerError:
-    """A refusal by the client itself; nothing was sent."""
+    """Builds the error for an argument that the client refuses before it sends anything."""
     violations = [FieldViolation(name, description)]
     return SchedulerError("INVALID_ARGUMENT", f"{name}: {description}", violations=violations)
 
 
-def cancellation(request_id: Optional[str], try_again: TryAgain) -> SchedulerError:
-    """The cause of the CancelledError or KeyboardInterrupt that ends a call."""
+def build_cancellation(request_id: Optional[str], try_again: TryAgain) -> SchedulerError:
+    """Builds the `__cause__` for a CancelledError or KeyboardInterrupt that interrupts a call."""
     message = "the call was cancelled by its caller"
     if request_id is not None:
         message += f"; its request id is {request_id}"
     return SchedulerError("CANCELLED", message, try_again, request_id=request_id)
 
 
-def error_of_status(status: Mapping[str, Any]) -> SchedulerError:
-    """Reads a google.rpc.Status: the error of a call, of a batch's item or of an operation."""
+def parse_status(status: Mapping[str, Any]) -> SchedulerError:
+    """Parses a google.rpc.Status, which is the error of a call, a batch item or an operation."""
     code = str(status.get("status", "UNKNOWN"))
     error = SchedulerError(code, str(status.get("message", "")), answered=True)
     for detail in status.get("details", ()):
@@ -85,11 +90,13 @@ def error_of_status(status: Mapping[str, Any]) -> SchedulerError:
     return error
 
 
-def final_error(last: SchedulerError, maybe_done: Optional[SchedulerError]) -> SchedulerError:
-    """The error to give up with.
+def choose_final_error(
+    last: SchedulerError, maybe_done: Optional[SchedulerError]
+) -> SchedulerError:
+    """Chooses the error to raise when the client stops retrying.
 
-    If an earlier try of a write may have been applied, the outcome stays unknown: a later
-    transient refusal proves nothing about that try (CLIENT-2).
+    `maybe_done` is the error of an earlier try that may have applied the write. In that case the
+    outcome stays unknown, because a later transient error proves nothing about that try (CLIENT-2).
     """
     if maybe_done is None or last.try_again == "no":
         return last

@@ -9,7 +9,7 @@ from schedd import models
 
 
 class TemplateFields(TypedDict, total=False):
-    """What the tasks of a schedule are like."""
+    """The fields of a schedule's tasks."""
 
     queue: str
     """As in Task."""
@@ -252,7 +252,7 @@ class QueueFields(TypedDict, total=False):
 
 
 class Overrides(TypedDict, total=False):
-    """What differs in a trigger or a redrive."""
+    """The changes for a trigger or a redrive."""
 
     payload: object
     """Bytes are sent unchanged, a string as UTF-8 `text/plain`, anything else as JSON."""
@@ -287,7 +287,7 @@ API_NAMES = {
     "task": "task_template"
 }
 
-# All that an update of a schedule can change.
+# The fields that an update of a schedule can change.
 DEFINITION_MASK = ",".join([
     "spec", "description", "labels", "metadata", "taskTemplate", "overlapPolicy",
     "maxConcurrentRuns", "bufferLimit", "catchup", "jitter", "maxRuns", "pausePolicy", "completion",

@@ -1,7 +1,7 @@
-"""HTTP/1.1 as bytes, without I/O: the blocking and the asyncio transport share it.
+"""Formats HTTP/1.1 requests and parses responses for both transports. It does no I/O.
 
-The standard library has no client for asyncio, and its blocking one cannot bound the time of a
-whole exchange.
+The standard library has no HTTP client for asyncio, and its blocking client cannot limit the total
+time of a request.
 """
 
 import re
@@ -12,8 +12,8 @@ HEAD_BYTES_MAX = 64 * 1024
 BODY_BYTES_MAX = 64 * 1024 * 1024
 READ_BYTES_MAX = 256 * 1024
 
-# A node closes a connection that was idle for five seconds. A write that crosses that close has an
-# unknown outcome, so the client lets go first.
+# A node closes a connection that has been idle for five seconds. A write that is sent at that
+# moment has an unknown outcome, so the client discards idle connections earlier.
 IDLE_SECONDS_MAX = 3.0
 
 
@@ -44,10 +44,10 @@ class NoAnswer(Exception):
 
 
 class BadResponse(OSError):
-    """The bytes of a connection are no whole HTTP response."""
+    """The received bytes are not a complete HTTP response."""
 
 
-def request_bytes(verb: str, target: str, headers: Mapping[str, str], body: bytes) -> bytes:
+def format_request(verb: str, target: str, headers: Mapping[str, str], body: bytes) -> bytes:
     lines = [f"{verb} {target} HTTP/1.1", *(f"{name}: {one}" for name, one in headers.items())]
     if verb != "GET":
         lines += ["content-type: application/json", f"content-length: {len(body)}"]
@@ -60,10 +60,10 @@ class ResponseParser:
     def __init__(self) -> None:
         self._buffer = bytearray()
         self._is_closed = False
-        self._steps = self._response()
+        self._steps = self._read_response()
 
     def feed(self, data: bytes) -> Optional[HttpResponse]:
-        """Takes what was received, or b"" at the end. None: the response is not whole yet."""
+        """Consumes received bytes, or b"" at the end. Returns the response once it is complete."""
         self._buffer += data
         self._is_closed = not data
         try:
@@ -75,26 +75,26 @@ class ResponseParser:
             raise BadResponse("the connection was closed")
         return None
 
-    def _response(self) -> Generator[None, None, HttpResponse]:
+    def _read_response(self) -> Generator[None, None, HttpResponse]:
         status = 100
         while status < 200:
-            status, headers, is_reusable = yield from self._head()
+            status, headers, is_reusable = yield from self._read_head()
         if status in (204, 304):
             body = b""
         elif headers.get("transfer-encoding", "").lower() == "chunked":
-            body = yield from self._chunks()
+            body = yield from self._read_chunks()
         elif "content-length" in headers:
-            body = yield from self._take(_size(headers["content-length"], 10))
+            body = yield from self._read_exactly(_parse_size(headers["content-length"], 10))
         else:
-            body, is_reusable = (yield from self._rest()), False
+            body, is_reusable = (yield from self._read_to_end()), False
         return HttpResponse(status, headers, body, is_reusable and not self._buffer)
 
-    def _head(self) -> Generator[None, None, tuple[int, dict[str, str], bool]]:
+    def _read_head(self) -> Generator[None, None, tuple[int, dict[str, str], bool]]:
         while len(self._buffer) < len(b"HTTP/"):
             yield
         if not self._buffer.startswith(b"HTTP/"):
             raise BadResponse("it does not speak HTTP/1.1; is this the admin port (7402)?")
-        first, *lines = (yield from self._until(b"\r\n\r\n")).split("\r\n")
+        first, *lines = (yield from self._read_until(b"\r\n\r\n")).split("\r\n")
         found = re.match(r"HTTP/1\.([01]) ([1-5][0-9][0-9])( |$)", first)
         if found is None:
             raise BadResponse("the status line is malformed")
@@ -103,31 +103,31 @@ class ResponseParser:
         is_reusable = found[1] == "1" and "close" not in headers.get("connection", "").lower()
         return int(found[2]), headers, is_reusable
 
-    def _chunks(self) -> Generator[None, None, bytes]:
+    def _read_chunks(self) -> Generator[None, None, bytes]:
         body = bytearray()
-        while size := _size((yield from self._until(b"\r\n")).partition(";")[0], 16):
+        while size := _parse_size((yield from self._read_until(b"\r\n")).partition(";")[0], 16):
             _check_size(len(body) + size)
-            body += yield from self._take(size)
-            if (yield from self._take(2)) != b"\r\n":
+            body += yield from self._read_exactly(size)
+            if (yield from self._read_exactly(2)) != b"\r\n":
                 raise BadResponse("a chunk is longer than it says")
-        while (yield from self._until(b"\r\n")):
+        while (yield from self._read_until(b"\r\n")):
             pass  # Trailers.
         return bytes(body)
 
-    def _rest(self) -> Generator[None, None, bytes]:
+    def _read_to_end(self) -> Generator[None, None, bytes]:
         while not self._is_closed:
             _check_size(len(self._buffer))
             yield
-        return (yield from self._take(len(self._buffer)))
+        return (yield from self._read_exactly(len(self._buffer)))
 
-    def _until(self, mark: bytes) -> Generator[None, None, str]:
+    def _read_until(self, mark: bytes) -> Generator[None, None, str]:
         while (end := self._buffer.find(mark, 0, HEAD_BYTES_MAX)) < 0:
             if len(self._buffer) >= HEAD_BYTES_MAX:
                 raise BadResponse(f"the headers are longer than {HEAD_BYTES_MAX} bytes")
             yield
-        return (yield from self._take(end + len(mark)))[:end].decode("latin-1")
+        return (yield from self._read_exactly(end + len(mark)))[:end].decode("latin-1")
 
-    def _take(self, count: int) -> Generator[None, None, bytes]:
+    def _read_exactly(self, count: int) -> Generator[None, None, bytes]:
         _check_size(count)
         while len(self._buffer) < count:
             yield
@@ -136,7 +136,7 @@ class ResponseParser:
         return taken
 
 
-def _size(text: str, base: int) -> int:
+def _parse_size(text: str, base: int) -> int:
     if not re.fullmatch(r"[0-9]{1,16}" if base == 10 else r"[0-9a-fA-F]{1,16}", text):
         raise BadResponse("a length is malformed")
     return int(text, base)

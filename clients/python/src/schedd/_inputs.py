@@ -1,4 +1,4 @@
-"""The JSON of the keyword arguments that `_fields.py` declares."""
+"""Checks the keyword arguments that `_fields.py` declares, and converts them to the API's JSON."""
 
 import re
 from collections.abc import Mapping
@@ -16,20 +16,20 @@ from schedd._fields import (
     TemplateFields,
     TimeFields,
 )
-from schedd._wire import Json, check_names, encode, encode_fields, hints_of, json_name
+from schedd._wire import Json, check_names, encode, encode_fields, resolve_hints, to_json_name
 
 _JSON_SCALAR = re.compile(r'-?\d+(\.\d+)?([eE][+-]?\d+)?|true|false|null|".*"')
 
 _TARGETS = ("webhook", "worker", "message")
 
 
-def task_json(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
-    """A task, or the part of one that `shape` declares."""
+def encode_task(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
+    """Encodes the fields of a task. `shape` is the TypedDict that lists the allowed fields."""
     check_names(shape, fields, prefix)
     plain = {key: one for key, one in fields.items() if key not in (*_TARGETS, "payload")}
-    json = _renamed_json(shape, plain, prefix)
+    json = _encode_keywords(shape, plain, prefix)
     if any(fields.get(key) is not None for key in _TARGETS):
-        json["target"] = _target_json(fields, prefix)
+        json["target"] = _encode_target(fields, prefix)
     if "payload" in fields:
         try:
             content = encode_content(fields["payload"])
@@ -41,10 +41,11 @@ def task_json(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
     return json
 
 
-def overrides_json(fields: Mapping[str, Any]) -> Optional[Json]:
-    json = task_json(Overrides, fields)
+def encode_overrides(fields: Mapping[str, Any]) -> Optional[Json]:
+    json = encode_task(Overrides, fields)
     payload = fields.get("payload")
-    # The node keeps a type that fits the new bytes, but it would take the text "42" for a number.
+    # If no content type is sent, the node keeps the old one where it fits the new payload. That
+    # would turn the string "42" into a JSON number, so the type is sent for such strings.
     is_like_json = isinstance(payload, str) and _JSON_SCALAR.fullmatch(payload.strip())
     if not fields.get("content_type") and not is_like_json:
         json.pop("contentType", None)
@@ -53,7 +54,7 @@ def overrides_json(fields: Mapping[str, Any]) -> Optional[Json]:
     return json or None
 
 
-def spec_json(fields: Mapping[str, Any]) -> Json:
+def encode_spec(fields: Mapping[str, Any]) -> Json:
     check_names(TimeFields, fields)
     lists = dict(fields)
     if isinstance(lists.get("every"), timedelta):
@@ -63,31 +64,32 @@ def spec_json(fields: Mapping[str, Any]) -> Json:
     for key in ("cron", "every", "rrule"):
         if isinstance(lists.get(key), (str, models.IntervalSpec)):
             lists[key] = [lists[key]]
-    json = _renamed_json(TimeFields, lists)
-    # One way to give the times replaces the others: the server would run their union.
+    json = _encode_keywords(TimeFields, lists)
+    # Setting one kind of recurrence clears the others. Otherwise an update from a cron expression
+    # to an interval would keep both, and the server would run both.
     ways = dict.fromkeys(("cron", "intervals", "rrules", "times"))
     return {**ways, **json} if ways.keys() & json.keys() else json
 
 
-def schedule_json(fields: Mapping[str, Any]) -> Json:
+def encode_schedule(fields: Mapping[str, Any]) -> Json:
     check_names(ScheduleFields, fields)
-    times = {key: one for key, one in fields.items() if key in hints_of(TimeFields)}
+    times = {key: one for key, one in fields.items() if key in resolve_hints(TimeFields)}
     rest = {key: one for key, one in fields.items() if key not in times and key != "task"}
-    json = _renamed_json(ScheduleFields, rest)
+    json = _encode_keywords(ScheduleFields, rest)
     if times:
-        json["spec"] = spec_json(times)
+        json["spec"] = encode_spec(times)
     if fields.get("task"):
-        json["taskTemplate"] = task_json(TemplateFields, fields["task"], "task.")
+        json["taskTemplate"] = encode_task(TemplateFields, fields["task"], "task.")
     return json
 
 
-def queue_json(fields: Mapping[str, Any]) -> Json:
+def encode_queue(fields: Mapping[str, Any]) -> Json:
     check_names(QueueFields, fields)
-    return _renamed_json(QueueFields, fields)
+    return _encode_keywords(QueueFields, fields)
 
 
-def update_mask(json: Json) -> str:
-    """Names the given fields, so that None and empty values clear theirs."""
+def build_update_mask(json: Json) -> str:
+    """Builds a mask of all given fields, so that None or an empty value clears its field."""
     paths: list[str] = []
     for key, value in json.items():
         paths += [f"{key}.{part}" for part in value] if key in ("spec", "taskTemplate") else [key]
@@ -96,32 +98,35 @@ def update_mask(json: Json) -> str:
     return ",".join(paths)
 
 
-def filter_json(shape: type, fields: Mapping[str, Any]) -> Json:
-    """A filter for a query, which cannot hold a list of ranges."""
+def encode_filter(shape: type, fields: Mapping[str, Any]) -> Json:
+    """Encodes a filter for a URL's query string, which cannot hold a list of status ranges."""
     if fields.get("http_statuses"):
         raise invalid_argument("http_statuses", "works only in redrive_all and purge")
     return encode_fields(shape, fields)
 
 
-def bulk_filter_json(shape: type, fields: Mapping[str, Any]) -> Json:
-    """Refuses an empty part: it is usually an unset variable, and would match more."""
+def encode_bulk_filter(shape: type, fields: Mapping[str, Any]) -> Json:
+    """Encodes the filter of a bulk change, and refuses empty values.
+
+    An empty value usually comes from an unset variable, and would match more than was intended.
+    """
     json = encode_fields(shape, fields)
     for key in fields:
-        value = json[json_name(key)]
+        value = json[to_json_name(key)]
         if value in (None, [], {}) or (isinstance(value, str) and not value.strip()):
             raise invalid_argument(key, "is empty: give a value, or leave it out")
     return json
 
 
-def _renamed_json(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
-    hints = hints_of(shape)
+def _encode_keywords(shape: type, fields: Mapping[str, Any], prefix: str = "") -> Json:
+    hints = resolve_hints(shape)
     return {
-        json_name(API_NAMES.get(key, key)): encode(hints[key], one, prefix + key)
+        to_json_name(API_NAMES.get(key, key)): encode(hints[key], one, prefix + key)
         for key, one in fields.items()
     }
 
 
-def _target_json(fields: Mapping[str, Any], prefix: str) -> Json:
+def _encode_target(fields: Mapping[str, Any], prefix: str) -> Json:
     key, *others = (key for key in _TARGETS if fields.get(key) is not None)
     name, value = prefix + key, fields[key]
     if others:

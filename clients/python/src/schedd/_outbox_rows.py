@@ -1,6 +1,6 @@
-"""A task as a row of the outbox has it: with the names and units of the TypeScript client.
+"""Converts a task to an outbox row, which uses the names and units of the TypeScript client.
 
-They follow from the Python ones by rules, so a new field of the API needs no line here.
+Those names are derived from the Python ones by rules, so a new API field needs no change here.
 """
 
 import base64
@@ -12,16 +12,16 @@ from datetime import datetime, timedelta
 from typing import Any, Optional
 
 from schedd import models
-from schedd._batch import new_task_json
+from schedd._batch import encode_new_task
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
-from schedd._wire import Json, json_name, ms_of, without_unset
+from schedd._wire import Json, to_json_name, to_milliseconds, without_unset
 
 PAYLOAD_BYTES_MAX = 1024 * 1024
 PRIORITY_MAX = 9
 
 _DESTINATIONS = ("rabbitmq", "nats", "redisStream", "kafka", "sqs")
-# The characters and the greatest length of each name.
+# The allowed characters and the maximum length of each name.
 _NAMES = {
     "task_id": ("A-Za-z0-9_.:~-", 200),
     "queue": ("A-Za-z0-9_.-", 100),
@@ -29,11 +29,11 @@ _NAMES = {
 }
 
 
-def row_of(fields: TaskFields, namespace: Optional[str], prefix: str) -> Json:
-    """Raises what `create` would before it sends, and what a node would for the usual mistakes."""
-    wire = without_unset(new_task_json(fields, prefix))
+def build_row(fields: TaskFields, namespace: Optional[str], prefix: str) -> Json:
+    """Builds a row. It checks what `create` would, and the mistakes a node most often refuses."""
+    wire = without_unset(encode_new_task(fields, prefix))
     _check(fields, wire, prefix)
-    row = _members_of({key: one for key, one in fields.items() if key != "payload"})
+    row = _convert_fields({key: one for key, one in fields.items() if key != "payload"})
     payload = fields.get("payload")
     if isinstance(payload, (bytes, bytearray, memoryview)):
         row["payloadBase64"] = wire["payload"]
@@ -45,38 +45,39 @@ def row_of(fields: TaskFields, namespace: Optional[str], prefix: str) -> Json:
     row.update({key: wire[key] for key in ("contentType", "traceContext") if wire.get(key)})
     if namespace:
         row["namespace"] = namespace
-    # With a key the server picks the id, so that the task lands on the key's shard.
+    # A task with a dedupe key or an ordering key has to be on that key's shard, so the server
+    # chooses its id.
     is_keyed = row.get("dedupe") or row.get("orderingKey")
     row["taskId"] = row.get("taskId") or ("" if is_keyed else str(uuid.uuid4()))
     return row
 
 
-def _members_of(values: Mapping[str, Any]) -> Json:
+def _convert_fields(values: Mapping[str, Any]) -> Json:
     members: Json = {}
     for key, value in values.items():
         if value is None or (key in ("delivery_guarantee", "if_exists") and value == "UNSPECIFIED"):
             continue
         if isinstance(value, models.Target):
             target = {"webhook": value.webhook, "message": value.queue, "worker": value.worker}
-            members.update(_members_of(target))
+            members.update(_convert_fields(target))
         elif key == "http_statuses":
             members["statuses"] = [[one.first, one.last] for one in value]
         elif not _is_list(value) or value:
             items = value if _is_list(value) else [value]
             unit = "Ms" if any(isinstance(one, timedelta) for one in items) else ""
-            members[json_name(key) + unit] = _value_of(value)
+            members[to_json_name(key) + unit] = _convert_value(value)
     return members
 
 
-def _value_of(value: Any) -> Any:
+def _convert_value(value: Any) -> Any:
     if isinstance(value, (datetime, timedelta)):
-        return ms_of(value)
+        return to_milliseconds(value)
     if dataclasses.is_dataclass(value):
         unset = {one.name: one.default for one in dataclasses.fields(value)}
-        return _members_of({key: one for key, one in vars(value).items() if one != unset[key]})
+        return _convert_fields({key: one for key, one in vars(value).items() if one != unset[key]})
     if isinstance(value, Mapping):
         return dict(value)
-    return [_value_of(one) for one in value] if _is_list(value) else value
+    return [_convert_value(one) for one in value] if _is_list(value) else value
 
 
 def _is_list(value: object) -> bool:

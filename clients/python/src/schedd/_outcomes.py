@@ -1,13 +1,13 @@
-"""What a worker's handler may raise, and how the end of an attempt is reported."""
+"""Defines the exceptions that a handler may raise, and builds the reports that end an attempt."""
 
 import traceback
 from datetime import datetime, timedelta, timezone
 from typing import Literal, NamedTuple, Optional, Union
 
-from schedd._content import Content, cut_text
+from schedd._content import Content, truncate_text
 from schedd._wire import Json, encode
 
-# The server stores no more than this.
+# These are the server's limits for the parts of a stored error.
 MESSAGE_BYTES_MAX = 4 * 1024
 STACK_BYTES_MAX = 8 * 1024
 ERROR_TYPE_BYTES_MAX = 128
@@ -16,7 +16,7 @@ AbortCause = Literal[
     "CANCELLED", "TIMED_OUT", "LEASE_LOST", "TERMINATED", "REPLACED", "WORKER_STOPPED"
 ]
 
-_SENTENCES: dict[AbortCause, str] = {
+_ABORT_MESSAGES: dict[AbortCause, str] = {
     "CANCELLED": "the task was cancelled",
     "TIMED_OUT": "the attempt took longer than the task allows",
     "LEASE_LOST": "the lease was lost, or could not be renewed in time",
@@ -27,7 +27,7 @@ _SENTENCES: dict[AbortCause, str] = {
 
 
 class NonRetryableError(Exception):
-    """Fails the task for good: it becomes a dead letter."""
+    """Fails the task without retries, which makes it a dead letter."""
 
 
 class RetryAfter(Exception):
@@ -40,7 +40,7 @@ class RetryAfter(Exception):
 
 
 class Snooze(Exception):
-    """Postpones the task by 1 second to 366 days. This attempt does not count."""
+    """Postpones the task by 1 second to 366 days, without using up an attempt."""
 
     def __init__(self, until: Union[timedelta, datetime], *, reset_attempts: bool = False) -> None:
         super().__init__("the task is put off")
@@ -50,10 +50,10 @@ class Snooze(Exception):
 
 
 class AttemptAborted(BaseException):
-    """The handler has to stop. Like `asyncio.CancelledError`, it passes `except Exception`."""
+    """The handler has to stop. Like CancelledError, it is not caught by `except Exception`."""
 
     def __init__(self, cause: AbortCause) -> None:
-        super().__init__(_SENTENCES[cause])
+        super().__init__(_ABORT_MESSAGES[cause])
         self.cause = cause
 
 
@@ -63,15 +63,15 @@ class Outcome(NamedTuple):
     verb: Literal["complete", "fail", "snooze", "release"]
     fields: Json
     wait: Optional[timedelta] = None
-    """The wait that the fields ask for."""
+    """The retry or snooze delay that `fields` requests."""
 
     @property
-    def counts_late(self) -> bool:
-        """Whether it is worth a report even after the lease has ended."""
+    def is_accepted_late(self) -> bool:
+        """Whether the server accepts this outcome even after the lease has ended."""
         return "acceptLate" in self.fields.get("completed", ())
 
 
-def completed(result: Content, *, accept_late: bool = False) -> Outcome:
+def build_success(result: Content, *, accept_late: bool = False) -> Outcome:
     data = encode(bytes, result.data, "result")
     fields = {"data": data, "contentType": result.content_type, "truncated": result.truncated}
     if accept_late:
@@ -79,55 +79,56 @@ def completed(result: Content, *, accept_late: bool = False) -> Outcome:
     return Outcome("complete", {"completed": fields})
 
 
-def snoozed(until: Union[timedelta, datetime], reset_attempts: bool) -> Outcome:
+def build_snooze(until: Union[timedelta, datetime], reset_attempts: bool) -> Outcome:
     name, hint = ("until", datetime) if isinstance(until, datetime) else ("delay", timedelta)
     fields = {name: encode(hint, until, "until"), "resetAttempts": reset_attempts}
     wait = until - datetime.now(timezone.utc) if isinstance(until, datetime) else until
     return Outcome("snooze", {"snoozed": fields}, wait)
 
 
-def outcome_of_error(error: BaseException, cause: Optional[AbortCause]) -> Outcome:
-    """`cause` is why the handler was told to stop, if it was."""
+def convert_error_to_outcome(error: BaseException, cause: Optional[AbortCause]) -> Outcome:
+    """Builds the report for an exception. `cause` is set if the attempt was aborted."""
     if isinstance(error, Snooze):
-        return snoozed(error.until, error.reset_attempts)
-    # An abort surfaces as any error, but these two are the handler's own verdict.
+        return build_snooze(error.until, error.reset_attempts)
+    # After an abort, any exception is assumed to result from the abort, except for these two, which
+    # the handler raises deliberately.
     if isinstance(error, (NonRetryableError, RetryAfter)):
         cause = None
     stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     delay = error.delay if isinstance(error, RetryAfter) else None
     failed = {
-        "message": cut_text(_message_of(error), MESSAGE_BYTES_MAX),
-        "errorType": cut_text(type(error).__name__, ERROR_TYPE_BYTES_MAX),
-        # A traceback has its most telling lines last, so its beginning is cut.
-        "stack": cut_text(stack[::-1], STACK_BYTES_MAX)[::-1],
+        "message": truncate_text(_format_error(error), MESSAGE_BYTES_MAX),
+        "errorType": truncate_text(type(error).__name__, ERROR_TYPE_BYTES_MAX),
+        # The most useful lines of a traceback come last, so its beginning is cut off.
+        "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
         "permanent": isinstance(error, NonRetryableError),
-        # Unset rather than false: nodes before 0.6.0 refuse these fields.
+        # These fields are omitted instead of false, because nodes before 0.6.0 refuse them.
         "interrupted": cause == "WORKER_STOPPED" or None,
         "timedOut": cause == "TIMED_OUT" or None,
     }
-    return failed_with(failed, delay)
+    return build_failure(failed, delay)
 
 
-def timed_out() -> Outcome:
-    """For a handler that runs on beyond the attempt timeout."""
-    return Outcome("fail", {"failed": {"message": _SENTENCES["TIMED_OUT"], "timedOut": True}})
+def build_timeout_outcome() -> Outcome:
+    """Builds the report for a handler that is still running after the attempt's timeout."""
+    return Outcome("fail", {"failed": {"message": _ABORT_MESSAGES["TIMED_OUT"], "timedOut": True}})
 
 
-def abandoned(lease_ttl: timedelta) -> Outcome:
-    """For a handler that ignores the stop of its worker.
+def build_abandoned_outcome(lease_ttl: timedelta) -> Outcome:
+    """Builds the report for a handler that keeps running although its worker has stopped.
 
-    Its task waits as long as its lease would have lasted, in which the process usually ends.
+    The retry is delayed by the length of a lease, by which time the process has usually exited.
     """
     message = "the worker stopped, and its handler did not end when it was told to"
-    return failed_with({"message": message, "interrupted": True}, lease_ttl)
+    return build_failure({"message": message, "interrupted": True}, lease_ttl)
 
 
-def failed_with(failed: Json, wait: Optional[timedelta]) -> Outcome:
+def build_failure(failed: Json, wait: Optional[timedelta]) -> Outcome:
     retry_after = encode(timedelta, wait, "delay")
     return Outcome("fail", {"failed": {**failed, "retryAfter": retry_after}}, wait)
 
 
-def _message_of(error: BaseException) -> str:
+def _format_error(error: BaseException) -> str:
     try:
         return str(error) or type(error).__name__
     except Exception:

@@ -1,4 +1,4 @@
-"""What calls return beside the API's own resources."""
+"""The return types of client calls that are not plain API resources."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -14,7 +14,7 @@ class CreatedTask(Task):
     """A task that is on the disks of a majority of its replicas."""
 
     existing: bool = False
-    """It was there before this call: the same request id, or a dedupe key."""
+    """True if the task already existed, because of the same request id or a dedupe key."""
 
 
 @dataclass(frozen=True)
@@ -22,7 +22,7 @@ class CreatedSchedule(Schedule):
     """A schedule that is on the disks of a majority of its replicas."""
 
     existing: bool = False
-    """It was there before this call."""
+    """True if the schedule existed before this call."""
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class BatchResult:
     task_id: str = ""
     existing: bool = False
     error: Optional[SchedulerError] = None
-    """Why it was not created. Its `request_id` repeats this task alone, with `create`."""
+    """Why the task was not created. To retry it, pass the error's `request_id` to `create`."""
 
 
 @dataclass(frozen=True)
@@ -42,7 +42,7 @@ class ScheduleBatchResult:
     schedule_id: str = ""
     existing: bool = False
     error: Optional[SchedulerError] = None
-    """Why it was not created. Its `request_id` repeats this schedule alone, with `create`."""
+    """Why the schedule was not created. To retry it, pass the error's `request_id` to `create`."""
 
 
 @dataclass(frozen=True)
@@ -61,11 +61,11 @@ class TaskCount:
     count: int
     by_state: Mapping[TaskState, int]
     lower_bound: bool
-    """Counting stopped at a limit; there may be more."""
+    """True if counting stopped at a limit, so there may be more tasks."""
 
 
 class Progress(NamedTuple):
-    """How far an attempt has come. A `total` of 0 is not known."""
+    """The progress of an attempt. A `total` of 0 means that the total is unknown."""
 
     done: float = 0
     total: float = 0
@@ -74,7 +74,7 @@ class Progress(NamedTuple):
 
 @dataclass(frozen=True)
 class TaskUpdate:
-    """A watched task as it is now, and what it has logged since the update before."""
+    """The current state of a watched task, and its log lines since the previous update."""
 
     task: Task
     lines: Sequence[LogLine] = ()
@@ -86,7 +86,7 @@ class TaskUpdate:
 
     @property
     def progress(self) -> Optional[Progress]:
-        """Of the attempt in flight, if it has reported any."""
+        """The progress of the running attempt, if it has reported any."""
         attempt = self.task.in_flight_attempt or InFlightAttempt()
         progress = Progress(attempt.done, attempt.total, attempt.progress)
         return progress if any(progress) else None
@@ -94,7 +94,7 @@ class TaskUpdate:
 
 @dataclass(frozen=True)
 class Heartbeat:
-    """What a node says of an attempt that is still running."""
+    """A node's response to the heartbeat of a running attempt."""
 
     cancel_requested: bool = False
     lease_ttl: timedelta = timedelta()

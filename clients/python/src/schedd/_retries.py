@@ -1,7 +1,7 @@
-"""One call as a series of tries, without I/O: what to send, what came back, what to do next.
+"""The retry logic of an API call: builds requests, reads responses and decides when to try again.
 
-A write is repeated only under its request id (CLIENT-3), and no wait extends past the call's
-deadline (CLIENT-4).
+It does no I/O. A write is retried only under its request id, so it cannot be applied twice
+(CLIENT-3). No wait extends past the call's deadline (CLIENT-4).
 """
 
 import contextlib
@@ -16,15 +16,15 @@ from urllib.parse import quote, urlencode
 from schedd._errors import (
     SchedulerError,
     TryAgain,
-    cancellation,
-    error_of_status,
-    final_error,
+    build_cancellation,
+    choose_final_error,
     invalid_argument,
+    parse_status,
 )
-from schedd._http import Endpoint, HttpResponse, NoAnswer, request_bytes
+from schedd._http import Endpoint, HttpResponse, NoAnswer, format_request
 from schedd._settings import Settings
 from schedd._version import __version__
-from schedd._wire import Json, query_of, without_unset
+from schedd._wire import Json, flatten_query, without_unset
 
 # A try with less time than this would usually end with an unknown outcome.
 TRY_SECONDS_MIN = 0.02
@@ -45,38 +45,43 @@ class Call:
         fields, target, body = without_unset(self.fields), self.path, b""
         if self.verb not in ("GET", "DELETE"):
             body = json.dumps(fields, separators=(",", ":")).encode()
-        elif query := urlencode(list(query_of(fields)), errors="replace"):
+        elif query := urlencode(list(flatten_query(fields)), errors="replace"):
             target += f"?{query}"
-        # A node would cut the connection, which looks like a lost answer.
+        # A node would close the connection on a larger request, which would look like a lost
+        # response.
         if len(body) > REQUEST_BYTES_MAX:
             raise invalid_argument("request", f"is larger than {REQUEST_BYTES_MAX} bytes as JSON")
         headers = {"host": str(endpoint), "user-agent": f"schedd-python/{__version__}"}
-        return request_bytes(self.verb, target, {**headers, **settings.authorization()}, body)
+        return format_request(self.verb, target, {**headers, **settings.authorization()}, body)
 
-    def answer_in(self, response: HttpResponse, endpoint: Endpoint) -> Json:
-        """Raises the error that the response holds."""
+    def parse_response(self, response: HttpResponse, endpoint: Endpoint) -> Json:
+        """Returns the response's JSON, or raises the error that the response contains."""
         error = None
         with contextlib.suppress(AttributeError, LookupError, TypeError, ValueError):
             answer = json.loads(response.body)
             if response.status == 200 and isinstance(answer, dict):
                 return answer
             if "status" in answer["error"]:
-                error = error_of_status(answer["error"])
-        raise error or self._foreign_error(response, endpoint)
+                error = parse_status(answer["error"])
+        raise error or self._build_proxy_error(response, endpoint)
 
-    def error_of(self, failure: NoAnswer, endpoint: Endpoint) -> SchedulerError:
+    def convert_failure(self, failure: NoAnswer, endpoint: Endpoint) -> SchedulerError:
         if not failure.was_sent:
             return SchedulerError("UNAVAILABLE", f"no connection to {endpoint}: {failure}", "yes")
         if failure.is_timeout:
             code = "OUTCOME_UNKNOWN" if self.is_write else "DEADLINE_EXCEEDED"
-            return SchedulerError(code, f"no answer from {endpoint} in time", self._if_lost)
-        return SchedulerError("UNAVAILABLE", f"no answer from {endpoint}: {failure}", self._if_lost)
+            return SchedulerError(
+                code, f"no answer from {endpoint} in time", self._try_again_if_lost
+            )
+        return SchedulerError(
+            "UNAVAILABLE", f"no answer from {endpoint}: {failure}", self._try_again_if_lost
+        )
 
-    def cancellation(self) -> SchedulerError:
-        return cancellation(self.request_id, self._if_lost)
+    def build_cancellation(self) -> SchedulerError:
+        return build_cancellation(self.request_id, self._try_again_if_lost)
 
-    def _foreign_error(self, response: HttpResponse, endpoint: Endpoint) -> SchedulerError:
-        """A proxy has answered. If it failed, it may have passed the request on before."""
+    def _build_proxy_error(self, response: HttpResponse, endpoint: Endpoint) -> SchedulerError:
+        """Builds the error for a response from a proxy, which may have forwarded the request."""
         status = response.status
         message = f"{endpoint} answered with HTTP {status}, but not as a node of schedd does"
         seconds = response.headers.get("retry-after", "")
@@ -84,12 +89,12 @@ class Call:
         if status in (408, 429):
             return SchedulerError("UNAVAILABLE", message, "yes", retry_after=wait)
         if status < 300 or status >= 500:
-            return SchedulerError("UNAVAILABLE", message, self._if_lost, retry_after=wait)
+            return SchedulerError("UNAVAILABLE", message, self._try_again_if_lost, retry_after=wait)
         code = {401: "UNAUTHENTICATED", 403: "PERMISSION_DENIED"}.get(status, "UNKNOWN")
         return SchedulerError(code, message, answered=True)
 
     @property
-    def _if_lost(self) -> TryAgain:
+    def _try_again_if_lost(self) -> TryAgain:
         return "sameRequestId" if self.is_write else "yes"
 
 
@@ -106,39 +111,43 @@ class Retries:
         self.maybe_done: Optional[SchedulerError] = None
         self.endpoint = settings.nodes.current
         self.is_wanted = True
-        """Once it is false, a call is repeated only to learn what became of an earlier try."""
+        """If false, the call is retried only to learn whether an earlier try was applied."""
 
-    def deadline_of_try(self, call: Call) -> float:
-        """It doubles with each timeout: with a fixed one, a slow node might never answer."""
+    def begin_try(self, call: Call) -> float:
+        """Starts a try and returns its deadline.
+
+        The time limit doubles after each timeout, or a slow node might never get to answer.
+        """
         self._try_began = time.monotonic()
         if call.is_write and call.request_id is None:
             return self._ends
         seconds = self._settings.try_timeout.total_seconds() * (1 << min(self._timeout_count, 16))
         return min(self._ends, time.monotonic() + seconds + self._wait)
 
-    def wait_after(self, call: Call, error: SchedulerError) -> float:
-        """The seconds to wait before the next try. Raises the error to give up with."""
+    def plan_retry(self, call: Call, error: SchedulerError) -> float:
+        """Returns the seconds to wait before the next try, or raises if the call should give up."""
         error.request_id, error.endpoint = call.request_id, str(self.endpoint)
         if error.code in ("OUTCOME_UNKNOWN", "DEADLINE_EXCEEDED") and not error.answered:
             self._timeout_count += 1
         at_least = error.retry_after
         if error.try_again == "sameRequestId" and call.is_write:
             self.maybe_done = self.maybe_done or error
-            # Until a long poll has ended, its node may lease a task that the next try would miss.
+            # Wait out a lost long poll. Until it ends, its node may still lease a task under this
+            # request id, and an earlier retry would miss that task.
             at_least = max(
                 at_least, timedelta(seconds=self._try_began + call.wait - time.monotonic())
             )
         if error.try_again == "no" or error.code == "CLOSED":
-            raise final_error(error, self.maybe_done) from error.__cause__
-        self.endpoint = self._settings.nodes.leave(self.endpoint)
-        goes_on = self.is_wanted if self.maybe_done is None else call.request_id is not None
-        seconds = self.next_wait(at_least) if goes_on else None
+            raise choose_final_error(error, self.maybe_done) from error.__cause__
+        self.endpoint = self._settings.nodes.fail_over(self.endpoint)
+        should_retry = self.is_wanted if self.maybe_done is None else call.request_id is not None
+        seconds = self.next_wait(at_least) if should_retry else None
         if seconds is None:
-            raise final_error(error, self.maybe_done) from error.__cause__
+            raise choose_final_error(error, self.maybe_done) from error.__cause__
         return seconds
 
     def next_wait(self, at_least: timedelta) -> Optional[float]:
-        """Counts a failed try. None: the tries or the time are used up."""
+        """Counts a failed try and returns the backoff, or None if tries or time are used up."""
         backoff = self._settings.backoff
         growth = backoff.multiplier ** min(self._failed_count, 64)
         bound = min(backoff.longest.total_seconds(), backoff.first.total_seconds() * growth)
@@ -149,10 +158,10 @@ class Retries:
         return seconds if is_in_time and has_tries else None
 
 
-def segment(name: str, value: str, method: str = "") -> str:
-    """An id as part of a path, with a `method` such as ":complete".
+def escape_id(name: str, value: str, method: str = "") -> str:
+    """Escapes an id for a URL path, and appends a `method` such as ":complete".
 
-    An empty one, or dots alone, would address another resource.
+    An empty id, "." and ".." are refused, because they would address another resource.
     """
     if not isinstance(value, str) or value == "" or value + method in (".", ".."):
         raise invalid_argument(name, f"is {value!r}; give an id as a string")

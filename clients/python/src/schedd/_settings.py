@@ -1,4 +1,4 @@
-"""A client's options, checked once, and its choice among the nodes."""
+"""Validates a client's options, and tracks which node the client is using."""
 
 import re
 import ssl
@@ -24,15 +24,15 @@ class Backoff:
     """How a client waits between the tries of one call: exponentially, with full jitter."""
 
     first: timedelta = timedelta(milliseconds=20)
-    """The first wait is random, up to this."""
+    """The upper bound of the first wait, which is random."""
     longest: timedelta = timedelta(seconds=1)
     multiplier: float = 2
     max_tries: Optional[int] = None
-    """The first try included. By default only the timeout ends a call."""
+    """The maximum number of tries, including the first. By default only the timeout ends a call."""
 
     def __post_init__(self) -> None:
-        check_span("backoff.first", self.first, timedelta(), TIMEOUT_MAX)
-        check_span("backoff.longest", self.longest, self.first, TIMEOUT_MAX)
+        check_duration("backoff.first", self.first, timedelta(), TIMEOUT_MAX)
+        check_duration("backoff.longest", self.longest, self.first, TIMEOUT_MAX)
         if not 1 <= self.multiplier <= 100:
             raise invalid_argument("backoff.multiplier", "must be 1 to 100")
         if self.max_tries is not None and self.max_tries < 1:
@@ -40,13 +40,13 @@ class Backoff:
 
 
 class Nodes:
-    """Calls stay with one node until it fails. Any node forwards any call to its leader."""
+    """The cluster's endpoints. Calls use one node until it fails, as any node can forward them."""
 
     def __init__(self, endpoints: Union[str, Sequence[str]], tls: Tls) -> None:
         if not isinstance(tls, (bool, ssl.SSLContext)):
             raise invalid_argument("tls", "give True, or ssl.create_default_context(cafile=...)")
         texts = endpoints.split(",") if isinstance(endpoints, str) else endpoints
-        self._all = list(dict.fromkeys(_endpoint_of(text, tls is not False) for text in texts))
+        self._all = list(dict.fromkeys(_parse_endpoint(text, tls is not False) for text in texts))
         if not self._all:
             raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
         self.current = self._all[0]
@@ -54,8 +54,8 @@ class Nodes:
         if any(endpoint.is_tls for endpoint in self._all):
             self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
 
-    def leave(self, failed: Endpoint) -> Endpoint:
-        """The node to try next. Calls that fail together move on by one node, not by one each."""
+    def fail_over(self, failed: Endpoint) -> Endpoint:
+        """Returns the next node to try. Concurrent failures advance the current node only once."""
         following = self._all[(self._all.index(failed) + 1) % len(self._all)]
         if self.current == failed:
             self.current = following
@@ -73,8 +73,8 @@ class Settings:
     on_warning: OnWarning
 
     def __post_init__(self) -> None:
-        check_span("timeout", self.timeout, timedelta(milliseconds=1), TIMEOUT_MAX)
-        check_span("try_timeout", self.try_timeout, timedelta(milliseconds=1), TIMEOUT_MAX)
+        check_duration("timeout", self.timeout, timedelta(milliseconds=1), TIMEOUT_MAX)
+        check_duration("try_timeout", self.try_timeout, timedelta(milliseconds=1), TIMEOUT_MAX)
         if not callable(self.api_key):
             self.authorization()
 
@@ -82,27 +82,29 @@ class Settings:
         try:
             key = self.api_key() if callable(self.api_key) else self.api_key
         except Exception as error:
-            # The issuer of tokens may be down for a moment, which must not end a worker.
+            # The error is retryable, because a brief outage of the token issuer must not stop a
+            # worker.
             message = f"no key to send: api_key has raised {type(error).__name__}"
             raise SchedulerError("UNAVAILABLE", message, "yes") from error
         if key is None:
             return {}
-        # A key that was read from a file ends with a newline. The message must not show the key.
+        # The key is stripped, because one that was read from a file ends with a newline. The error
+        # message must not show the key.
         if not isinstance(key, str) or not re.fullmatch(r"[!-~]+", key.strip()):
             raise invalid_argument("api_key", "must be a string of visible ASCII characters")
         return {"authorization": f"Bearer {key.strip()}"}
 
 
-def check_span(name: str, value: timedelta, least: timedelta, most: timedelta) -> float:
-    """Returns its seconds."""
+def check_duration(name: str, value: timedelta, least: timedelta, most: timedelta) -> float:
+    """Checks that a duration is within bounds, and returns it in seconds."""
     if encode(timedelta, value, name) is None or not least <= value <= most:
         bounds = f"{least.total_seconds():g} to {most.total_seconds():g} seconds"
         raise invalid_argument(name, f"must be a timedelta of {bounds}")
     return value.total_seconds()
 
 
-def _endpoint_of(text: str, is_tls: bool) -> Endpoint:
-    # The text stays out of the message: a wrong one may hold a password.
+def _parse_endpoint(text: str, is_tls: bool) -> Endpoint:
+    # The message does not quote the endpoint, because a mistyped one may contain a password.
     wrong = invalid_argument("endpoints", "give host:port of the admin port, as in 127.0.0.1:7402")
     try:
         text = text.strip()

@@ -9,19 +9,21 @@ TRACESTATE_CHARS_MAX = 512
 
 
 def _is_tracing() -> bool:
-    # An application that traces has imported it; the others need not pay for the import.
+    # An application that uses tracing has already imported OpenTelemetry. Other applications should
+    # not pay for importing it.
     return "opentelemetry.trace" in sys.modules
 
 
 def active_trace_context() -> Optional[dict[str, str]]:
-    """The W3C context of the active span, as the JSON of a task has it."""
+    """Returns the W3C trace context of the active span, in the form of a task's JSON."""
     if not _is_tracing():
         return None
     from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
     carrier: dict[str, str] = {}
     TraceContextTextMapPropagator().inject(carrier)
-    # The server would refuse the task for a state that its caller never chose to send.
+    # Drop an oversized tracestate, or the server would refuse the task because of a value that the
+    # caller never chose to send.
     if len(carrier.get("tracestate", "")) > TRACESTATE_CHARS_MAX:
         del carrier["tracestate"]
     return carrier or None
@@ -34,7 +36,7 @@ def process_span(
     attributes: Mapping[str, Union[str, int]],
     harmless: tuple[type[Exception], ...] = (),
 ) -> Iterator[None]:
-    """A span below the attempt's, in which a handler runs."""
+    """Runs a handler in a child span of its attempt. `harmless` exceptions are not span errors."""
     if not _is_tracing():
         yield
         return
@@ -56,7 +58,7 @@ def process_span(
         try:
             yield
         except Exception as error:
-            # The type only: a message may quote the payload.
+            # Record only the error's type, because its message may quote the payload.
             if not isinstance(error, harmless):
                 span.set_attribute("error.type", type(error).__name__)
                 span.set_status(trace.StatusCode.ERROR)

@@ -1,4 +1,4 @@
-"""The warnings in the server's responses."""
+"""Passes the warnings in the server's responses to the application."""
 
 import logging
 import re
@@ -14,23 +14,24 @@ logger = logging.getLogger("schedd.client")
 
 @dataclass(frozen=True)
 class SchedulerWarning:
-    """What a successful call left out or reinterpreted, or what is unlikely to be meant."""
+    """A notice that a successful call ignored or changed an input, or looks like a mistake."""
 
     code: str = ""
-    """For programs, such as `SHORT_MONTHS`."""
+    """A stable code for programs, such as `SHORT_MONTHS`."""
     field: str = ""
-    """The path of the field that it is about, as the API names it."""
+    """The API's path of the field that the warning is about."""
     message: str = ""
 
 
 OnWarning = Callable[[SchedulerWarning], None]
 
 
-def pass_on_warnings(answer: Json, on_warning: OnWarning) -> None:
-    """Never raises, since the call has succeeded."""
+def report_warnings(answer: Json, on_warning: OnWarning) -> None:
+    """Calls `on_warning` for each warning. It never raises, because the call has succeeded."""
     for warning in answer.get("warnings") or ():
         try:
-            # Those of the cluster's status are texts, and its content.
+            # The cluster's status also has a field `warnings`. Those are strings, and are part of
+            # the result instead of warnings about the call.
             if isinstance(warning, dict):
                 on_warning(decode(SchedulerWarning, warning))
         except Exception:
@@ -38,12 +39,12 @@ def pass_on_warnings(answer: Json, on_warning: OnWarning) -> None:
 
 
 def new_warning_log() -> OnWarning:
-    """Logs each text once: a program may make the same call a million times."""
+    """Returns a function that logs each warning once, however often a program repeats the call."""
     logged: set[str] = set()
 
     def log(warning: SchedulerWarning) -> None:
         text = f"{warning.field}: {warning.message} ({warning.code})"
-        # One item of a batch stands for all that have the same warning.
+        # Ignore the index of a batch item, so that the same warning is logged for one item only.
         kind = re.sub(r"^(task|schedule)s\[\d+\]", r"\1", text)
         if kind not in logged:
             if len(logged) >= REMEMBERED_MAX:

@@ -1,6 +1,6 @@
-"""Converts between typed Python values and the API's JSON, as their annotations say.
+"""Converts between typed Python values and the API's JSON, guided by type annotations.
 
-Encoding also checks: a wrong or unknown field is refused with its name before anything is sent.
+Encoding also validates, so an invalid or unknown field is refused by name before anything is sent.
 """
 
 import base64
@@ -14,7 +14,7 @@ from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from typing import Annotated, Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
-from schedd._errors import SchedulerError, error_of_status, invalid_argument
+from schedd._errors import SchedulerError, invalid_argument, parse_status
 
 Json = dict[str, Any]
 T = TypeVar("T")
@@ -26,10 +26,10 @@ _EXAMPLES = {
 
 
 def encode(hint: Any, value: Any, name: str) -> Any:
-    """The JSON of `value`, which has to be a `hint`. None stays None, which means "not set"."""
+    """Checks that `value` has the type `hint`, and returns its JSON. None means "not set"."""
     if value is None:
         return None
-    hint = _without_none(hint)
+    hint = _unwrap_union(hint)
     origin, arguments = get_origin(hint), get_args(hint)
     if origin is Annotated:
         return _encode_enum(get_args(arguments[0]), arguments[1], value, name)
@@ -47,17 +47,17 @@ def encode(hint: Any, value: Any, name: str) -> Any:
 
 
 def encode_fields(shape: type, values: Mapping[str, object], prefix: str = "") -> Json:
-    """The JSON of keyword arguments, which the class `shape` declares."""
+    """Encodes keyword arguments by the types that the class `shape` declares for them."""
     check_names(shape, values, prefix)
-    hints = hints_of(shape)
-    return {json_name(key): encode(hints[key], one, prefix + key) for key, one in values.items()}
+    hints = resolve_hints(shape)
+    return {to_json_name(key): encode(hints[key], one, prefix + key) for key, one in values.items()}
 
 
 def check_names(shape: type, values: Mapping[str, object], prefix: str = "") -> None:
-    """An unknown name is an error, or a misspelled `delay` would make a task run at once."""
+    """Refuses unknown names. If a misspelled `delay` were ignored, the task would run at once."""
     if not isinstance(values, Mapping):
         raise _wrong_type(prefix.rstrip(".") or "fields", "a dict", values)
-    known = hints_of(shape)
+    known = resolve_hints(shape)
     for key in values:
         if key not in known:
             close = difflib.get_close_matches(str(key), known, n=1)
@@ -108,16 +108,16 @@ def _wrong_type(name: str, wanted: str, value: object) -> SchedulerError:
 
 
 def decode(shape: type[T], json: object) -> T:
-    """Reads an answer. Fields and enum values of a newer server do no harm."""
+    """Decodes a response. It tolerates the unknown fields and enum values of a newer server."""
     try:
         return cast(T, _decode(shape, json))
     except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError) as error:
-        message = f"the node's answer is no {shape.__name__}: {error!r}"
+        message = f"the node's response is not a valid {shape.__name__}: {error!r}"
         raise SchedulerError("INTERNAL", message, answered=True) from error
 
 
 def _decode(hint: Any, json: Any) -> Any:
-    hint = _without_none(hint)
+    hint = _unwrap_union(hint)
     origin, arguments = get_origin(hint), get_args(hint)
     if origin is Annotated:
         return str(json).removeprefix(arguments[1])
@@ -126,7 +126,7 @@ def _decode(hint: Any, json: Any) -> Any:
     if origin is Mapping:
         return dict(json)
     if hint is SchedulerError:
-        return error_of_status(json)
+        return parse_status(json)
     if hint is datetime:
         return parse_time(json)
     if hint is timedelta:
@@ -134,19 +134,21 @@ def _decode(hint: Any, json: Any) -> Any:
     if hint is bytes:
         return base64.b64decode(json)
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
-        parts = ((key, part, json.get(json_name(key))) for key, part in hints_of(hint).items())
+        parts = (
+            (key, part, json.get(to_json_name(key))) for key, part in resolve_hints(hint).items()
+        )
         return hint(**{key: _decode(part, one) for key, part, one in parts if one is not None})
     return hint(json)
 
 
 def parse_time(text: str) -> datetime:
-    """RFC 3339. Before Python 3.11, `fromisoformat` knows neither `Z` nor most fractions."""
+    """Parses RFC 3339. Before Python 3.11, `fromisoformat` refuses `Z` and most fractions."""
     text = re.sub(r"\.(\d+)", lambda fraction: f".{fraction[1][:6]:0<6}", text)
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
-def ms_of(value: Union[datetime, timedelta]) -> int:
-    """Milliseconds, of a time since 1970. Rounded up, so that a task is never early."""
+def to_milliseconds(value: Union[datetime, timedelta]) -> int:
+    """Converts a duration or a Unix time to milliseconds. It rounds up, so no task runs early."""
     epoch = datetime(1970, 1, 1, tzinfo=timezone.utc)
     span = value - epoch if isinstance(value, datetime) else value
     return -(-span // timedelta(milliseconds=1))
@@ -161,28 +163,28 @@ def without_unset(json: Any) -> Any:
     return json
 
 
-def query_of(json: Any, name: str = "") -> Iterator[tuple[str, str]]:
-    """Query parameters: dots lead to nested fields, and a list repeats its name."""
+def flatten_query(json: Any, name: str = "") -> Iterator[tuple[str, str]]:
+    """Yields query parameters. Nested fields are joined by dots, and a list repeats its name."""
     if isinstance(json, dict):
         for key, one in json.items():
-            yield from query_of(one, f"{name}.{key}" if name else key)
+            yield from flatten_query(one, f"{name}.{key}" if name else key)
     elif isinstance(json, list):
         for one in json:
-            yield from query_of(one, name)
+            yield from flatten_query(one, name)
     else:
         yield name, str(json).lower() if isinstance(json, bool) else str(json)
 
 
 @functools.cache
-def hints_of(shape: type) -> dict[str, Any]:
+def resolve_hints(shape: type) -> dict[str, Any]:
     return get_type_hints(shape, include_extras=True)
 
 
 @functools.cache
-def json_name(name: str) -> str:
+def to_json_name(name: str) -> str:
     return re.sub(r"_(.?)", lambda found: found[1].upper(), name)
 
 
-def _without_none(hint: Any) -> Any:
-    """Of a union, the first member: the others are None, or shorthands for it."""
+def _unwrap_union(hint: Any) -> Any:
+    """Returns a union's first member. The other members are None or shorthands for it."""
     return get_args(hint)[0] if get_origin(hint) is Union else hint

@@ -544,7 +544,7 @@ class TaskResult:
     """When the result was returned."""
 
     def decoded(self) -> Any:
-        """`data` by its content type: JSON as its value, text as a string, else bytes."""
+        """Decodes `data` by its content type, to a JSON value, a string or bytes."""
         return decode_content(self.data, self.content_type)
 
 
@@ -739,7 +739,7 @@ class Task:
     """The number of events in the payload, if the task is a digest."""
 
     def decoded(self) -> Any:
-        """`payload` by its content type: JSON as its value, text as a string, else bytes."""
+        """Decodes `payload` by its content type, to a JSON value, a string or bytes."""
         return decode_content(self.payload, self.content_type)
 
 
@@ -882,7 +882,7 @@ class TaskTemplate:
     """As in Task."""
 
     def decoded(self) -> Any:
-        """`payload` by its content type: JSON as its value, text as a string, else bytes."""
+        """Decodes `payload` by its content type, to a JSON value, a string or bytes."""
         return decode_content(self.payload, self.content_type)
 
 

@@ -10,7 +10,7 @@ from typing import Any, Optional
 
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
-from schedd._outbox_rows import row_of
+from schedd._outbox_rows import build_row
 from schedd._receiver.claims import check_table
 
 __all__ = ["enqueue_tasks", "enqueue_tasks_async", "outbox_schema"]
@@ -19,7 +19,7 @@ TABLE = "schedd_outbox"
 
 
 def outbox_schema(table: str = TABLE) -> str:
-    """The SQL that makes the table and its index; run it once, or as one of your migrations."""
+    """Returns the SQL that creates the table and its index. Run it once, or in a migration."""
     check_table(table)
     return f"""select pg_advisory_xact_lock(hashtext('{table}'));
 create table if not exists {table} (
@@ -44,17 +44,17 @@ def enqueue_tasks(
     """Writes tasks in the caller's transaction, and returns their ids.
 
     Malformed fields are refused here, before any SQL. An id is empty if the server has to choose
-    it, which is so with `dedupe` and `ordering_key`.
+    it, as it does with `dedupe` and `ordering_key`.
 
     Args:
         transaction: A connection or cursor of psycopg 3, psycopg 2 or Django. You commit it.
-        tasks: Each has the fields of `client.tasks.create`.
-        namespace: Default: the relay's.
+        tasks: Dicts with the fields of `client.tasks.create`.
+        namespace: The namespace of the tasks. The default is the relay's namespace.
     """
-    statement, rows, ids = _insertion(tasks, table, namespace)
+    statement, rows, ids = _build_insert(tasks, table, namespace)
     if _is_async(transaction):
         raise TypeError("transaction is for asyncio: await enqueue_tasks_async")
-    # In this order: Django's cursor has an attribute `cursor`, too.
+    # Test for a cursor first, because Django's cursor also has an attribute `cursor`.
     if hasattr(transaction, "fetchone"):
         transaction.execute(statement, (rows,))
     elif hasattr(transaction, "cursor"):
@@ -73,8 +73,8 @@ async def enqueue_tasks_async(
     table: str = TABLE,
     namespace: Optional[str] = None,
 ) -> list[str]:
-    """As `enqueue_tasks`, with psycopg's async connection or cursor, or a connection of asyncpg."""
-    statement, rows, ids = _insertion(tasks, table, namespace)
+    """The asyncio version of `enqueue_tasks`, for psycopg or for a connection of asyncpg."""
+    statement, rows, ids = _build_insert(tasks, table, namespace)
     if not _is_async(transaction):
         kind = type(transaction).__name__
         raise TypeError(f"transaction must be a connection or cursor for asyncio, not {kind}")
@@ -91,15 +91,16 @@ def _is_async(transaction: object) -> bool:
     return inspect.iscoroutinefunction(getattr(transaction, "execute", None))
 
 
-def _insertion(
+def _build_insert(
     tasks: Iterable[TaskFields], table: str, namespace: Optional[str]
 ) -> tuple[str, str, list[str]]:
-    """The statement, its parameter and the ids. One text is what every driver can send."""
+    """Returns the SQL, its parameter and the ids. A single string works with every driver."""
     check_table(table)
     if isinstance(tasks, Mapping):
         raise invalid_argument("tasks", "is one task: give a list")
-    rows = [row_of(fields, namespace, f"tasks[{at}].") for at, fields in enumerate(tasks)]
-    # As `encode_content` writes it, since a payload keeps the text of its row (OUTBOX-4).
+    rows = [build_row(fields, namespace, f"tasks[{at}].") for at, fields in enumerate(tasks)]
+    # Use the same JSON format as `encode_content`, because the relay sends a payload exactly as it
+    # is written in the row (OUTBOX-4).
     text = json.dumps(rows, separators=(",", ":"), ensure_ascii=False)
     statement = f"insert into {table} (task) select json_array_elements(%s::text::json)"
     return statement, text, [row["taskId"] for row in rows]

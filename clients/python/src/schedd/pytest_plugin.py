@@ -1,4 +1,4 @@
-"""The fixture `schedd` for pytest, which loads this module by itself."""
+"""Provides the pytest fixture `schedd`. pytest loads this module automatically."""
 
 import sys
 from collections.abc import Iterator
@@ -10,13 +10,13 @@ from schedd.testing import TestCluster
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "schedd(start_time, attempt_wait): of its test cluster")
+    config.addinivalue_line("markers", "schedd(start_time, attempt_wait): test cluster options")
 
 
-# Before pytest-django, which sorts the tests by this marker.
+# This hook has to run before that of pytest-django, which sorts tests by the `django_db` marker.
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Jobs run on other connections, which see only what the test has committed."""
+    """Makes Django tests commit, because jobs run on other connections and must see their data."""
     for item in items:
         if "schedd" in getattr(item, "fixturenames", ()) and _has_django_database(config):
             given = item.get_closest_marker("django_db")
@@ -26,9 +26,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 @pytest.fixture(name="schedd")
 def schedd_fixture(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
-    """A new test cluster. Each App that has been imported uses it, and has a worker on it."""
+    """Starts a test cluster, connects every imported App to it, and starts their workers."""
     if _has_django_database(request.config):
-        # The workers stop before the database is emptied.
+        # Request this fixture first, so that the workers stop before it empties the database.
         request.getfixturevalue("transactional_db")
     marker = request.node.get_closest_marker("schedd")
     with TestCluster(**(marker.kwargs if marker else {})) as cluster:

@@ -1,4 +1,4 @@
-"""A cluster for tests, whose clock moves only when it is told to. It runs `schedd-testing`."""
+"""A cluster for tests, whose clock moves only when the test advances it. Runs `schedd-testing`."""
 
 import contextlib
 import json
@@ -10,26 +10,27 @@ import uuid
 from datetime import datetime, timedelta
 from typing import Optional, Union
 
-from schedd._durations import Duration, duration_of
+from schedd._durations import Duration, parse_duration
 from schedd._jobs.app import App
 from schedd._jobs.producer import Connection
 from schedd._sync.client import Client
-from schedd._wire import encode, ms_of, parse_time
+from schedd._wire import encode, parse_time, to_milliseconds
 from schedd._worker.blocking import Worker
 
 __all__ = ["TestCluster"]
 
-# An advance lasts as long as the jobs that it runs.
+# A call of `advance` takes as long as the jobs that become due, so its timeout is generous.
 ADVANCE_TIMEOUT = timedelta(hours=1)
 STOP_TIMEOUT = timedelta(seconds=2)
 
 
 class TestCluster:
-    """One node in memory, until the end of its `with`. With pytest, take the fixture `schedd`.
+    """An in-memory node that runs for a `with` block. With pytest, use the fixture `schedd`.
 
     Args:
-        start_time: Of its clock. Default: now.
-        attempt_wait: The real time for which the clock waits for an attempt. Default 10 seconds.
+        start_time: The initial time of the cluster's clock. The default is now.
+        attempt_wait: How long, in real time, the clock waits for a running attempt before it moves
+            on. The default is 10 seconds.
     """
 
     __test__ = False
@@ -40,11 +41,14 @@ class TestCluster:
         start_time: Union[datetime, str, None] = None,
         attempt_wait: Optional[Duration] = None,
     ) -> None:
-        command = [_program()]
+        command = [_find_program()]
         if start_time is not None:
-            command += ["--start-time", _text_of(start_time, "start_time")]
+            command += ["--start-time", _format_time(start_time, "start_time")]
         if attempt_wait is not None:
-            command += ["--attempt-wait", f"{ms_of(duration_of(attempt_wait, 'attempt_wait'))}ms"]
+            command += [
+                "--attempt-wait",
+                f"{to_milliseconds(parse_duration(attempt_wait, 'attempt_wait'))}ms",
+            ]
         self._workers: list[Worker] = []
         with contextlib.ExitStack() as stack:
             server = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE))
@@ -59,7 +63,7 @@ class TestCluster:
             self._stack = stack.pop_all()
 
     def run(self, app: App) -> None:
-        """Points the application at this cluster, declares it, and starts its worker."""
+        """Connects `app` to this cluster, declares its resources and starts its worker."""
         self._stack.callback(app._connect, app._connection, app._test_id)
         connection = Connection(endpoints=self.url, api_key=None, namespace="default")
         app._connect(connection, test_id=f"{uuid.uuid4()}/")
@@ -71,7 +75,7 @@ class TestCluster:
 
     @property
     def now(self) -> datetime:
-        """The cluster's time. That of `datetime.now` does not move with it."""
+        """The time on the cluster's clock. Advancing it does not affect `datetime.now`."""
         return parse_time(self._clock.request("GET", "/v1/testing/clock")["time"])
 
     def advance(self, duration: Duration = timedelta(), /, **units: float) -> None:
@@ -79,12 +83,16 @@ class TestCluster:
 
         Without arguments it waits for the jobs that are due now.
         """
-        span = duration_of(duration, "duration") + timedelta(**units)
-        self._clock.request("POST", "/v1/testing/clock:advance", {"duration": f"{ms_of(span)}ms"})
+        span = parse_duration(duration, "duration") + timedelta(**units)
+        self._clock.request(
+            "POST", "/v1/testing/clock:advance", {"duration": f"{to_milliseconds(span)}ms"}
+        )
 
     def advance_to(self, time: Union[datetime, str]) -> None:
-        """As `advance`, to a time."""
-        self._clock.request("POST", "/v1/testing/clock:advance", {"time": _text_of(time, "time")})
+        """Works like `advance`, but moves the clock to the given time."""
+        self._clock.request(
+            "POST", "/v1/testing/clock:advance", {"time": _format_time(time, "time")}
+        )
 
     def close(self) -> None:
         with self._stack:
@@ -99,7 +107,7 @@ class TestCluster:
         self.close()
 
 
-def _program() -> str:
+def _find_program() -> str:
     # The scripts of a virtual environment are not in the path unless it is activated.
     path = os.pathsep.join([sysconfig.get_path("scripts"), *os.get_exec_path()])
     program = os.environ.get("SCHEDD_TESTING_BIN") or shutil.which("schedd-testing", path=path)
@@ -109,5 +117,5 @@ def _program() -> str:
     return program
 
 
-def _text_of(time: Union[datetime, str], name: str) -> str:
+def _format_time(time: Union[datetime, str], name: str) -> str:
     return time if isinstance(time, str) else str(encode(datetime, time, name))

@@ -14,7 +14,7 @@ KEYWORDS = {
 
 
 def to_keywords(model: Any) -> dict[str, Any]:
-    """The arguments that stand for the fields that a model sets."""
+    """Converts the fields that are set in a model to the client's keyword arguments."""
     unset = vars(type(model)())
     given = {KEYWORDS.get(key, key): one for key, one in vars(model).items() if one != unset[key]}
     given.pop("namespace", None)

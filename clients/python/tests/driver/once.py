@@ -97,7 +97,7 @@ async def write_outbox_async(url: str) -> list[str]:
         await connection.commit()
         await enqueue_tasks_async(connection.cursor(), [{"task_id": "undone", "worker": "a"}])
         await connection.rollback()
-        # Its statement would never be awaited.
+        # The blocking function has to refuse this connection, since nobody would await the insert.
         with TestCase().assertRaisesRegex(TypeError, "await enqueue_tasks_async"):
             enqueue_tasks(connection, [FULL])
         tasks: list[TaskFields] = [FULL, KEYED, {"worker": "a", "payload": "42"}]

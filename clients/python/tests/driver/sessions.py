@@ -25,7 +25,7 @@ runs: dict[int, "concurrent.futures.Future[Json]"] = {}
 
 
 async def call(function: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
-    """Calls either client: one directly, the other in a thread."""
+    """Awaits a method of the asyncio client, or runs one of the blocking client in a thread."""
     if inspect.iscoroutinefunction(function):
         return await function(*arguments, **options)
     return await asyncio.to_thread(function, *arguments, **options)

@@ -1,4 +1,4 @@
-"""For development. The cluster's address is in SCHEDD_ENDPOINTS."""
+"""Settings for development. The client reads the cluster's address from SCHEDD_ENDPOINTS."""
 
 import os
 
@@ -14,6 +14,6 @@ DATABASES = {
     }
 }
 
-# With the outbox, also run `schedctl outbox relay`.
+# If the outbox is enabled, `schedctl outbox relay` has to run as well.
 SCHEDD = {"NAME": "shop", "OUTBOX": "OUTBOX" in os.environ}
 TASKS = {"default": {"BACKEND": "schedd.contrib.django.tasks.ScheddBackend"}}

@@ -1,4 +1,4 @@
-"""The worker finds this module by its name."""
+"""The shop's jobs. The worker imports the module named `jobs` of every installed app."""
 
 import logging
 from decimal import Decimal
@@ -15,7 +15,7 @@ logger = logging.getLogger(__name__)
 
 @app.job(queue="billing", once=True, retry=Retry(after=["1d", "3d"]))
 def charge(order: UUID, total: Decimal) -> Decimal:
-    """The note is committed with the record that this job is done, or not at all."""
+    """Because of `once`, the note is committed in the transaction that marks the job as done."""
     Note.objects.create(order_id=order, text="charged")
     if total > LIMIT:
         raise RuntimeError("the card was declined")

@@ -1,4 +1,4 @@
-"""A task of Django's own interface, which knows nothing of schedd."""
+"""A task written for `django.tasks`. Only the settings say that schedd runs it."""
 
 from django.tasks import task
 

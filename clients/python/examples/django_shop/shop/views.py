@@ -19,7 +19,7 @@ def place_order(request):
     review = ask_for_review.using(delay="30d").enqueue(order.pk)
     receipt = print_receipt.enqueue(str(order.pk))
     if order.total < 0:
-        # The rollback takes the three jobs with it.
+        # The transaction rolls back, so none of the three jobs is enqueued.
         raise BadRequest("the total is negative")
     return JsonResponse({"charge": charging.id, "review": review.id, "receipt": receipt.id})
 

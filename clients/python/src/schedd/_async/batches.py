@@ -1,4 +1,4 @@
-"""Sends the tasks or schedules of `create_many`, and again those that may yet succeed."""
+"""Sends the items of `create_many` in batches, and retries items that had a transient error."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from collections.abc import Sequence
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.runtime import Interruption, sleep
-from schedd._batch import Item, batches_of
-from schedd._errors import SchedulerError, cancellation
+from schedd._batch import Item, split_into_batches
+from schedd._errors import SchedulerError, build_cancellation
 from schedd._results import BatchResult
 from schedd._retries import Call, Retries
 from schedd._wire import Json, decode
 
 
 class AsyncBatches:
-    """`kind` is `task` or `schedule`, and `options` are further fields of each request."""
+    """Creates resources of one `kind`, "task" or "schedule". Each request includes `options`."""
 
     def __init__(self, calls: AsyncCalls, kind: str, options: Json) -> None:
         self._calls = calls
@@ -22,13 +22,14 @@ class AsyncBatches:
         self._options = options
 
     async def create(self, items: Sequence[Item], request_id: str) -> None:
-        """Leaves the outcome of each item in it."""
+        """Creates the items, and stores each outcome in its item."""
         try:
-            for batch in batches_of(items):
+            for batch in split_into_batches(items):
                 await self._create_batch(batch)
         except Interruption as interruption:
-            # Repeating the call under the request id of one item would create them all again.
-            raise interruption from cancellation(request_id, "sameRequestId")
+            # Report the request id of the whole call, not that of the interrupted batch. A caller
+            # who repeated the call with an item's request id would create all items again.
+            raise interruption from build_cancellation(request_id, "sameRequestId")
 
     async def _create_batch(self, batch: Sequence[Item]) -> None:
         retries = Retries(self._calls.settings)

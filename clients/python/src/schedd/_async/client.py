@@ -1,4 +1,4 @@
-"""The client: its options, its resources and its end."""
+"""The client class, which holds the connection settings and an attribute for each resource."""
 
 import copy
 import re
@@ -22,18 +22,18 @@ from schedd._warnings import OnWarning, new_warning_log
 
 
 class AsyncClient:
-    """A client of one cluster. Make one per process; it connects when it is first used.
+    """A client of one cluster. Create one per process; it connects when it is first used.
 
     Args:
         endpoints: `host:port` of the nodes' admin ports, as a list or separated by commas.
         namespace: The namespace of all calls.
         api_key: An API key or a JWT, or a function that returns the current one.
-        tls: True trusts the system's authorities. An `ssl.SSLContext` can name others, and hold
+        tls: True trusts the system's CAs. Pass an `ssl.SSLContext` to use other CAs or
             a client certificate. Without TLS the key is sent in the clear.
-        timeout: The time for a whole call, retries included.
-        try_timeout: The time for one try. It doubles after each try that timed out.
+        timeout: The time limit of a whole call, retries included.
+        try_timeout: The time limit of one try. It doubles after each try that timed out.
         backoff: The waits between tries.
-        on_warning: Gets the warnings of calls that succeed. By default each text is logged once.
+        on_warning: Receives the warnings of successful calls. By default each is logged once.
     """
 
     def __init__(
@@ -51,9 +51,9 @@ class AsyncClient:
         nodes = Nodes(endpoints, tls)
         backoff, on_warning = backoff or Backoff(), on_warning or new_warning_log()
         settings = Settings(nodes, namespace, api_key, timeout, try_timeout, backoff, on_warning)
-        self._use(AsyncCalls(settings, AsyncTransport(nodes.tls)))
+        self._bind_resources(AsyncCalls(settings, AsyncTransport(nodes.tls)))
 
-    def _use(self, calls: AsyncCalls) -> None:
+    def _bind_resources(self, calls: AsyncCalls) -> None:
         self._calls = calls
         self.tasks = AsyncTasks(calls)
         self.groups = AsyncGroups(calls)
@@ -66,14 +66,14 @@ class AsyncClient:
     def with_options(
         self, *, namespace: Optional[str] = None, timeout: Optional[timedelta] = None
     ) -> "AsyncClient":
-        """A client with these options that shares this one's connections, and its `close`."""
+        """Returns a client with other options. Both share their connections and close together."""
         settings = self._calls.settings
         if namespace is not None:
             settings = replace(settings, namespace=namespace)
         if timeout is not None:
             settings = replace(settings, timeout=timeout)
         other = copy.copy(self)
-        other._use(AsyncCalls(settings, self._calls.transport))
+        other._bind_resources(AsyncCalls(settings, self._calls.transport))
         return other
 
     async def request(
@@ -82,9 +82,9 @@ class AsyncClient:
         path: str,
         fields: Optional[Mapping[str, Any]] = None,
     ) -> dict[str, Any]:
-        """Makes any call of the REST API, with its JSON as it is.
+        """Makes any call of the REST API, and passes the JSON through unchanged.
 
-        A write that may have been applied is repeated only if `fields` has a `requestId`.
+        A write that may have been applied is retried only if `fields` has a `requestId`.
         """
         if verb not in ("GET", "POST", "PUT", "PATCH", "DELETE"):
             raise invalid_argument("verb", "give GET, POST, PUT, PATCH or DELETE")

@@ -1,4 +1,8 @@
-"""Runs a worker's handler through a store, with the keys and answers of sdk/worker-dedupe.ts."""
+"""Runs a worker's handler through a store, so that it succeeds at most once for each task.
+
+The keys and stored values match those of sdk/worker-dedupe.ts, so workers in different languages
+can share a store.
+"""
 
 import base64
 import json
@@ -8,12 +12,12 @@ from datetime import timedelta
 from typing import Generic, Optional, TypeVar
 
 from schedd._async.receiver import POLL_SECONDS_MAX, POLL_SECONDS_MIN
-from schedd._async.runtime import returned_by, sleep
+from schedd._async.runtime import resolve_result, sleep
 from schedd._async.stores import AsyncStore
 from schedd._content import omitted_result
 from schedd._outcomes import RetryAfter
 from schedd._receiver.claims import Busy, Done, Stale
-from schedd._wire import ms_of
+from schedd._wire import to_milliseconds
 from schedd._worker.task import WorkerTask
 
 Context = TypeVar("Context")
@@ -33,32 +37,33 @@ class AsyncOnce(Generic[Context]):
         self._wait_seconds = wait_timeout.total_seconds()
 
     async def run(self, task: WorkerTask) -> object:
-        # An occurrence has its time in its id, and stays the same if a restore makes it again.
+        # The creation time distinguishes tasks that reuse an id. It is ignored for a schedule's
+        # run, whose id contains its time: if a restore recreates the run, it is still the same run.
         created = None if task.record.schedule_id else task.record.create_time
-        created_ms = None if created is None else ms_of(created)
+        created_ms = None if created is None else to_milliseconds(created)
 
         async def work(context: Context) -> Done:
-            result = await returned_by(self._handler(task, context))
-            # Another attempt may have the task by now.
+            result = await resolve_result(self._handler(task, context))
+            # Do not commit if the attempt was aborted, because another attempt may be running.
             task.raise_if_aborted()
-            return Done(_answer_of(result, created_ms))
+            return Done(_serialize_result(result, created_ms))
 
         async def do_nothing(_: Context) -> Done:
             return Done("", is_final=False)
 
-        # The first task of an id is stored under the id. One that gets the id later, when it is
-        # free again, has a key of its own. A retry looks there first, since the id may be
-        # forgotten by now.
+        # The first task with an id is stored under that id. A later task that reuses the id gets a
+        # key that includes its creation time. A retry checks that key first, because the first
+        # task's entry may have expired in the meantime.
         id_key = self._scope + task.idempotency_key
         own_key = f"{id_key}/{'undefined' if created_ms is None else created_ms}"
         may_be_done = task.attempt_number > 1 and created_ms is not None
-        answer = await self._once(task, own_key, do_nothing) if may_be_done else ""
-        stored = json.loads(answer or await self._once(task, id_key, work))
+        answer = await self._run_once(task, own_key, do_nothing) if may_be_done else ""
+        stored = json.loads(answer or await self._run_once(task, id_key, work))
         if stored.get("createdMs", created_ms) != created_ms:
-            stored = json.loads(await self._once(task, own_key, work))
+            stored = json.loads(await self._run_once(task, own_key, work))
         return base64.b64decode(stored["base64"]) if "base64" in stored else stored.get("value")
 
-    async def _once(
+    async def _run_once(
         self, task: WorkerTask, key: str, work: Callable[[Context], Awaitable[Done]]
     ) -> str:
         ends, pause = time.monotonic() + self._wait_seconds, POLL_SECONDS_MIN
@@ -75,8 +80,8 @@ class AsyncOnce(Generic[Context]):
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
 
-def _answer_of(result: object, created_ms: Optional[int]) -> str:
-    """Never raises, because that would roll back completed work (CLIENT-13)."""
+def _serialize_result(result: object, created_ms: Optional[int]) -> str:
+    """Serializes a result. It never raises, as that would roll back finished work (CLIENT-13)."""
     stored: dict[str, object] = {} if created_ms is None else {"createdMs": created_ms}
     if isinstance(result, (bytes, bytearray, memoryview)):
         stored["base64"] = base64.b64encode(bytes(result)).decode()

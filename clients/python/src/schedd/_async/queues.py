@@ -1,4 +1,4 @@
-"""`client.queues`: where tasks wait, with their limits and defaults."""
+"""Implements `client.queues`. A queue holds waiting tasks and sets their limits and defaults."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Optional
 
 from schedd._async.calls import AsyncCalls
 from schedd._fields import QueueFields
-from schedd._inputs import queue_json, update_mask
-from schedd._retries import segment
+from schedd._inputs import build_update_mask, encode_queue
+from schedd._retries import escape_id
 from schedd._wire import decode, encode, encode_fields
 from schedd.models import Operation, Queue, QueueFilter, QueueStats
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class AsyncQueues:
-    """`request_id` and `etag` work as they do for tasks."""
+    """The calls for queues. `request_id` and `etag` work as they do in `client.tasks`."""
 
     def __init__(self, calls: AsyncCalls) -> None:
         self._calls = calls
@@ -26,22 +26,22 @@ class AsyncQueues:
     async def create(
         self, queue_id: str, *, request_id: Optional[str] = None, **fields: Unpack[QueueFields]
     ) -> Queue:
-        """Fails with `RESOURCE_EXISTS` if there is one; `update` can create or change."""
-        body = {"queue": {**queue_json(fields), "queueId": queue_id}}
+        """Creates a queue, or raises `RESOURCE_EXISTS`. Use `update` to create or change one."""
+        body = {"queue": {**encode_queue(fields), "queueId": queue_id}}
         answer = await self._calls.write(self._calls.path("queues"), body, request_id)
         return decode(Queue, answer.get("queue"))
 
     async def get(self, queue_id: str) -> Queue:
-        """The queue with its statistics."""
+        """Returns the queue with its statistics."""
         return decode(Queue, (await self._calls.read(self._path(queue_id))).get("queue"))
 
     def list(self, **where: Unpack[QueueFilter]) -> AsyncIterator[Queue]:
-        """All matching queues, fetched page by page."""
+        """Yields all matching queues, and fetches them page by page."""
         fields = {"filter": encode_fields(QueueFilter, where)}
         return self._calls.items(self._calls.path("queues"), fields, "queues", Queue)
 
     async def stats(self, queue_id: str) -> QueueStats:
-        """What the queue is doing. Counts may be some seconds behind."""
+        """Returns the queue's statistics. The counts may be a few seconds old."""
         answer = await self._calls.read(f"{self._path(queue_id)}/stats")
         return decode(QueueStats, answer.get("stats", {}))
 
@@ -55,8 +55,8 @@ class AsyncQueues:
         **changes: Unpack[QueueFields],
     ) -> Queue:
         """Replaces the given fields, each as a whole. `allow_missing` creates the queue."""
-        queue = queue_json(changes)
-        mask = update_mask(queue)
+        queue = encode_queue(changes)
+        mask = build_update_mask(queue)
         body = {"queue": {**queue, "etag": etag}, "updateMask": mask, "allowMissing": allow_missing}
         answer = await self._calls.write(self._path(queue_id), body, request_id, "PATCH")
         return decode(Queue, answer.get("queue"))
@@ -70,7 +70,7 @@ class AsyncQueues:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Queue:
-        """No task starts until `resume`, or until the given time. New tasks are accepted."""
+        """Stops tasks from starting until `resume` or `until`. New tasks are still accepted."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
         answer = await self._calls.write(f"{self._path(queue_id)}:pause", body, request_id)
         return decode(Queue, answer.get("queue"))
@@ -92,10 +92,10 @@ class AsyncQueues:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Optional[Operation]:
-        """Deletes an empty queue; with `force`, its tasks too, by the returned operation."""
+        """Deletes an empty queue. With `force`, the returned operation also deletes its tasks."""
         fields = {"force": force, "allowMissing": allow_missing, "etag": etag}
         answer = await self._calls.write(self._path(queue_id), fields, request_id, "DELETE")
         return decode(Operation, answer["operation"]) if "operation" in answer else None
 
     def _path(self, queue_id: str) -> str:
-        return self._calls.path(f"queues/{segment('queue_id', queue_id)}")
+        return self._calls.path(f"queues/{escape_id('queue_id', queue_id)}")

@@ -18,32 +18,37 @@ from schedd._http import (
 
 T = TypeVar("T")
 
-# Further calls wait for a connection, within their own timeout.
+# Calls beyond this limit wait for a free connection, and the wait counts towards their timeout.
 CONNECTIONS_MAX = 100
 
 sleep = asyncio.sleep
 Interruption = asyncio.CancelledError
 
-# The event loop refers to its tasks only weakly.
+# The event loop holds only weak references to its tasks, so this set keeps them alive.
 _unfinished: "set[asyncio.Future[Any]]" = set()
 
 
 async def run_handler(handler: Callable[[], Awaitable[T]], seconds: float) -> T:
     """Cancels the handler when its time is up, and waits until it has stopped."""
     returned = handler()
-    # A plain function has done its work by now, and that must not turn into a failure.
+    # If the handler is a plain function, it has already done its work. Trying to wait for its
+    # result would turn that success into a failure.
     if not inspect.isawaitable(returned):
         return returned
-    return await asyncio.wait_for(awaited(returned), seconds)
+    return await asyncio.wait_for(await_fully(returned), seconds)
 
 
-async def returned_by(returned: Awaitable[T]) -> T:
-    """The result of a handler's call, also of a plain function."""
-    return await awaited(returned) if inspect.isawaitable(returned) else returned
+async def resolve_result(returned: Awaitable[T]) -> T:
+    """Returns a handler's result, whether the handler is a coroutine function or a plain one."""
+    return await await_fully(returned) if inspect.isawaitable(returned) else returned
 
 
-async def awaited(work: Awaitable[T]) -> T:
-    """A handler that forgets an `await` returns a coroutine, whose work has not even begun."""
+async def await_fully(work: Awaitable[T]) -> T:
+    """Awaits `work` and any coroutine that it returns.
+
+    A handler that forgets an `await` returns a coroutine that has not started. Treating that as its
+    result would report a success for work that never ran.
+    """
     result = await work
     while inspect.iscoroutine(result):
         result = await result
@@ -59,16 +64,16 @@ async def each(items: Union[Iterable[T], AsyncIterable[T]]) -> AsyncIterator[T]:
             yield item
 
 
-async def to_its_end(work: Awaitable[T]) -> T:
-    """The work continues if its caller is cancelled."""
+async def run_shielded(work: Awaitable[T]) -> T:
+    """Awaits `work`, and lets it continue if the caller is cancelled."""
     task = asyncio.ensure_future(work)
     _unfinished.add(task)
     task.add_done_callback(_unfinished.discard)
     return await asyncio.shield(task)
 
 
-async def before(deadline: float, work: Awaitable[T]) -> T:
-    """As `asyncio.wait_for`, which can swallow its caller's cancellation before Python 3.12."""
+async def await_with_deadline(deadline: float, work: Awaitable[T]) -> T:
+    """Replaces `asyncio.wait_for`, which can swallow a cancellation before Python 3.12."""
     task = asyncio.ensure_future(work)
     try:
         await asyncio.wait([task], timeout=deadline - time.monotonic())
@@ -77,7 +82,8 @@ async def before(deadline: float, work: Awaitable[T]) -> T:
         return task.result()
     finally:
         task.cancel()
-        # Marks as seen a failure that came together with the cancellation.
+        # If the task fails while it is being cancelled, retrieve its exception so that asyncio does
+        # not log it as unhandled.
         task.add_done_callback(lambda _: task.cancelled() or task.exception())
 
 
@@ -104,21 +110,21 @@ class _Pool:
 
 
 class AsyncTransport:
-    """Exchanges requests for responses over kept connections."""
+    """Sends HTTP requests over a pool of keep-alive connections."""
 
     def __init__(self, tls: Optional[ssl.SSLContext]) -> None:
         self._tls = tls
-        # Connections belong to their loop, and a client may be used in several: some frameworks
-        # start one for each request.
+        # A connection belongs to one event loop. A client may be used in several loops, because
+        # some frameworks start a loop for each request.
         self._pools: dict[asyncio.AbstractEventLoop, _Pool] = {}
         self.is_closed = False
 
     async def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
-        """Raises NoAnswer, at the latest when the monotonic clock reaches `deadline`."""
+        """Sends a request. Raises NoAnswer on failure or at `deadline` on the monotonic clock."""
         pool = self._pool()
         was_sent = False
 
-        async def talk() -> HttpResponse:
+        async def send_and_receive() -> HttpResponse:
             nonlocal was_sent
             async with pool.slots:
                 connection = pool.take_idle(endpoint) or await self._connect(endpoint)
@@ -126,7 +132,7 @@ class AsyncTransport:
                 return await self._exchange_on(connection, request, pool)
 
         try:
-            return await before(deadline, talk())
+            return await await_with_deadline(deadline, send_and_receive())
         except OSError as error:
             raise NoAnswer(error, was_sent=was_sent) from error
 

@@ -1,4 +1,4 @@
-"""`client.schedules`: recurring definitions that make tasks."""
+"""Implements `client.schedules`. A schedule creates a task at each of its times."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Optional
 
 from schedd._async.batches import AsyncBatches
 from schedd._async.calls import AsyncCalls, new_request_id, view
-from schedd._batch import schedule_items_of
+from schedd._batch import build_schedule_items
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
-from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
+from schedd._inputs import build_update_mask, encode_overrides, encode_schedule, encode_spec
 from schedd._results import CreatedSchedule, ScheduleBatchResult
-from schedd._retries import Call, segment
+from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class AsyncSchedules:
-    """`request_id` and `etag` work as they do for tasks."""
+    """The calls for schedules. `request_id` and `etag` work as they do in `client.tasks`."""
 
     def __init__(self, calls: AsyncCalls) -> None:
         self._calls = calls
@@ -35,8 +35,8 @@ class AsyncSchedules:
         request_id: Optional[str] = None,
         **fields: Unpack[ScheduleFields],
     ) -> CreatedSchedule:
-        """With `allow_existing`, a schedule with this id and definition is no error."""
-        schedule = {**schedule_json(fields), "scheduleId": schedule_id}
+        """Creates a schedule. With `allow_existing`, an identical existing one is not an error."""
+        schedule = {**encode_schedule(fields), "scheduleId": schedule_id}
         body = {"schedule": schedule, "allowExisting": allow_existing}
         answer = await self._calls.write(self._calls.path("schedules"), body, request_id)
         created = answer.get("schedule")
@@ -49,21 +49,21 @@ class AsyncSchedules:
         allow_existing: bool = False,
         request_id: Optional[str] = None,
     ) -> builtins.list[ScheduleBatchResult]:
-        """Creates any number of schedules, given by id, as `tasks.create_many` does tasks."""
+        """Creates any number of schedules, keyed by id. It works like `tasks.create_many`."""
         request_id = request_id or new_request_id()
-        items = schedule_items_of(schedules, request_id)
+        items = build_schedule_items(schedules, request_id)
         batches = AsyncBatches(self._calls, "schedule", {"allowExisting": allow_existing})
         await batches.create(items, request_id)
         return [ScheduleBatchResult(item.id, item.existing, item.error) for item in items]
 
     async def get(self, schedule_id: str) -> Schedule:
-        """The schedule with its next times."""
+        """Returns the schedule with its next run times."""
         return decode(Schedule, (await self._calls.read(self._path(schedule_id))).get("schedule"))
 
     def list(
         self, *, full: bool = False, page_size: int = 100, **where: Unpack[ScheduleFilter]
     ) -> AsyncIterator[Schedule]:
-        """All matching schedules, fetched page by page. `full` includes payloads."""
+        """Yields all matching schedules, page by page. `full` includes payloads."""
         fields = {"filter": encode_fields(ScheduleFilter, where), "view": view(full)}
         path = self._calls.path("schedules")
         return self._calls.items(path, {**fields, "pageSize": page_size}, "schedules", Schedule)
@@ -76,12 +76,13 @@ class AsyncSchedules:
         request_id: Optional[str] = None,
         **fields: Unpack[ScheduleFields],
     ) -> Schedule:
-        """Creates the schedule, or replaces its whole definition: what is left out is cleared.
+        """Creates the schedule, or replaces its whole definition. Omitted fields are cleared.
 
-        A pause stays. Any number of instances may call it at every start.
+        A paused schedule stays paused. It is safe for every instance of an application to call this
+        at startup.
         """
         body = {
-            "schedule": schedule_json(fields),
+            "schedule": encode_schedule(fields),
             "updateMask": DEFINITION_MASK,
             "allowMissing": True,
             "updatePendingTasks": update_pending_tasks,
@@ -103,10 +104,10 @@ class AsyncSchedules:
 
         Any of `cron`, `every`, `rrule` and `times` replaces all four.
         """
-        schedule = schedule_json(changes)
+        schedule = encode_schedule(changes)
         body = {
             "schedule": {**schedule, "etag": etag},
-            "updateMask": update_mask(schedule),
+            "updateMask": build_update_mask(schedule),
             "allowMissing": allow_missing,
             "updatePendingTasks": update_pending_tasks,
         }
@@ -122,7 +123,7 @@ class AsyncSchedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> None:
-        """With `cancel_tasks`, its runs that have not ended are cancelled too."""
+        """Deletes the schedule. With `cancel_tasks`, its unfinished runs are cancelled too."""
         fields = {"cancelTasks": cancel_tasks, "allowMissing": allow_missing, "etag": etag}
         await self._calls.write(self._path(schedule_id), fields, request_id, "DELETE")
 
@@ -135,9 +136,9 @@ class AsyncSchedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Schedule:
-        """Occurrences are skipped until `resume`, or until the given time."""
+        """Pauses the schedule. Its runs are skipped until `resume` or `until`."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
-        answer = await self._act(schedule_id, "pause", body, request_id)
+        answer = await self._post_action(schedule_id, "pause", body, request_id)
         return decode(Schedule, answer.get("schedule"))
 
     async def resume(
@@ -148,37 +149,41 @@ class AsyncSchedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Schedule:
-        """With `catch_up`, the occurrences of the pause count as missed, not as skipped."""
+        """Ends a pause. With `catch_up`, the catch-up policy applies to the runs of the pause."""
         body = {"catchUp": catch_up, "etag": etag}
-        answer = await self._act(schedule_id, "resume", body, request_id)
+        answer = await self._post_action(schedule_id, "resume", body, request_id)
         return decode(Schedule, answer.get("schedule"))
 
     async def trigger(
         self, schedule_id: str, *, request_id: Optional[str] = None, **overrides: Unpack[Overrides]
     ) -> Task:
         """Starts an extra run now, and returns its task."""
-        body = {"overrides": overrides_json(overrides)}
-        return decode(Task, (await self._act(schedule_id, "trigger", body, request_id)).get("task"))
+        body = {"overrides": encode_overrides(overrides)}
+        return decode(
+            Task, (await self._post_action(schedule_id, "trigger", body, request_id)).get("task")
+        )
 
     def occurrences(
         self, schedule_id: str, *, states: Sequence[TaskState] = (), full: bool = False
     ) -> AsyncIterator[Task]:
-        """The retained tasks of the schedule."""
+        """Yields the tasks that the schedule has created and that are still retained."""
         fields = {"states": encode(Sequence[TaskState], states, "states"), "view": view(full)}
         return self._calls.items(f"{self._path(schedule_id)}/occurrences", fields, "tasks", Task)
 
     async def preview(
         self, *, count: int = 10, after: Optional[datetime] = None, **times: Unpack[TimeFields]
     ) -> builtins.list[MatchingTime]:
-        """When a schedule with these times would run, from now or from `after` on."""
+        """Returns when a schedule with these `times` would run, starting now or at `after`."""
         start = encode(datetime, after, "after")
-        body = {"spec": spec_json(times), "count": count, "startTime": start}
+        body = {"spec": encode_spec(times), "count": count, "startTime": start}
         path = self._calls.path("schedules:matchingTimes")
         answer = await self._calls.call(Call("POST", path, body))
         return [decode(MatchingTime, one) for one in answer.get("times", ())]
 
     def _path(self, schedule_id: str) -> str:
-        return self._calls.path(f"schedules/{segment('schedule_id', schedule_id)}")
+        return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")
 
-    async def _act(self, name: str, verb: str, body: Json, request_id: Optional[str]) -> Json:
+    async def _post_action(
+        self, name: str, verb: str, body: Json, request_id: Optional[str]
+    ) -> Json:
         return await self._calls.write(f"{self._path(name)}:{verb}", body, request_id)

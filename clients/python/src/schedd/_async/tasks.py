@@ -8,13 +8,13 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Optional
 
 from schedd._async.batches import AsyncBatches
-from schedd._async.calls import POLL_SECONDS_MAX, AsyncCalls, new_request_id, polls_within, view
-from schedd._batch import items_of, new_task_json
+from schedd._async.calls import POLL_SECONDS_MAX, AsyncCalls, new_request_id, split_into_polls, view
+from schedd._batch import build_task_items, encode_new_task
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskChanges, TaskFields
-from schedd._inputs import filter_json, task_json, update_mask
+from schedd._inputs import build_update_mask, encode_filter, encode_task
 from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount, TaskUpdate
-from schedd._retries import segment
+from schedd._retries import escape_id
 from schedd._wire import Json, decode, encode
 from schedd.models import Attempt, Explanation, LogLine, Task, TaskFilter, TaskResult, TaskState
 
@@ -23,9 +23,9 @@ if TYPE_CHECKING:
 
 
 class AsyncTasks:
-    """Every write takes a `request_id`, under which it can be repeated without harm.
+    """The calls for tasks. A write can safely be repeated with the same `request_id`.
 
-    A change with an `etag` fails with `VERSION_MISMATCH` if the task has changed since.
+    A change with an `etag` fails with `VERSION_MISMATCH` if the task has changed since it was read.
     """
 
     def __init__(self, calls: AsyncCalls) -> None:
@@ -34,11 +34,12 @@ class AsyncTasks:
     async def create(
         self, *, request_id: Optional[str] = None, **fields: Unpack[TaskFields]
     ) -> CreatedTask:
-        """Returns once a majority of replicas has the task on disk.
+        """Creates a task, and returns once a majority of replicas has it on disk.
 
-        Like every write, it returns the task without payload, metadata and headers; `get` has them.
+        Like every write, it returns the task without payload, metadata and headers. Use `get` to
+        read those.
         """
-        body = {"task": new_task_json(fields)}
+        body = {"task": encode_new_task(fields)}
         answer = await self._calls.write(self._calls.path("tasks"), body, request_id)
         task = answer.get("task")
         return decode(CreatedTask, task and {**task, "existing": answer.get("existing")})
@@ -48,29 +49,29 @@ class AsyncTasks:
     ) -> builtins.list[BatchResult]:
         """Creates any number of tasks, in batches that each have the client's timeout.
 
-        It does not raise because of a task: check the `error` of each result. To repeat the call,
+        A refused task does not raise, so check the `error` of each result. To repeat the call,
         give the same `request_id` and the same tasks in the same order.
         """
         request_id = request_id or new_request_id()
-        items = items_of(tasks, request_id)
+        items = build_task_items(tasks, request_id)
         await AsyncBatches(self._calls, "task", {}).create(items, request_id)
         return [BatchResult(item.id, item.existing, item.error) for item in items]
 
     async def get(self, task_id: str) -> Task:
-        """The task with its payload and result."""
+        """Returns the task with its payload and result."""
         return decode(Task, (await self._calls.read(self._path(task_id))).get("task"))
 
     def list(
         self, *, full: bool = False, page_size: int = 100, **where: Unpack[TaskFilter]
     ) -> AsyncIterator[Task]:
-        """All matching tasks, fetched page by page. `full` includes payloads and results."""
-        fields = {"filter": filter_json(TaskFilter, where), "view": view(full)}
+        """Yields all matching tasks, page by page. `full` includes payloads and results."""
+        fields = {"filter": encode_filter(TaskFilter, where), "view": view(full)}
         path = self._calls.path("tasks")
         return self._calls.items(path, {**fields, "pageSize": page_size}, "tasks", Task)
 
     async def count(self, **where: Unpack[TaskFilter]) -> TaskCount:
-        """How many tasks match, in all and by state."""
-        fields = {"filter": filter_json(TaskFilter, where)}
+        """Counts the matching tasks, in total and by state."""
+        fields = {"filter": encode_filter(TaskFilter, where)}
         answer = await self._calls.read(self._calls.path("tasks:count"), fields)
         by_state = {
             str(one["state"]).removeprefix("TASK_STATE_"): int(one.get("count", 0))
@@ -85,9 +86,12 @@ class AsyncTasks:
         timeout: timedelta = timedelta(seconds=30),
         states: Sequence[TaskState] = (),
     ) -> Task:
-        """The task once it has ended, or is in one of `states`; else `DEADLINE_EXCEEDED`."""
+        """Waits until the task has ended or is in one of `states`, and returns the task.
+
+        Raises `DEADLINE_EXCEEDED` after `timeout`.
+        """
         fields = {"states": encode(Sequence[TaskState], states, "states")}
-        for seconds in polls_within(timeout):
+        for seconds in split_into_polls(timeout):
             answer = await self._calls.poll(f"{self._path(task_id)}:wait", fields, seconds)
             task = decode(Task, answer.get("task"))
             if not answer.get("timedOut"):
@@ -96,17 +100,17 @@ class AsyncTasks:
         raise SchedulerError("DEADLINE_EXCEEDED", message, "yes", answered=True)
 
     async def result(self, task_id: str) -> TaskResult:
-        """What a completed task returned."""
+        """Returns the result of a completed task."""
         answer = await self._calls.read(f"{self._path(task_id)}/result")
         return decode(TaskResult, answer.get("result", {}))
 
     def attempts(self, task_id: str) -> AsyncIterator[Attempt]:
-        """The retained attempts, newest first."""
+        """Yields the task's retained attempts, newest first."""
         path = f"{self._path(task_id)}/attempts"
         return self._calls.items(path, {"view": view(True)}, "attempts", Attempt)
 
     async def log(self, task_id: str, *, follow: bool = False) -> AsyncIterator[LogLine]:
-        """What its handler has logged, oldest first. `follow` goes on until the task has ended."""
+        """Yields the handler's log, oldest first. With `follow`, it continues to the task's end."""
         async for update in self.watch(task_id):
             for line in update.lines:
                 yield line
@@ -114,7 +118,7 @@ class AsyncTasks:
                 return
 
     async def watch(self, task_id: str) -> AsyncIterator[TaskUpdate]:
-        """The task now, and at each change of its state, progress or log, until it has ended."""
+        """Yields the task's state, progress and log now and at each change, until it has ended."""
         path = f"{self._path(task_id)}/log"
         fields: Json = {}
         seen = None
@@ -129,7 +133,7 @@ class AsyncTasks:
             fields = {"cursor": answer.get("cursor"), "wait": f"{POLL_SECONDS_MAX}s"}
 
     async def explain(self, task_id: str) -> builtins.list[Explanation]:
-        """Why the task has or has not run."""
+        """Returns the reasons why the task has or has not run."""
         answer = await self._calls.read(f"{self._path(task_id)}:explain")
         return [decode(Explanation, one) for one in answer.get("explanations", ())]
 
@@ -141,13 +145,14 @@ class AsyncTasks:
         request_id: Optional[str] = None,
         **changes: Unpack[TaskChanges],
     ) -> TaskChange:
-        """Replaces the given fields, each as a whole. None clears any but the time."""
-        # A task without a time is due at once, which an unset variable must not cause.
+        """Replaces the given fields, each as a whole. None clears any field except the time."""
+        # Clearing the time would make the task due at once. A variable that is None by mistake must
+        # not make a task run early.
         timeless = [key for key in ("at", "delay") if key in changes and changes.get(key) is None]
         if timeless and changes.get("at") is None and changes.get("delay") is None:
             raise invalid_argument(timeless[0], "is None: give a time, leave it out, or call run")
-        task = task_json(TaskChanges, changes)
-        body = {"task": {**task, "etag": etag}, "updateMask": update_mask(task)}
+        task = encode_task(TaskChanges, changes)
+        body = {"task": {**task, "etag": etag}, "updateMask": build_update_mask(task)}
         answer = await self._calls.write(self._path(task_id), body, request_id, "PATCH")
         return decode(TaskChange, answer)
 
@@ -161,8 +166,8 @@ class AsyncTasks:
         request_id: Optional[str] = None,
     ) -> TaskChange:
         """Moves the task to `at`, or to `delay` from now."""
-        body = {**task_json(TaskChanges, {"at": at, "delay": delay}), "etag": etag}
-        return decode(TaskChange, await self._act(task_id, "reschedule", body, request_id))
+        body = {**encode_task(TaskChanges, {"at": at, "delay": delay}), "etag": etag}
+        return decode(TaskChange, await self._post_action(task_id, "reschedule", body, request_id))
 
     async def cancel(
         self,
@@ -172,15 +177,15 @@ class AsyncTasks:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> TaskChange:
-        """No attempt starts after this returns. A task that has ended stays as it is."""
+        """Cancels the task, unless it has ended. No attempt starts after this call returns."""
         body = {"reason": reason, "etag": etag}
-        return decode(TaskChange, await self._act(task_id, "cancel", body, request_id))
+        return decode(TaskChange, await self._post_action(task_id, "cancel", body, request_id))
 
     async def run(
         self, task_id: str, *, etag: Optional[str] = None, request_id: Optional[str] = None
     ) -> Task:
         """Makes a waiting task due now."""
-        answer = await self._act(task_id, "run", {"etag": etag}, request_id)
+        answer = await self._post_action(task_id, "run", {"etag": etag}, request_id)
         return decode(Task, answer.get("task"))
 
     async def retry(
@@ -193,7 +198,9 @@ class AsyncTasks:
     ) -> Task:
         """Restarts a failed task."""
         body = {"scheduleTime": encode(datetime, at, "at"), "etag": etag}
-        return decode(Task, (await self._act(task_id, "retry", body, request_id)).get("task"))
+        return decode(
+            Task, (await self._post_action(task_id, "retry", body, request_id)).get("task")
+        )
 
     async def delete(
         self,
@@ -209,7 +216,9 @@ class AsyncTasks:
         await self._calls.write(self._path(task_id), fields, request_id, "DELETE")
 
     def _path(self, task_id: str) -> str:
-        return self._calls.path(f"tasks/{segment('task_id', task_id)}")
+        return self._calls.path(f"tasks/{escape_id('task_id', task_id)}")
 
-    async def _act(self, task_id: str, verb: str, body: Json, request_id: Optional[str]) -> Json:
+    async def _post_action(
+        self, task_id: str, verb: str, body: Json, request_id: Optional[str]
+    ) -> Json:
         return await self._calls.write(f"{self._path(task_id)}:{verb}", body, request_id)

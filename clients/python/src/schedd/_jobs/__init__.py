@@ -1,1 +1,1 @@
-"""Jobs: typed functions, on top of the client and the worker."""
+"""The job layer, which runs typed functions as tasks. It builds on the client and the worker."""

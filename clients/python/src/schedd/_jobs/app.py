@@ -1,4 +1,4 @@
-"""App: the jobs of one application, its connection, and its worker."""
+"""Defines App, which registers the jobs of one application and builds their worker."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Optional, Protocol, TypeVar, Union, overload
 
 from schedd._async.awaited import AsyncAwaitedJobs
-from schedd._durations import Duration, duration_of
+from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
 from schedd._fields import QueueFields
-from schedd._inputs import queue_json
+from schedd._inputs import encode_queue
 from schedd._jobs.declaration import Declaration
 from schedd._jobs.groups import All, Member
 from schedd._jobs.handlers import JobHandlers
@@ -35,10 +35,11 @@ if TYPE_CHECKING:
 
 Item = TypeVar("Item")
 
-# For the pytest plugin, which points each at its server.
+# The pytest plugin uses this set to point every application at its test server.
 all_apps: weakref.WeakSet[App] = weakref.WeakSet()
 
-# The test clock waits in real time for a batch that is being collected.
+# In tests, batches are collected for at most this long, because that wait takes real time even on
+# the test clock.
 TEST_BATCH_WAIT = timedelta(milliseconds=50)
 
 
@@ -70,13 +71,14 @@ class DigestDecorator(Protocol):
 
 
 class App(Producer):
-    """Has the jobs of one application. It connects when it is first used.
+    """Holds the jobs of one application. It connects when it is first used.
 
     Args:
-        name: Unique in the namespace: the application removes the schedules of that name which its
-            code no longer has.
-        queues: The settings of its queues, by name. Its workers pull from these as well.
-        store: For jobs with `once=True`.
+        name: Must be unique in the namespace. The application deletes the schedules that were
+            declared under this name and are no longer in its code.
+        queues: The settings of the application's queues, by name. Its workers poll these queues in
+            addition to those of its jobs.
+        store: The store that deduplicates jobs with `once=True`.
     """
 
     def __init__(
@@ -93,7 +95,7 @@ class App(Producer):
         self.name = name
         self._queues = dict(queues or {})
         for settings in self._queues.values():
-            queue_json(settings)
+            encode_queue(settings)
         self._store = store
         self._jobs: dict[str, Job[..., Any]] = {}
         super().__init__(connection)
@@ -115,7 +117,7 @@ class App(Producer):
     @overload
     def declaration(self, /, **options: Unpack[JobOptions]) -> JobDecorator: ...
     def declaration(self, stub: Any = None, /, **options: Unpack[JobOptions]) -> Any:
-        """As `job`, but only the signature counts. `@job.implement` or another program runs it."""
+        """Declares a job by its signature only. `@job.implement` or another program runs it."""
         add = functools.partial(self._add, options=options, is_implemented=False)
         return add if stub is None else add(stub)
 
@@ -144,9 +146,10 @@ class App(Producer):
     ) -> DigestDecorator:
         """Decorates a function that takes a list, as a job that is enqueued event by event.
 
-        The server collects the events with one `key` for `wait`, or until they are `max`.
+        The server collects events with the same `key` for the duration `wait`, or until there are
+        `max` of them, and then runs the function once with all of them.
         """
-        digest = Digest(key, duration_of(wait, "wait"), max)
+        digest = Digest(key, parse_duration(wait, "wait"), max)
 
         def add(run: Any, /) -> Any:
             return self._add(run, options=options, is_implemented=True, digest=digest)
@@ -154,9 +157,9 @@ class App(Producer):
         return add
 
     def start_jobs(self, what: Union[All, Member], task: Optional[WorkerTask] = None) -> None:
-        """Inside a job: starts others now. After it has returned, it lasts until they are over.
+        """Starts other jobs from inside a job, which then completes only after they have ended.
 
-        In a batch, `task` says which of `current_batch()` starts them.
+        In a batch job, `task` says which task of `current_batch()` is their parent.
         """
         attempt = task or current_task()
         start = Start(attempt, what)
@@ -166,9 +169,10 @@ class App(Producer):
     def astart_jobs(
         self, what: Union[All, Member], task: Optional[WorkerTask] = None
     ) -> Coroutine[Any, Any, None]:
-        """`start_jobs` for asyncio."""
+        """The asyncio version of `start_jobs`."""
         attempt = task or current_task()
-        # Outside the coroutine, so that a forgotten `await` fails the attempt.
+        # The start is registered outside the coroutine, so that a forgotten `await` fails the
+        # attempt instead of silently starting nothing.
         start = Start(attempt, what)
 
         async def send_all() -> None:
@@ -178,31 +182,31 @@ class App(Producer):
         return send_all()
 
     def awaited(self, task: Optional[WorkerTask] = None) -> AwaitedJobs:
-        """Inside a job: the members of its group, or those that it runs `after`."""
+        """Returns the jobs that the running job waited for: its group, or those in `after`."""
         return AwaitedJobs(self.client, task or current_task())
 
     def async_awaited(self, task: Optional[WorkerTask] = None) -> AsyncAwaitedJobs:
-        """`awaited` for asyncio."""
+        """The asyncio version of `awaited`."""
         return AsyncAwaitedJobs(self.async_client, task or current_task())
 
     def declare(self) -> None:
-        """Makes the application's queues and schedules those of its code, as a worker does."""
-        declaration, calls = self._declaration(), self.client._calls
+        """Updates the cluster's queues and schedules to match the code, as a worker does."""
+        declaration, calls = self._build_declaration(), self.client._calls
         declaration.read(calls.call(declaration.call(calls.settings.namespace)))
 
     def work(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> None:
-        """Declares, and runs jobs until SIGTERM or Ctrl-C."""
+        """Declares the queues and schedules, and runs jobs until SIGTERM or Ctrl-C."""
         self.worker(declare=declare, **options).run()
 
     def worker(self, *, declare: bool = True, **options: Unpack[WorkerOptions]) -> Worker:
-        """A worker for `with`, which runs in the background."""
-        return Worker._of(self.async_worker(declare=declare, **options))
+        """Returns a worker that runs in the background for the duration of a `with` block."""
+        return Worker._from_async(self.async_worker(declare=declare, **options))
 
     def async_worker(
         self, *, declare: bool = True, **options: Unpack[WorkerOptions]
     ) -> AsyncWorker:
-        """A worker for `async with`. Its coroutines run on the caller's event loop."""
-        declaration, handlers = self._declaration(), self._handlers()
+        """Returns a worker for `async with`. It runs coroutines on the caller's event loop."""
+        declaration, handlers = self._build_declaration(), self._build_handlers()
         if not handlers:
             why = f"the application {self.name} implements none: import the modules that do"
             raise invalid_argument("jobs", why)
@@ -233,14 +237,16 @@ class App(Producer):
         self._jobs[job.name] = job
         return job
 
-    def _declaration(self) -> Declaration:
+    def _build_declaration(self) -> Declaration:
         self._discover()
         named = (job._definition.options.get("queue") for job in self._jobs.values())
         queues = {**{name: QueueFields() for name in named if name}, **self._queues}
-        schedules = {f"{self.name}:{name}": job._own_schedule() for name, job in self._jobs.items()}
+        schedules = {
+            f"{self.name}:{name}": job._build_own_schedule() for name, job in self._jobs.items()
+        }
         return Declaration(self.name, queues, {key: one for key, one in schedules.items() if one})
 
-    def _handlers(self) -> dict[str, Handler]:
+    def _build_handlers(self) -> dict[str, Handler]:
         handlers: dict[str, Handler] = {}
         for definition in (job._definition for job in self._jobs.values()):
             if definition.run is None and definition.on_failure is None:
@@ -255,10 +261,10 @@ class App(Producer):
             handlers.update(own.by_name(TEST_BATCH_WAIT if self._test_id else timedelta.max))
         return handlers
 
-    # Django's application overrides the rest.
+    # The application of the Django integration overrides the methods below.
 
     def _discover(self) -> None:
-        """Imports the modules that have jobs."""
+        """Imports the modules that define jobs."""
 
     def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Awaitable[Any]:
         return run()

@@ -1,4 +1,4 @@
-"""A call of a job on its way to the cluster, and how it can end."""
+"""The data types that describe enqueued jobs and their outcomes."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -35,13 +35,13 @@ class MemberFailure:
 
 @dataclass
 class Receipt:
-    """What is known of a call's task. In a transaction, it does not exist yet."""
+    """Tracks the task of one enqueued job. Inside a transaction the task does not exist yet."""
 
     task_id: str = ""
     stage: Literal["uncommitted", "in outbox", "created"] = "created"
 
 
-class Shipment:
+class Submission:
     """The tasks of one `enqueue` or `enqueue_many`."""
 
     def __init__(
@@ -55,25 +55,25 @@ class Shipment:
 
 @dataclass(eq=False)
 class JobFailed(Exception):
-    """A job has ended without a result. `result()` raises it, and a failure handler gets it."""
+    """A job has ended without a result. `result()` raises it, and failure handlers receive it."""
 
     task_id: str
     state: TaskState
     end_reason: EndReason
     message: str
-    """Of the last attempt's error. If there is none, why the task has ended."""
+    """The message of the last attempt's error or, if there is none, why the task ended."""
     error_type: str = ""
-    """The name of the class that the last attempt has raised."""
+    """The class name of the exception that the last attempt raised."""
 
     def __post_init__(self) -> None:
-        # Pickle calls the class with `args`.
+        # Pickle rebuilds an exception from `args`.
         self.args = (self.task_id, self.state, self.end_reason, self.message)
 
     def __str__(self) -> str:
         return f"task {self.task_id} is {self.state} ({self.end_reason}): {self.message}"
 
 
-def failure_of(task: Task) -> JobFailed:
+def build_job_failure(task: Task) -> JobFailed:
     error = task.last_error or AttemptError()
     message = error.message or task.end_reason.lower().replace("_", " ")
     return JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type)

@@ -1,6 +1,7 @@
-"""Converts the arguments and results of jobs to JSON and back, as their annotations say.
+"""Converts the arguments and results of jobs to JSON and back, guided by their annotations.
 
-Both directions check, so what a producer accepts reaches the handler as the same value.
+Values are checked in both directions, so a value that the producer accepts reaches the handler
+unchanged.
 """
 
 import base64
@@ -21,8 +22,8 @@ from uuid import UUID
 from schedd._wire import decode, encode, parse_time
 
 
-class Misfit(Exception):
-    """A value is not what its annotation says. `path` leads to it, as in `order.lines[0].cents`."""
+class TypeMismatch(Exception):
+    """A value does not match its annotation. `path` locates it, as in `order.lines[0].cents`."""
 
     def __init__(self, path: str, why: str) -> None:
         super().__init__(f"{path}: {why}" if path else why)
@@ -31,7 +32,7 @@ class Misfit(Exception):
 
 
 class Codec(NamedTuple):
-    """Each function takes a value and its path, and raises Misfit."""
+    """Converts one type. Both functions take a value and its path, and may raise `TypeMismatch`."""
 
     dump: Callable[[Any, str], Any]
     load: Callable[[Any, str], Any]
@@ -50,40 +51,44 @@ _COLLECTIONS: dict[object, type] = {
 }
 
 
-def codec_for(hint: Any, enclosing: tuple[Any, ...] = ()) -> Codec:
-    """Raises TypeError for an annotation whose values JSON cannot carry."""
+def build_codec(hint: Any, enclosing: tuple[Any, ...] = ()) -> Codec:
+    """Builds the codec for an annotation. Raises TypeError if JSON cannot represent the type."""
     if hint in enclosing:
-        # A type that contains itself.
-        own = functools.cache(lambda: codec_for(hint))
+        # The type contains itself, so its codec is built lazily to end the recursion.
+        own = functools.cache(lambda: build_codec(hint))
         return Codec(lambda *given: own().dump(*given), lambda *given: own().load(*given))
-    inner = functools.partial(codec_for, enclosing=(*enclosing, hint))
+    inner = functools.partial(build_codec, enclosing=(*enclosing, hint))
     kind, arguments = get_origin(hint) or hint, get_args(hint)
     if _is_for_pydantic(hint):
-        return _pydantic(hint)
+        return _build_pydantic_codec(hint)
     if kind is Annotated or getattr(kind, "_name", None) in ("Required", "NotRequired", "ReadOnly"):
         return inner(arguments[0])
     if kind in _PLAIN:
         return _PLAIN[kind]
     if kind is Literal:
-        return _choice(arguments)
+        return _build_choice_codec(arguments)
     if kind in _UNIONS:
-        return _union([inner(one) for one in arguments if one is not type(None)], arguments)
+        return _build_union_codec(
+            [inner(one) for one in arguments if one is not type(None)], arguments
+        )
     if kind is tuple and arguments and ... not in arguments:
-        return _tuple([inner(one) for one in arguments])
+        return _build_tuple_codec([inner(one) for one in arguments])
     if kind in _COLLECTIONS:
-        return _collection(_COLLECTIONS[kind], inner(arguments[0] if arguments else Any))
+        return _build_collection_codec(
+            _COLLECTIONS[kind], inner(arguments[0] if arguments else Any)
+        )
     if kind in (dict, abc.Mapping):
-        return _mapping(*map(inner, arguments or (str, Any)))
-    # NewType, and the statement `type`.
+        return _build_mapping_codec(*map(inner, arguments or (str, Any)))
+    # Unwrap a NewType, or an alias that a `type` statement has defined.
     for alias in ("__supertype__", "__value__"):
         if hasattr(hint, alias):
             return inner(getattr(hint, alias))
-    return _of_class(hint, inner)
+    return _build_class_codec(hint, inner)
 
 
-def _of_class(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
+def _build_class_codec(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
     if isinstance(hint, enum.EnumMeta):
-        return _choice(list(hint))
+        return _build_choice_codec(list(hint))
     is_typed_dict = hasattr(hint, "__required_keys__")
     if not is_typed_dict and not (isinstance(hint, type) and dataclasses.is_dataclass(hint)):
         is_model = hasattr(hint, "_meta")
@@ -91,14 +96,16 @@ def _of_class(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
         raise TypeError(f"JSON cannot carry {getattr(hint, '__name__', hint)}: {fix}")
     hints = get_type_hints(hint, include_extras=True)
     if is_typed_dict:
-        return record({key: inner(one) for key, one in hints.items()}, hint.__required_keys__)
+        return build_record_codec(
+            {key: inner(one) for key, one in hints.items()}, hint.__required_keys__
+        )
     fields = [one for one in dataclasses.fields(hint) if one.init]
     unset = dataclasses.MISSING
     required = [one.name for one in fields if one.default is unset and one.default_factory is unset]
-    members = record({one.name: inner(hints[one.name]) for one in fields}, required)
+    members = build_record_codec({one.name: inner(hints[one.name]) for one in fields}, required)
 
     def dump(value: Any, path: str) -> Any:
-        # A subclass would arrive without its own fields.
+        # A subclass is refused, because it would arrive without its additional fields.
         _expect(type(value) is hint, hint.__name__, value, path)
         return members.dump({one.name: getattr(value, one.name) for one in fields}, path)
 
@@ -106,21 +113,26 @@ def _of_class(hint: Any, inner: Callable[[Any], Codec]) -> Codec:
         try:
             return hint(**members.load(data, path))
         except (TypeError, ValueError) as error:
-            raise Misfit(path, str(error)) from error
+            raise TypeMismatch(path, str(error)) from error
 
     return Codec(dump, load)
 
 
-def record(members: Mapping[str, Codec], required: Collection[str]) -> Codec:
-    """A dict with known keys. `load` ignores others, which a newer producer may have added."""
+def build_record_codec(members: Mapping[str, Codec], required: Collection[str]) -> Codec:
+    """Builds the codec of a dict with fixed keys.
+
+    `load` ignores unknown keys, because a newer producer may have added them.
+    """
 
     def dump(value: Any, path: str) -> Any:
         _expect(isinstance(value, Mapping), "a dict", value, path)
         for key in value.keys() - members.keys():
-            raise Misfit(_join(path, key), f"is unknown; there are: {', '.join(members) or 'none'}")
+            raise TypeMismatch(
+                _join(path, key), f"is unknown; there are: {', '.join(members) or 'none'}"
+            )
         for key in required:
             if key not in value:
-                raise Misfit(_join(path, key), "is required")
+                raise TypeMismatch(_join(path, key), "is required")
         return {key: members[key].dump(value[key], _join(path, key)) for key in value}
 
     def load(data: Any, path: str) -> Any:
@@ -130,20 +142,21 @@ def record(members: Mapping[str, Codec], required: Collection[str]) -> Codec:
             if key in data:
                 loaded[key] = member.load(data[key], _join(path, key))
             elif key in required:
-                # Other languages leave out what is optional and unset.
+                # A missing optional value becomes None, because other languages omit such values.
                 if not member.is_optional:
-                    raise Misfit(_join(path, key), "is required")
+                    raise TypeMismatch(_join(path, key), "is required")
                 loaded[key] = None
         return loaded
 
     return Codec(dump, load)
 
 
-def _collection(kind: type, item: Codec) -> Codec:
+def _build_collection_codec(kind: type, item: Codec) -> Codec:
     def dump(value: Any, path: str) -> Any:
         _expect(isinstance(value, (list, tuple, range, abc.Set)), f"a {kind.__name__}", value, path)
         dumped = [item.dump(one, f"{path}[{at}]") for at, one in enumerate(value)]
-        # Equal values give equal payloads in every process, and so equal revisions.
+        # Sets are sorted so that equal values give equal payloads in every process. Otherwise the
+        # hash of the application's declared schedules would differ between workers.
         return sorted(dumped, key=json.dumps) if isinstance(value, abc.Set) else dumped
 
     def load(data: Any, path: str) -> Any:
@@ -153,7 +166,7 @@ def _collection(kind: type, item: Codec) -> Codec:
     return Codec(dump, load)
 
 
-def _tuple(items: Sequence[Codec]) -> Codec:
+def _build_tuple_codec(items: Sequence[Codec]) -> Codec:
     def pairs(value: Any, path: str) -> list[tuple[Codec, Any, str]]:
         fits = isinstance(value, (list, tuple)) and len(value) == len(items)
         _expect(fits, f"a tuple of {len(items)}", value, path)
@@ -165,11 +178,11 @@ def _tuple(items: Sequence[Codec]) -> Codec:
     )
 
 
-def _mapping(keys: Codec, values: Codec) -> Codec:
+def _build_mapping_codec(keys: Codec, values: Codec) -> Codec:
     def load_key(text: str, path: str) -> Any:
         try:
             return keys.load(text, path)
-        except Misfit:
+        except TypeMismatch:
             if not re.fullmatch(r"-?\d{1,100}", text):
                 raise
             return keys.load(int(text), path)
@@ -177,7 +190,9 @@ def _mapping(keys: Codec, values: Codec) -> Codec:
     def dump_key(key: Any, path: str) -> str:
         text = str(keys.dump(key, path))
         if load_key(text, path) != key:
-            raise Misfit(path, f"the key would arrive as {text!r}: annotate the keys with one type")
+            raise TypeMismatch(
+                path, f"the key would arrive as {text!r}: annotate the keys with one type"
+            )
         return text
 
     def convert(to_key: Callable[[Any, str], Any], to_value: Callable[[Any, str], Any]) -> Any:
@@ -191,37 +206,37 @@ def _mapping(keys: Codec, values: Codec) -> Codec:
     return Codec(convert(dump_key, values.dump), convert(load_key, values.load))
 
 
-def _union(members: Sequence[Codec], hints: Sequence[Any]) -> Codec:
-    """The first member that fits."""
+def _build_union_codec(members: Sequence[Codec], hints: Sequence[Any]) -> Codec:
+    """Builds the codec of a union, which uses the first member type that matches the value."""
 
-    def first(ways: Sequence[Callable[[Any, str], Any]], value: Any, path: str) -> Any:
+    def try_each(ways: Sequence[Callable[[Any, str], Any]], value: Any, path: str) -> Any:
         if value is None and type(None) in hints:
             return None
-        misfits = []
+        mismatches = []
         for way in ways:
             try:
                 return way(value, path)
-            except Misfit as misfit:
-                misfits.append(misfit)
-        if len(misfits) == 1:
-            raise misfits[0]
-        raise Misfit(path, f"fits none of its types ({'; '.join(map(str, misfits))})")
+            except TypeMismatch as mismatch:
+                mismatches.append(mismatch)
+        if len(mismatches) == 1:
+            raise mismatches[0]
+        raise TypeMismatch(path, f"fits none of its types ({'; '.join(map(str, mismatches))})")
 
-    load = functools.partial(first, [one.load for one in members])
+    load = functools.partial(try_each, [one.load for one in members])
 
     def dump(value: Any, path: str) -> Any:
-        data = first([one.dump for one in members], value, path)
+        data = try_each([one.dump for one in members], value, path)
         arrives = load(data, path) if len(members) > 1 else value
         if len(members) > 1 and not _is_same(value, arrives):
             fix = "put the narrower type first, or tell them apart by a Literal field"
-            raise Misfit(path, f"would arrive as {type(arrives).__name__}: {fix}")
+            raise TypeMismatch(path, f"would arrive as {type(arrives).__name__}: {fix}")
         return data
 
     return Codec(dump, load, type(None) in hints)
 
 
 def _is_same(value: Any, arrives: Any) -> bool:
-    """Whatever kind of collection each is."""
+    """Compares two values, and ignores whether a collection is a list, tuple, range or set."""
     if isinstance(value, abc.Mapping) and isinstance(arrives, abc.Mapping):
         keys = value.keys()
         return keys == arrives.keys() and all(_is_same(value[key], arrives[key]) for key in keys)
@@ -233,8 +248,8 @@ def _is_same(value: Any, arrives: Any) -> bool:
     return len(value) == len(arrives) and all(map(_is_same, value, arrives))
 
 
-def _choice(choices: Sequence[Any]) -> Codec:
-    """An enum, or a Literal. A member of an enum travels as its value."""
+def _build_choice_codec(choices: Sequence[Any]) -> Codec:
+    """Builds the codec of an enum or a Literal. An enum member is encoded as its value."""
     pairs = [(one, one.value if isinstance(one, enum.Enum) else one) for one in choices]
     if not all(data is None or isinstance(data, (str, int, float)) for _, data in pairs):
         raise TypeError(f"JSON cannot carry {choices[0]!r}: give it a text or a number as value")
@@ -243,70 +258,76 @@ def _choice(choices: Sequence[Any]) -> Codec:
         for known, converted in table:
             if known == value and isinstance(known, bool) == isinstance(value, bool):
                 return converted
-        raise Misfit(path, f"must be one of {', '.join(repr(known) for known, _ in table)}")
+        raise TypeMismatch(path, f"must be one of {', '.join(repr(known) for known, _ in table)}")
 
     back = [(data, one) for one, data in pairs]
     return Codec(functools.partial(convert, pairs), functools.partial(convert, back))
 
 
 def _is_for_pydantic(hint: Any) -> bool:
-    """A model, or a type with constraints such as `PositiveInt`."""
+    """Returns whether `hint` is a Pydantic model or a constrained type such as `PositiveInt`."""
     if get_origin(hint) is Annotated:
         modules = (type(one).__module__.partition(".")[0] for one in hint.__metadata__)
         return any(module in ("pydantic", "annotated_types") for module in modules)
     return hasattr(hint, "__get_pydantic_core_schema__") or hasattr(hint, "__pydantic_validator__")
 
 
-def _pydantic(hint: Any) -> Codec:
+def _build_pydantic_codec(hint: Any) -> Codec:
     from pydantic import TypeAdapter, ValidationError
 
     adapter = TypeAdapter(hint)
 
-    def checked(validate: Callable[[], Any], path: str) -> Any:
+    def run_validation(validate: Callable[[], Any], path: str) -> Any:
         try:
             return validate()
         except ValidationError as error:
             wrong = error.errors()[0]
             for step in wrong["loc"]:
                 path = f"{path}[{step}]" if isinstance(step, int) else _join(path, step)
-            raise Misfit(path, wrong["msg"]) from None
+            raise TypeMismatch(path, wrong["msg"]) from None
 
     def load(data: Any, path: str) -> Any:
-        return checked(lambda: adapter.validate_json(json.dumps(data)), path)
+        return run_validation(lambda: adapter.validate_json(json.dumps(data)), path)
 
     def dump(value: Any, path: str) -> Any:
-        value = checked(lambda: adapter.validate_python(value), path)
+        value = run_validation(lambda: adapter.validate_python(value), path)
         try:
             data = adapter.dump_python(value, mode="json", by_alias=True, round_trip=True)
         except ValueError as error:
-            raise Misfit(path, str(error)) from error
-        # A model can be changed after its validation, and a SecretStr is written as stars.
+            raise TypeMismatch(path, str(error)) from error
+        # Check that the value survives the round trip. A model can be modified after its
+        # validation, and a SecretStr is serialized as asterisks.
         sent, arrives = (adapter.dump_python(one) for one in (value, load(data, path)))
         if sent != arrives:
             keys = sent if isinstance(sent, dict) else ()
             changed = next(
                 (_join(path, key) for key in keys if sent[key] != arrives.get(key)), path
             )
-            raise Misfit(changed, "would arrive as another value than it has")
+            raise TypeMismatch(changed, "would arrive as another value than it has")
         return data
 
     return Codec(dump, load)
 
 
-def _untyped(value: Any, path: str) -> Any:
-    """Without an annotation nothing could turn a UUID's text back, so only JSON's values pass."""
+def _check_untyped(value: Any, path: str) -> Any:
+    """Checks a value that has no annotation.
+
+    Only JSON's own types are allowed. A UUID, for example, would arrive as a string.
+    """
     if isinstance(value, (list, tuple)):
-        return [_untyped(one, f"{path}[{at}]") for at, one in enumerate(value)]
+        return [_check_untyped(one, f"{path}[{at}]") for at, one in enumerate(value)]
     if isinstance(value, Mapping) and all(isinstance(key, str) for key in value):
-        return {key: _untyped(one, _join(path, key)) for key, one in value.items()}
+        return {key: _check_untyped(one, _join(path, key)) for key, one in value.items()}
     if isinstance(value, float):
-        return _number(value, path)
+        return _check_number(value, path)
     if value is None or isinstance(value, (str, int)):
         return value
-    raise Misfit(path, f"is {type(value).__name__}, which JSON lacks: annotate it with its type")
+    raise TypeMismatch(
+        path, f"is {type(value).__name__}, which JSON lacks: annotate it with its type"
+    )
 
 
-def _exactly(kind: type, wanted: str) -> Codec:
+def _build_plain_codec(kind: type, wanted: str) -> Codec:
     def check(value: Any, path: str) -> Any:
         _expect(isinstance(value, kind), wanted, value, path)
         return value
@@ -314,28 +335,30 @@ def _exactly(kind: type, wanted: str) -> Codec:
     return Codec(check, check)
 
 
-def _integer(value: Any, path: str) -> Any:
+def _check_integer(value: Any, path: str) -> Any:
     is_whole = isinstance(value, int) or (isinstance(value, float) and value.is_integer())
     _expect(is_whole and not isinstance(value, bool), "int", value, path)
     return int(value)
 
 
-def _number(value: Any, path: str) -> Any:
+def _check_number(value: Any, path: str) -> Any:
     _expect(isinstance(value, (int, float)) and not isinstance(value, bool), "float", value, path)
     if isinstance(value, float) and not math.isfinite(value):
-        raise Misfit(path, f"is {value}; give a finite number")
+        raise TypeMismatch(path, f"is {value}; give a finite number")
     return value
 
 
-def _text(kind: type, write: Callable[[Any], str], read: Callable[[str], Any], form: str) -> Codec:
-    """A type that travels as text."""
+def _build_text_codec(
+    kind: type, write: Callable[[Any], str], read: Callable[[str], Any], form: str
+) -> Codec:
+    """Builds the codec of a type that is encoded as a string."""
 
     def load(data: Any, path: str) -> Any:
         _expect(isinstance(data, str), f"a text with {form}", data, path)
         try:
             return read(data)
         except Exception:
-            raise Misfit(path, f"must be {form}") from None
+            raise TypeMismatch(path, f"must be {form}") from None
 
     def dump(value: Any, path: str) -> Any:
         _expect(isinstance(value, kind), kind.__name__, value, path)
@@ -362,7 +385,7 @@ def _read_decimal(text: str) -> Decimal:
 def _expect(fits: bool, wanted: str, value: object, path: str) -> None:
     if not fits:
         found = "None" if value is None else type(value).__name__
-        raise Misfit(path, f"must be {wanted}, not {found}")
+        raise TypeMismatch(path, f"must be {wanted}, not {found}")
 
 
 def _join(path: str, key: object) -> str:
@@ -370,24 +393,28 @@ def _join(path: str, key: object) -> str:
 
 
 _PLAIN: dict[object, Codec] = {
-    **dict.fromkeys((Any, object), Codec(_untyped, lambda data, _: data)),
-    **dict.fromkeys((None, type(None)), _exactly(type(None), "None")),
-    bool: _exactly(bool, "bool"),
-    str: _exactly(str, "str"),
-    int: Codec(_integer, _integer),
-    float: Codec(_number, _number),
-    UUID: _text(UUID, str, UUID, "a UUID"),
-    Decimal: _text(Decimal, "{:f}".format, _read_decimal, "a finite decimal number"),
-    datetime: _text(datetime, datetime.isoformat, _read_datetime, "a date and time with a zone"),
-    date: _text(date, lambda day: day.isoformat(), date.fromisoformat, "a date without a time"),
-    time: _text(time, time.isoformat, time.fromisoformat, "a time of day"),
-    timedelta: _text(
+    **dict.fromkeys((Any, object), Codec(_check_untyped, lambda data, _: data)),
+    **dict.fromkeys((None, type(None)), _build_plain_codec(type(None), "None")),
+    bool: _build_plain_codec(bool, "bool"),
+    str: _build_plain_codec(str, "str"),
+    int: Codec(_check_integer, _check_integer),
+    float: Codec(_check_number, _check_number),
+    UUID: _build_text_codec(UUID, str, UUID, "a UUID"),
+    Decimal: _build_text_codec(Decimal, "{:f}".format, _read_decimal, "a finite decimal number"),
+    datetime: _build_text_codec(
+        datetime, datetime.isoformat, _read_datetime, "a date and time with a zone"
+    ),
+    date: _build_text_codec(
+        date, lambda day: day.isoformat(), date.fromisoformat, "a date without a time"
+    ),
+    time: _build_text_codec(time, time.isoformat, time.fromisoformat, "a time of day"),
+    timedelta: _build_text_codec(
         timedelta,
         lambda span: encode(timedelta, span, ""),
         functools.partial(decode, timedelta),
         'seconds, such as "90s"',
     ),
-    bytes: _text(
+    bytes: _build_text_codec(
         bytes,
         lambda data: base64.b64encode(data).decode(),
         functools.partial(base64.b64decode, validate=True),

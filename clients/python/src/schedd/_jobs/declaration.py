@@ -1,4 +1,8 @@
-"""An application's queues and schedules, as DeclareApplication takes them. No I/O."""
+"""Builds the request that declares an application's queues and schedules, and reads its response.
+
+The revision is a hash of those resources. During a deploy, the server defers changes and removals
+until no worker of another revision is left. This module sends nothing itself.
+"""
 
 import hashlib
 import json
@@ -6,10 +10,10 @@ import logging
 from collections.abc import Mapping
 from dataclasses import replace
 
-from schedd._errors import error_of_status
+from schedd._errors import parse_status
 from schedd._fields import QueueFields, ScheduleFields
-from schedd._inputs import queue_json, schedule_json
-from schedd._retries import Call, segment
+from schedd._inputs import encode_queue, encode_schedule
+from schedd._retries import Call, escape_id
 from schedd._wire import Json, without_unset
 
 logger = logging.getLogger("schedd.app")
@@ -21,9 +25,9 @@ class Declaration:
     ) -> None:
         self._name = name
         resources: list[Json] = [
-            *({"queue": {**queue_json(queues[key]), "queueId": key}} for key in sorted(queues)),
+            *({"queue": {**encode_queue(queues[key]), "queueId": key}} for key in sorted(queues)),
             *(
-                {"schedule": {**schedule_json(schedules[key]), "scheduleId": key}}
+                {"schedule": {**encode_schedule(schedules[key]), "scheduleId": key}}
                 for key in sorted(schedules)
             ),
         ]
@@ -31,33 +35,36 @@ class Declaration:
         canonical = json.dumps(self._resources, sort_keys=True, separators=(",", ":"))
         self._revision = hashlib.sha256(canonical.encode()).hexdigest()[:16]
         self.labels = {"schedd/application": name, "schedd/revision": self._revision}
-        """By these the server knows whether workers of another revision are left."""
+        """The worker's labels, from which the server learns which revisions are still running."""
         self._logged: set[str] = set()
 
     def call(self, namespace: str) -> Call:
-        """It is idempotent, and so is repeated like a read."""
-        application = segment("name", self._name, ":declare")
-        path = f"/v1/namespaces/{segment('namespace', namespace)}/applications/{application}"
+        """Builds the call. It is idempotent, so it is retried like a read."""
+        application = escape_id("name", self._name, ":declare")
+        path = f"/v1/namespaces/{escape_id('namespace', namespace)}/applications/{application}"
         return Call("POST", path, {"revision": self._revision, "resources": self._resources})
 
     def read(self, answer: Json) -> None:
-        """Logs what was done. Raises the first error of a resource that is to be written."""
+        """Logs the changes. Raises the first error, unless it concerns a deletion."""
         errors = []
         for change in answer.get("changes", ()):
             for warning in change.get("warnings", ()):
-                self._log_once(logging.WARNING, f"{_resource_of(change)}: {warning}")
+                self._log_once(logging.WARNING, f"{_format_resource(change)}: {warning}")
             if change.get("error"):
-                error = error_of_status(change["error"])
-                message = f"{_resource_of(change)}: {error.message}"
-                # A queue that still has tasks must not keep the workers from starting.
-                if _action_of(change) == "delete":
+                error = parse_status(change["error"])
+                message = f"{_format_resource(change)}: {error.message}"
+                # A failed deletion, as of a queue that still has tasks, must not keep the workers
+                # from starting.
+                if _format_action(change) == "delete":
                     self._log_once(logging.WARNING, f"cannot remove {message}")
                 else:
                     errors.append(replace(error, message=message))
-            elif _action_of(change) != "none":
-                logger.info("%s: %sd %s", self._name, _action_of(change), _resource_of(change))
+            elif _format_action(change) != "none":
+                logger.info(
+                    "%s: %sd %s", self._name, _format_action(change), _format_resource(change)
+                )
         for change in answer.get("deferred", ()):
-            what = f"{_action_of(change)} {_resource_of(change)}"
+            what = f"{_format_action(change)} {_format_resource(change)}"
             self._log_once(logging.INFO, f"waits for workers of other revisions to end, to {what}")
         for error in errors[1:]:
             logger.error("%s: %s", self._name, error)
@@ -70,10 +77,10 @@ class Declaration:
             logger.log(level, "%s: %s", self._name, text)
 
 
-def _resource_of(change: Json) -> str:
+def _format_resource(change: Json) -> str:
     kind = str(change.get("kind", "")).removeprefix("RESOURCE_KIND_").lower()
     return f"{kind} {change.get('resourceId')}"
 
 
-def _action_of(change: Json) -> str:
+def _format_action(change: Json) -> str:
     return str(change.get("action", "NONE")).removeprefix("CHANGE_ACTION_").lower()

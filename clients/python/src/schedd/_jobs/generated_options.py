@@ -14,7 +14,7 @@ class TaskOptions(TypedDict, total=False):
     """The options that a job sets for its tasks, and a call can override."""
 
     queue: str
-    """The queue of the task. The default is "default". If only a call names a queue, add it to the
+    """The queue of the task, by default "default". If only a call names a queue, add it to the
     application's queues, so that its workers poll it."""
     priority: int
     """0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it

@@ -1,4 +1,7 @@
-"""Groups of jobs as values. Nothing is sent before `enqueue` or `app.start_jobs`."""
+"""Describes groups of jobs: members that run concurrently, followed by one final job.
+
+These are plain values. Nothing is sent before `enqueue` or `app.start_jobs` is called.
+"""
 
 import inspect
 from collections.abc import AsyncIterator, Iterator
@@ -8,10 +11,10 @@ from typing import Generic, Literal, Optional, TypeVar, Union
 from schedd import _blocking
 from schedd._async import runtime
 from schedd._async.handles import AsyncHandle
-from schedd._children import POSITION_MARK, AnyIterable, Child, claim_name, unread
-from schedd._durations import Duration, duration_of
+from schedd._children import POSITION_MARK, AnyIterable, Child, claim_name, ensure_unread
+from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
-from schedd._jobs.calls import Shipment
+from schedd._jobs.calls import Submission
 from schedd._jobs.producer import JobCall, R_co
 from schedd._sync.handles import Handle
 from schedd.models import GroupPolicy
@@ -21,13 +24,13 @@ Member = Union[JobCall[object], "Group[object]", Child]
 
 
 class All:
-    """Jobs that run side by side.
+    """Jobs that run concurrently.
 
     Args:
-        members: What `job.prepare` returns, groups, or plain children. Any iterable, which is read
-            as it is sent: a generator needs no more memory for a million.
-        tolerate: How many may fail, expire or be cancelled.
-        timeout: The wait for them fails after this. Default 30 days.
+        members: Results of `job.prepare`, groups, or `Child` objects. The iterable is read while it
+            is sent, so a generator can supply a million members in constant memory.
+        tolerate: How many members may fail, expire or be cancelled.
+        timeout: How long to wait for the members before the group fails. The default is 30 days.
     """
 
     def __init__(
@@ -41,20 +44,21 @@ class All:
             raise invalid_argument("tolerate", 'must be a number of members, or "all"')
         self._members = members
         if isinstance(members, Iterator) and not inspect.isgenerator(members):
-            # `unread` can remember a generator.
+            # Wrap the iterator in a generator, because `ensure_unread` can only detect the reuse of
+            # objects that support weak references.
             self._members = (one for one in members)
-        span = None if timeout is None else duration_of(timeout, "timeout")
+        span = None if timeout is None else parse_duration(timeout, "timeout")
         self._policy = GroupPolicy(-1 if tolerate == "all" else tolerate, span)
 
     def next(self, last: JobCall[R]) -> "Group[R]":
-        """The job that runs when all are over, and reads their results from `app.awaited()`."""
+        """Adds the job that runs after all members. It reads their results with `app.awaited()`."""
         if not isinstance(last, JobCall):
             raise invalid_argument("next", "give what job.prepare(…) returns")
         return Group(self, last)
 
 
 class Group(Generic[R_co]):
-    """Members, and the job after them. It can be a member in turn, named as that job's call is."""
+    """Members and their final job. As a member of another group, it takes that job's name."""
 
     def __init__(self, before: All, last: JobCall[R_co]) -> None:
         self._before = before
@@ -63,81 +67,83 @@ class Group(Generic[R_co]):
     def enqueue(
         self, *, task_id: Optional[str] = None, if_exists: Optional[Literal["keep"]] = None
     ) -> Handle[R_co]:
-        """Returns the handle of the last job, once all members are stored.
+        """Stores the group and all its members, and returns the handle of the final job.
 
-        "keep" finishes a group of this id that a crash left open, and leaves a sealed one alone.
+        With `if_exists="keep"`, an existing group with this id is completed if a crash left it
+        incomplete, and is otherwise left unchanged.
         """
-        app, shipment = self._last.app, self._shipment(task_id, if_exists)
-        if not app._join_transaction(lambda: self._send(shipment), shipment):
-            self._send(shipment)
-        return Handle(app.client, shipment.receipts[0], self._last.signature)
+        app, submission = self._last.app, self._build_submission(task_id, if_exists)
+        if not app._join_transaction(lambda: self._send(submission), submission):
+            self._send(submission)
+        return Handle(app.client, submission.receipts[0], self._last.signature)
 
     async def aenqueue(
         self, *, task_id: Optional[str] = None, if_exists: Optional[Literal["keep"]] = None
     ) -> AsyncHandle[R_co]:
-        """`enqueue` for asyncio. The members may be an async iterable."""
-        app, shipment = self._last.app, self._shipment(task_id, if_exists)
-        if not await app._ajoin_transaction(lambda: self._send(shipment), shipment):
-            shipment.receipts[0].task_id = await app.async_client.groups.create(
-                shipment.tasks[0], Children(self._before), policy=self._before._policy
+        """The asyncio version of `enqueue`. The members may be an async iterable."""
+        app, submission = self._last.app, self._build_submission(task_id, if_exists)
+        if not await app._ajoin_transaction(lambda: self._send(submission), submission):
+            submission.receipts[0].task_id = await app.async_client.groups.create(
+                submission.tasks[0], Children(self._before), policy=self._before._policy
             )
-        return AsyncHandle(app.async_client, shipment.receipts[0], self._last.signature)
+        return AsyncHandle(app.async_client, submission.receipts[0], self._last.signature)
 
-    def _shipment(self, task_id: Optional[str], if_exists: Optional[str]) -> Shipment:
+    def _build_submission(self, task_id: Optional[str], if_exists: Optional[str]) -> Submission:
         if self._last.name is not None or self._last.predecessors:
-            raise invalid_argument("named", "and after are for a member: this one takes a task_id")
+            why = "only a member can have a name or run after others: give this group a task_id"
+            raise invalid_argument("named", why)
         if if_exists not in (None, "keep"):
             raise invalid_argument("if_exists", 'can only be "keep" for a group')
-        shipment = Shipment([self._last.fields], None, is_group=True)
+        submission = Submission([self._last.fields], None, is_group=True)
         if task_id is not None:
-            shipment.tasks[0]["task_id"] = task_id
+            submission.tasks[0]["task_id"] = task_id
         if if_exists:
-            shipment.tasks[0]["if_exists"] = "KEEP"
-        return shipment
+            submission.tasks[0]["if_exists"] = "KEEP"
+        return submission
 
-    def _send(self, shipment: Shipment) -> None:
-        shipment.receipts[0].task_id = self._last.app.client.groups.create(
-            shipment.tasks[0], Children(self._before), policy=self._before._policy
+    def _send(self, submission: Submission) -> None:
+        submission.receipts[0].task_id = self._last.app.client.groups.create(
+            submission.tasks[0], Children(self._before), policy=self._before._policy
         )
-        shipment.receipts[0].stage = "created"
+        submission.receipts[0].stage = "created"
 
 
 @dataclass
 class Children:
-    """The members as plain children, for either client."""
+    """Converts members to the `Child` objects of the plain client, blocking or asyncio."""
 
     of: All
     prefix: str = ""
-    """Tells apart the positions of several sets under one parent."""
+    """Keeps the positional names of several `start_jobs` calls under one parent distinct."""
     names: Optional[dict[str, object]] = None
-    """Those that all these sets have used."""
+    """The names that all of those calls have used so far."""
 
     def __iter__(self) -> Iterator[Child]:
-        for position, member in enumerate(_blocking.each(unread(self.of._members))):
-            yield self._claimed(self._child_of(member, position))
+        for position, member in enumerate(_blocking.each(ensure_unread(self.of._members))):
+            yield self._claim_name(self._to_child(member, position))
 
     async def __aiter__(self) -> AsyncIterator[Child]:
         position = 0
-        async for member in runtime.each(unread(self.of._members)):
-            yield self._claimed(self._child_of(member, position))
+        async for member in runtime.each(ensure_unread(self.of._members)):
+            yield self._claim_name(self._to_child(member, position))
             position += 1
 
-    def _claimed(self, child: Child) -> Child:
+    def _claim_name(self, child: Child) -> Child:
         if self.names is not None:
             claim_name(self.names, child)
         return child
 
-    def _child_of(self, member: object, position: int) -> Child:
+    def _to_child(self, member: object, position: int) -> Child:
         if isinstance(member, Child):
             return member
         if isinstance(member, Group):
-            last = self._child_of(member._last, position)
+            last = self._to_child(member._last, position)
             return replace(last, children=Children(member._before), policy=member._before._policy)
         if not isinstance(member, JobCall):
             fix = "give job.prepare(…), All(…).next(job.prepare(…)) or a Child"
             raise invalid_argument(f"members[{position}]", fix)
         if member.name is None and member.fields.get("if_exists"):
-            why = "needs a name: a position may have been that of another"
+            why = "needs a name: in an earlier try, this position may have held another member"
             raise invalid_argument("if_exists", why)
         name = f"{POSITION_MARK}{self.prefix}{position}" if member.name is None else member.name
         return Child(name, member.fields, member.predecessors, member.run_if_failed)

@@ -1,4 +1,4 @@
-"""The worker's handlers for a job: they check its payload, call it, and check its result."""
+"""Builds a job's worker handlers, which decode the payload, call the job and encode its result."""
 
 import inspect
 import json
@@ -7,15 +7,15 @@ from collections.abc import Awaitable, Callable, Iterator
 from datetime import timedelta
 from typing import Any, Optional
 
-from schedd._async.runtime import awaited
+from schedd._async.runtime import await_fully
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
-from schedd._jobs.calls import failure_of
+from schedd._jobs.calls import build_job_failure
 from schedd._jobs.job import Definition
-from schedd._jobs.signature import InvalidPayload, content_of
+from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
 from schedd._wire import decode
-from schedd._worker.batches import Batch, outcomes_of
+from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
 from schedd.models import Task
@@ -26,10 +26,10 @@ Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
 
 
 class JobHandlers:
-    """A handler is a coroutine function if its job is, since the worker then needs no thread."""
+    """Builds the handlers of one job. An async job gets async handlers, which need no thread."""
 
     def __init__(self, job: Definition, store: Any, scope: str, around: Around) -> None:
-        """`store` is for `once`. `around` runs each coroutine, for a framework's sake."""
+        """`store` deduplicates jobs with `once`. `around` lets a framework wrap each coroutine."""
         job.signature.check()
         self._job = job
         self._store = store
@@ -42,66 +42,74 @@ class JobHandlers:
         if job.run is not None:
             batch, run = job.batch, job.run
             handlers[job.name] = (
-                self._batch(run, batch, batch_wait_max) if batch else self._one(run)
+                self._build_batch_handler(run, batch, batch_wait_max)
+                if batch
+                else self._build_single_handler(run)
             )
         if job.on_failure is not None:
-            handlers[job.failure_handler_name] = self._failure(job.on_failure)
+            handlers[job.failure_handler_name] = self._build_failure_handler(job.on_failure)
         elif job.run is not None and job.has_failure_handler:
             why = f"the job {job.name} declares one that is missing here: import its module"
             raise invalid_argument("on_failure", why)
         return handlers
 
-    def _one(self, run: Callable[..., Any]) -> Handler:
+    def _build_single_handler(self, run: Callable[..., Any]) -> Handler:
         def call(task: WorkerTask, transaction: object = None) -> Any:
             task.transaction = transaction
             if self._job.digest is not None:
-                return run(self._job.signature.events_in(self._payload_of(task)))
-            arguments = self._job.signature.arguments_in(self._payload_of(task))
+                return run(self._job.signature.decode_events(self._read_payload(task)))
+            arguments = self._job.signature.decode_arguments(self._read_payload(task))
             return run(*arguments.args, **arguments.kwargs)
 
         def check(returned: object) -> object:
             check_starts(current_task())
             return self._job.signature.dump_result(returned)
 
-        # The result is checked inside the store's transaction, which a wrong one rolls back.
+        # The result is checked inside the store's transaction, so an invalid result rolls it back.
         checked = self._chain(call, check, like=run)
         if self._store is None:
-            return self._chain(checked, content_of, like=run, is_whole=True)
+            return self._chain(checked, to_content, like=run, is_outermost=True)
         once = dedupe(checked, self._store, scope=self._scope)
-        return self._chain(once, content_of, like=once, is_whole=True)
+        return self._chain(once, to_content, like=once, is_outermost=True)
 
-    def _batch(self, run: Callable[..., Any], batch: Batch, wait_max: timedelta) -> Handler:
+    def _build_batch_handler(
+        self, run: Callable[..., Any], batch: Batch, wait_max: timedelta
+    ) -> Handler:
         def read(task: WorkerTask) -> object:
-            (item,) = self._job.signature.arguments_in(self._payload_of(task)).arguments.values()
+            (item,) = self._job.signature.decode_arguments(
+                self._read_payload(task)
+            ).arguments.values()
             return item
 
-        def outcome_of(task: WorkerTask, returned: object) -> object:
+        def encode_outcome(task: WorkerTask, returned: object) -> object:
             if isinstance(returned, BaseException):
                 return returned
             try:
                 check_starts(task)
-                return content_of(self._job.signature.dump_result(returned))
+                return to_content(self._job.signature.dump_result(returned))
             except Exception as error:
                 return error
 
         def check(returned: object) -> object:
             tasks = current_batch()
-            return list(map(outcome_of, tasks, outcomes_of(returned, len(tasks))))
+            return list(map(encode_outcome, tasks, check_outcomes(returned, len(tasks))))
 
-        handler = self._chain(run, check, like=run, is_whole=True)
+        handler = self._chain(run, check, like=run, is_outermost=True)
         return Batch(handler, size=batch.size, wait=min(batch.wait, wait_max), read=read)
 
-    def _failure(self, on_failure: Callable[..., Any]) -> Handler:
+    def _build_failure_handler(self, on_failure: Callable[..., Any]) -> Handler:
         def call(callback: WorkerTask) -> Any:
-            task = _failed_task_in(callback)
+            task = _parse_failed_task(callback)
             if self._job.digest is not None:
-                events = self._job.signature.events_in(task.payload)
-                return _in_turn(on_failure(failure_of(task), event) for event in events)
-            arguments = self._job.signature.arguments_in(task.payload)
-            return on_failure(failure_of(task), *arguments.args, **arguments.kwargs)
+                events = self._job.signature.decode_events(task.payload)
+                return _call_in_order(
+                    on_failure(build_job_failure(task), event) for event in events
+                )
+            arguments = self._job.signature.decode_arguments(task.payload)
+            return on_failure(build_job_failure(task), *arguments.args, **arguments.kwargs)
 
         return self._chain(
-            call, lambda _: check_starts(current_task()), like=on_failure, is_whole=True
+            call, lambda _: check_starts(current_task()), like=on_failure, is_outermost=True
         )
 
     def _chain(
@@ -110,24 +118,27 @@ class JobHandlers:
         then: Callable[[Any], object],
         *,
         like: Callable[..., Any],
-        is_whole: bool = False,
+        is_outermost: bool = False,
     ) -> Callable[..., Any]:
-        """`then(first(…))`, as a coroutine function if `like` is one."""
+        """Composes `then(first(…))`. The result is a coroutine function if `like` is one.
+
+        `is_outermost` marks the outermost function, which is the only one that `around` wraps.
+        """
 
         async def finish(begin: Callable[[], Awaitable[Any]]) -> object:
-            return then(await awaited(self._around(begin) if is_whole else begin()))
+            return then(await await_fully(self._around(begin) if is_outermost else begin()))
 
         async def coroutine(*given: Any) -> object:
             return await finish(lambda: first(*given))
 
         def plain(*given: Any) -> object:
             returned = first(*given)
-            # A decorator can hide a coroutine function.
+            # A decorator can make a coroutine function look like a plain function.
             return finish(lambda: returned) if inspect.iscoroutine(returned) else then(returned)
 
         return coroutine if inspect.iscoroutinefunction(like) else plain
 
-    def _payload_of(self, task: WorkerTask) -> bytes:
+    def _read_payload(self, task: WorkerTask) -> bytes:
         job = self._job
         if job.on_failure is not None and not self._has_warned:
             targets = (one.target.worker for one in task.record.callbacks if one.target)
@@ -138,19 +149,19 @@ class JobHandlers:
         return task.record.payload
 
 
-def _in_turn(calls: Iterator[Any]) -> Optional[Awaitable[None]]:
-    """Makes the calls. If they turn out to be coroutines, returns one that awaits each."""
+def _call_in_order(calls: Iterator[Any]) -> Optional[Awaitable[None]]:
+    """Makes the calls in order. If they return coroutines, returns a coroutine that awaits each."""
 
-    async def from_here(first: Awaitable[Any]) -> None:
-        await awaited(first)
+    async def await_remaining(first: Awaitable[Any]) -> None:
+        await await_fully(first)
         for call in calls:
-            await awaited(call)
+            await await_fully(call)
 
-    return next((from_here(call) for call in calls if inspect.iscoroutine(call)), None)
+    return next((await_remaining(call) for call in calls if inspect.iscoroutine(call)), None)
 
 
-def _failed_task_in(callback: WorkerTask) -> Task:
+def _parse_failed_task(callback: WorkerTask) -> Task:
     try:
         return decode(Task, json.loads(callback.record.payload)["task"])
     except (LookupError, TypeError, ValueError) as error:
-        raise InvalidPayload("the payload is no event of a task") from error
+        raise InvalidPayload("the payload is not a task's callback event") from error

@@ -1,4 +1,4 @@
-"""Job: a function that is enqueued and scheduled with its own parameters."""
+"""Defines Job, a function that can be enqueued and scheduled with its own arguments."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
 from schedd._async.handles import AsyncHandle
 from schedd._errors import invalid_argument
 from schedd._fields import ScheduleFields, TaskFields, TemplateFields
-from schedd._inputs import schedule_json, task_json
+from schedd._inputs import encode_schedule, encode_task
 from schedd._jobs.calls import JobFailed, Receipt
 from schedd._jobs.generated_options import TaskOptions
 from schedd._jobs.options import (
@@ -22,13 +22,13 @@ from schedd._jobs.options import (
     Digest,
     JobOptions,
     When,
-    schedule_fields,
-    task_fields,
+    to_schedule_fields,
+    to_task_fields,
 )
 from schedd._jobs.producer import JobCall, Producer
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
-from schedd._wire import check_names, hints_of
+from schedd._wire import check_names, resolve_hints
 from schedd._worker.batches import Batch
 from schedd.models import Callback, Target, WorkerTarget
 
@@ -42,13 +42,13 @@ else:
 P = ParamSpec("P")
 R = TypeVar("R")
 
-# A handler's name has at most 128 characters, and the failure handler's is longer than the job's.
+# A handler's name may have 128 characters, and the failure handler appends ":failure" to the job's.
 NAME_CHARACTERS_MAX = 120
 
 
 @dataclass
 class Definition:
-    """What a job and the copies that `using` makes have in common."""
+    """The state that a job shares with the copies that `using` makes of it."""
 
     name: str
     options: JobOptions
@@ -69,7 +69,7 @@ class Definition:
 
 
 class Job(Generic[P, R]):
-    """What `@app.job` makes of a function. Calling it runs the function here and now."""
+    """A function decorated by `@app.job`. Calling it directly runs it in the current process."""
 
     def __init__(
         self,
@@ -87,7 +87,7 @@ class Job(Generic[P, R]):
                 "name", f"must be 1 to {NAME_CHARACTERS_MAX} of [A-Za-z0-9_.:~-]"
             )
         if self.name.endswith(":failure"):
-            raise invalid_argument("name", "is that of a failure handler: choose another")
+            raise invalid_argument("name", "must not end in :failure, which marks failure handlers")
         if batch is not None and options.get("once"):
             raise invalid_argument("once", "is for one task at a time, not for a batch")
         signature = Signature(
@@ -97,13 +97,13 @@ class Job(Generic[P, R]):
         self._definition = Definition(self.name, options, signature, batch, digest)
         self._options: dict[str, Any] = {}
         self._fields: dict[str, Any] = {}
-        self._apply(_part_of(options, TaskOptions))
+        self._merge_options(_pick_options(options, TaskOptions))
         if batch is not None and batch.wait >= self._fields.get("attempt_timeout", timedelta.max):
             raise invalid_argument("wait", "counts towards the timeout, so it has to be shorter")
-        when = _part_of(options, When)
+        when = _pick_options(options, When)
         if when or "arguments" in options:
             self._refuse_digest("have a schedule")
-            schedule_json(schedule_fields(when))
+            encode_schedule(to_schedule_fields(when))
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:
         run = self._definition.run
@@ -115,39 +115,39 @@ class Job(Generic[P, R]):
         return f"<Job {self.name}>"
 
     def using(self, **options: Unpack[CallOptions]) -> Self:
-        """The job with other options, as in `charge.using(delay="3d").enqueue(customer)`."""
+        """Returns a copy with other options, as in `charge.using(delay="3d").enqueue(customer)`."""
         check_names(CallOptions, options)
         other = copy.copy(self)
-        other._apply(options)
+        other._merge_options(options)
         return other
 
     def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> Handle[R]:
-        """Has a worker call the function. A wrong argument raises `INVALID_ARGUMENT`."""
+        """Enqueues a call for a worker to run. An invalid argument raises `INVALID_ARGUMENT`."""
         call = self.prepare(*args, **kwargs)
         return self._app.enqueue_many([call], request_id=self._options.get("request_id"))[0]
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncHandle[R]:
-        """`enqueue` for asyncio."""
+        """The asyncio version of `enqueue`."""
         call, request_id = self.prepare(*args, **kwargs), self._options.get("request_id")
         return (await self._app.aenqueue_many([call], request_id=request_id))[0]
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> JobCall[R]:
         """Checks the arguments, and returns a call for `app.enqueue_many` or a group."""
         signature = self._definition.signature
-        fields = self._task_of(signature.named(args, kwargs))
+        fields = self._build_task(signature.name_arguments(args, kwargs))
         return JobCall(cast(TaskFields, fields), signature, self._app)
 
     def handle(self, task_id: str) -> Handle[R]:
-        """For a task of this job that was enqueued elsewhere."""
+        """Returns the handle of a task of this job that was enqueued elsewhere."""
         return Handle(self._app.client, Receipt(task_id), self._definition.signature)
 
     def async_handle(self, task_id: str) -> AsyncHandle[R]:
-        """`handle` for asyncio."""
+        """The asyncio version of `handle`."""
         return AsyncHandle(self._app.async_client, Receipt(task_id), self._definition.signature)
 
     def schedule(self, schedule_id: str, when: When, /, *args: P.args, **kwargs: P.kwargs) -> None:
         """Creates or replaces a schedule that calls the job, such as one for each customer."""
-        fields = self._schedule_of(when, self._definition.signature.named(args, kwargs))
+        fields = self._build_schedule(when, self._definition.signature.name_arguments(args, kwargs))
         apply = functools.partial(self._app.client.schedules.apply, schedule_id, **fields)
         if not self._app._join_transaction(apply):
             apply()
@@ -155,14 +155,14 @@ class Job(Generic[P, R]):
     async def aschedule(
         self, schedule_id: str, when: When, /, *args: P.args, **kwargs: P.kwargs
     ) -> None:
-        """`schedule` for asyncio."""
-        fields = self._schedule_of(when, self._definition.signature.named(args, kwargs))
+        """The asyncio version of `schedule`."""
+        fields = self._build_schedule(when, self._definition.signature.name_arguments(args, kwargs))
         apply = functools.partial(self._app.client.schedules.apply, schedule_id, **fields)
         if not await self._app._ajoin_transaction(apply):
             await self._app.async_client.schedules.apply(schedule_id, **fields)
 
     def unschedule(self, schedule_id: str) -> None:
-        """Deletes the schedule, if it is there."""
+        """Deletes the schedule if it exists."""
         delete = functools.partial(
             self._app.client.schedules.delete, schedule_id, allow_missing=True
         )
@@ -170,7 +170,7 @@ class Job(Generic[P, R]):
             delete()
 
     async def aunschedule(self, schedule_id: str) -> None:
-        """`unschedule` for asyncio."""
+        """The asyncio version of `unschedule`."""
         delete = functools.partial(
             self._app.client.schedules.delete, schedule_id, allow_missing=True
         )
@@ -180,7 +180,7 @@ class Job(Generic[P, R]):
     def implement(
         self, function: Callable[P, Union[R, Coroutine[Any, Any, R]]], /
     ) -> Callable[P, Union[R, Coroutine[Any, Any, R]]]:
-        """Decorates the function that runs a job of `@app.declaration`."""
+        """Decorates the function that implements a job declared with `@app.declaration`."""
         if self._definition.run is not None:
             raise TypeError(f"the job {self.name} is implemented already")
         self._definition.run = function
@@ -189,9 +189,10 @@ class Job(Generic[P, R]):
     def on_failure(
         self, function: Callable[Concatenate[JobFailed, P], object], /
     ) -> Callable[Concatenate[JobFailed, P], object]:
-        """Decorates what runs when the job has failed for good, or has missed its start.
+        """Decorates the function to run when the job has failed permanently or missed its start.
 
-        It gets a JobFailed and the job's arguments. It is a task of its own, and so is retried.
+        The function receives a JobFailed and the job's arguments. It runs as a separate task, so it
+        is retried if it raises.
         """
         definition = self._definition
         if definition.on_failure is not None:
@@ -207,28 +208,28 @@ class Job(Generic[P, R]):
             why = f"is a digest, whose events share a task: it cannot {what}"
             raise invalid_argument(self.name, why)
 
-    def _apply(self, options: Mapping[str, Any]) -> None:
+    def _merge_options(self, options: Mapping[str, Any]) -> None:
         for key in options.keys() & {"task_id", "delay", "at", "dedupe"}:
             self._refuse_digest(f"take the option {key}")
         merged = {**self._options, **options}
         if "labels" in self._options and "labels" in options:
             merged["labels"] = {**self._options["labels"], **options["labels"]}
-        self._options, self._fields = merged, task_fields(merged)
-        task_json(TaskFields, self._fields)
+        self._options, self._fields = merged, to_task_fields(merged)
+        encode_task(TaskFields, self._fields)
 
-    def _task_of(self, named: Mapping[str, object]) -> dict[str, Any]:
+    def _build_task(self, named: Mapping[str, object]) -> dict[str, Any]:
         definition = self._definition
         fields = {**self._fields, "worker": self.name}
-        payload = definition.signature.payload_of(named)
+        payload = definition.signature.encode_payload(named)
         if payload:
             fields.update(payload=payload, content_type=JSON)
         if definition.digest is not None:
-            (event,) = definition.signature.arguments_in(payload).arguments.values()
-            fields.update(definition.digest.fields_of(self.name, event))
-        key_of = self._options.get("concurrency_key")
-        if callable(key_of):
-            arguments = definition.signature.arguments_in(payload)
-            key = key_of(*arguments.args, **arguments.kwargs)
+            (event,) = definition.signature.decode_arguments(payload).arguments.values()
+            fields.update(definition.digest.build_fields(self.name, event))
+        compute_key = self._options.get("concurrency_key")
+        if callable(compute_key):
+            arguments = definition.signature.decode_arguments(payload)
+            key = compute_key(*arguments.args, **arguments.kwargs)
             fields["concurrency_key"] = "" if key is None else str(key)
         if definition.has_failure_handler:
             target = Target(worker=WorkerTarget(definition.failure_handler_name))
@@ -236,29 +237,31 @@ class Job(Generic[P, R]):
             fields["callbacks"] = [*fields.get("callbacks", ()), callback]
         return fields
 
-    def _schedule_of(self, when: Mapping[str, Any], named: Mapping[str, object]) -> ScheduleFields:
+    def _build_schedule(
+        self, when: Mapping[str, Any], named: Mapping[str, object]
+    ) -> ScheduleFields:
         check_names(When, when)
         self._refuse_digest("have a schedule")
-        task = self._task_of(named)
-        for key in task.keys() - hints_of(TemplateFields).keys():
+        task = self._build_task(named)
+        for key in task.keys() - resolve_hints(TemplateFields).keys():
             raise invalid_argument(key, "is for one task, not for a schedule")
-        # A schedule's tasks get its labels.
-        fields = {**schedule_fields(when), "labels": task.pop("labels", None), "task": task}
-        schedule_json(fields)
+        # The labels are set on the schedule, which passes them on to its tasks.
+        fields = {**to_schedule_fields(when), "labels": task.pop("labels", None), "task": task}
+        encode_schedule(fields)
         return cast(ScheduleFields, fields)
 
-    def _own_schedule(self) -> Optional[ScheduleFields]:
+    def _build_own_schedule(self) -> Optional[ScheduleFields]:
         options = self._definition.options
-        when = _part_of(options, When)
+        when = _pick_options(options, When)
         if not when:
             return None
-        return self._schedule_of(
-            when, self._definition.signature.named((), options.get("arguments", {}))
+        return self._build_schedule(
+            when, self._definition.signature.name_arguments((), options.get("arguments", {}))
         )
 
 
 class CoroutineJob(Job[P, R]):
-    """For type checkers: the job of an `async def`, whose direct call has to be awaited."""
+    """Tells type checkers that a direct call of an `async def` job has to be awaited."""
 
     if TYPE_CHECKING:
 
@@ -267,5 +270,5 @@ class CoroutineJob(Job[P, R]):
         ) -> Coroutine[Any, Any, R]: ...
 
 
-def _part_of(options: Mapping[str, Any], shape: type) -> dict[str, Any]:
-    return {key: one for key, one in options.items() if key in hints_of(shape)}
+def _pick_options(options: Mapping[str, Any], shape: type) -> dict[str, Any]:
+    return {key: one for key, one in options.items() if key in resolve_hints(shape)}

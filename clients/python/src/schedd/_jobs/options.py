@@ -1,4 +1,7 @@
-"""The options of jobs, and the fields of tasks and schedules that they stand for."""
+"""Converts the options of jobs to the keyword arguments of the plain client.
+
+Most options are declared in `generated_options.py`. This module adds those that are not API fields.
+"""
 
 import re
 from collections.abc import Callable, Mapping
@@ -7,7 +10,7 @@ from datetime import timedelta
 from typing import Any, Literal, Optional
 
 from schedd import models
-from schedd._durations import duration_of
+from schedd._durations import parse_duration
 from schedd._errors import invalid_argument
 from schedd._jobs.generated_options import DURATIONS, CallOnlyOptions, ScheduleOptions, TaskOptions
 from schedd._jobs.retry import Retry, to_retry_policy
@@ -16,7 +19,7 @@ from schedd._wire import encode
 
 @dataclass(frozen=True)
 class Monthly:
-    """A day of each month. For one above 28, say what happens in months that lack it."""
+    """A day of each month. A day above 28 requires `short_months`, for months that lack it."""
 
     day: int
     at: str = "00:00"
@@ -25,7 +28,7 @@ class Monthly:
 
 @dataclass(frozen=True)
 class Digest:
-    """How the server collects the events of a job."""
+    """The settings of a digest job, whose events the server collects into a single task."""
 
     key: Optional[Callable[[Any], object]]
     wait: timedelta
@@ -37,10 +40,10 @@ class Digest:
         if self.count_max is not None and not 1 <= self.count_max <= 1000:
             raise invalid_argument("max", "must be 1 to 1000")
 
-    def fields_of(self, job: str, event: object) -> dict[str, Any]:
+    def build_fields(self, job: str, event: object) -> dict[str, Any]:
         key = job if self.key is None else self.key(event)
         if key is None or not str(key):
-            why = f"of the digest {job} has returned {key!r}: return what tells digests apart"
+            why = f"of the digest {job} has returned {key!r}: return a non-empty key"
             raise invalid_argument("key", why)
         dedupe = models.Dedupe(str(key), on_conflict="COLLECT", max_count=self.count_max or 0)
         return {"delay": self.wait, "dedupe": dedupe}
@@ -53,19 +56,19 @@ class When(ScheduleOptions, total=False):
 
 
 class JobOptions(TaskOptions, When, total=False):
-    """The options of a job. With those of `When` it has a schedule of its own."""
+    """The options of a job's definition. The options of `When` give the job its own schedule."""
 
     name: str
-    """Default: the function's. Tasks that wait know their job by it."""
+    """The name by which tasks refer to the job. It defaults to the function's name."""
     arguments: Mapping[str, object]
-    """For the runs of its own schedule."""
+    """The arguments for the runs of the job's own schedule."""
     once: object
-    """A store of `schedd.receiver`, whose transaction commits at most once per task.
+    """A store from `schedd.receiver`, whose transaction commits at most once per task.
 
-    True: the application's.
+    True selects the application's store.
     """
     has_failure_handler: bool
-    """For a declaration whose `on_failure` is attached where producers do not see it."""
+    """Set this in a declaration if producers do not import the code with its `on_failure`."""
 
 
 class CallOptions(TaskOptions, CallOnlyOptions, total=False):
@@ -75,15 +78,17 @@ class CallOptions(TaskOptions, CallOnlyOptions, total=False):
 
 
 def _parse_durations(options: Mapping[str, Any]) -> dict[str, Any]:
-    return {key: duration_of(one, key) if key in DURATIONS else one for key, one in options.items()}
+    return {
+        key: parse_duration(one, key) if key in DURATIONS else one for key, one in options.items()
+    }
 
 
-def task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields for `CallOptions`, but for a function as `concurrency_key`."""
+def to_task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Converts `CallOptions` to task fields. A `concurrency_key` function is left to the caller."""
     fields = _parse_durations(options)
     fields.pop("request_id", None)
     if "at" in fields and fields["at"] is None:
-        # An unset variable must not make a job run early.
+        # A variable that is None by mistake must not make a job run early.
         raise invalid_argument("at", "is None: give a time, or leave it out")
     if "timeout" in fields:
         fields["attempt_timeout"] = fields.pop("timeout")
@@ -100,19 +105,19 @@ def task_fields(options: Mapping[str, Any]) -> dict[str, Any]:
     return fields
 
 
-def schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields for `When`."""
+def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
+    """Converts the options of `When` to the fields of a schedule."""
     ways = [key for key in ("cron", "every", "monthly", "rrule") if key in when]
     if len(ways) != 1:
         name = ways[1] if ways else next(iter(when), "when")
         raise invalid_argument(name, "a schedule needs one of cron, every, monthly and rrule")
     fields = _parse_durations(when)
     if "monthly" in fields:
-        fields.update(_monthly_fields(fields.pop("monthly")))
+        fields.update(_convert_monthly(fields.pop("monthly")))
     return fields
 
 
-def _monthly_fields(monthly: object) -> dict[str, Any]:
+def _convert_monthly(monthly: object) -> dict[str, Any]:
     if not isinstance(monthly, Monthly):
         raise invalid_argument("monthly", 'give Monthly(day=1, at="09:00")')
     if not 1 <= (encode(int, monthly.day, "monthly.day") or 0) <= 31:

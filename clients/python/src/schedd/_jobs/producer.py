@@ -15,7 +15,7 @@ from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
 from schedd._errors import invalid_argument
 from schedd._fields import TaskFields
-from schedd._jobs.calls import Shipment
+from schedd._jobs.calls import Submission
 from schedd._jobs.signature import Signature
 from schedd._settings import ApiKey, Tls
 from schedd._sync.client import Client
@@ -26,14 +26,14 @@ R_co = TypeVar("R_co", covariant=True)
 
 
 class Connection(TypedDict, total=False):
-    """As the options of `Client`."""
+    """The connection options of an application. They mean the same as in `Client`."""
 
     endpoints: Union[str, Sequence[str]]
-    """Default: `SCHEDD_ENDPOINTS`, or else 127.0.0.1:7402."""
+    """The default is `SCHEDD_ENDPOINTS`, or else 127.0.0.1:7402."""
     api_key: ApiKey
-    """Default: `SCHEDD_API_KEY`."""
+    """The default is `SCHEDD_API_KEY`."""
     namespace: str
-    """Default: `SCHEDD_NAMESPACE`, or else `default`."""
+    """The default is `SCHEDD_NAMESPACE`, or else `default`."""
     tls: Tls
     timeout: timedelta
 
@@ -50,11 +50,11 @@ class JobCall(Generic[R_co]):
     run_if_failed: bool = False
 
     def named(self, name: str) -> "JobCall[R_co]":
-        """In a group: what it works on, such as a customer's id. Default: its position."""
+        """Names the call within its group, as by a customer's id. The default is its position."""
         return replace(self, name=name)
 
     def after(self, *names: str, run_if_failed: bool = False) -> "JobCall[R_co]":
-        """In a group: it runs when the earlier members of these names are over."""
+        """Makes the call wait until the earlier members with these names have ended."""
         return replace(self, predecessors=(*self.predecessors, *names), run_if_failed=run_if_failed)
 
 
@@ -68,7 +68,7 @@ class Producer:
 
     @property
     def client(self) -> Client:
-        """For all that jobs do not cover."""
+        """The plain client, for everything that jobs do not cover."""
         self._client = self._client or Client(**self._client_options())
         return self._client
 
@@ -80,32 +80,32 @@ class Producer:
     def enqueue_many(
         self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
     ) -> list[Handle[R]]:
-        """Enqueues what `job.prepare` has returned, in few requests.
+        """Enqueues the calls that `job.prepare` has returned, in as few requests as possible.
 
         If some are refused, it raises, and the others stay enqueued. Repeating it with the error's
         `request_id` creates only what is missing.
         """
-        given = _checked(calls)
-        shipment = Shipment([call.fields for call in given], request_id)
-        if not self._join_transaction(functools.partial(send, self.client, shipment), shipment):
-            send(self.client, shipment)
-        pairs = zip(shipment.receipts, given)
+        given = _check_calls(calls)
+        submission = Submission([call.fields for call in given], request_id)
+        if not self._join_transaction(functools.partial(send, self.client, submission), submission):
+            send(self.client, submission)
+        pairs = zip(submission.receipts, given)
         return [Handle(self.client, receipt, call.signature) for receipt, call in pairs]
 
     async def aenqueue_many(
         self, calls: Iterable[JobCall[R]], *, request_id: Optional[str] = None
     ) -> list[AsyncHandle[R]]:
-        """`enqueue_many` for asyncio."""
-        given = _checked(calls)
-        shipment = Shipment([call.fields for call in given], request_id)
-        later = functools.partial(send, self.client, shipment)
-        if not await self._ajoin_transaction(later, shipment):
-            await async_handles.send(self.async_client, shipment)
-        pairs = zip(shipment.receipts, given)
+        """The asyncio version of `enqueue_many`."""
+        given = _check_calls(calls)
+        submission = Submission([call.fields for call in given], request_id)
+        later = functools.partial(send, self.client, submission)
+        if not await self._ajoin_transaction(later, submission):
+            await async_handles.send(self.async_client, submission)
+        pairs = zip(submission.receipts, given)
         return [AsyncHandle(self.async_client, receipt, call.signature) for receipt, call in pairs]
 
     def _connect(self, connection: Connection, test_id: Optional[str] = None) -> None:
-        """`test_id` keeps apart the keys of `once` of tests that share a database."""
+        """Sets the connection. `test_id` prefixes `once` keys, so tests can share a database."""
         self._connection = connection
         self._test_id = test_id
         self._client = self._async_client = None
@@ -121,18 +121,18 @@ class Producer:
     # The application of the Django integration overrides the methods below.
 
     def _join_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+        self, write: Callable[[], object], submission: Optional[Submission] = None
     ) -> bool:
-        """True if the caller is in a transaction, whose commit has taken over the write."""
+        """Defers `write` to the commit of the caller's transaction. Returns False without one."""
         return False
 
     async def _ajoin_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+        self, write: Callable[[], object], submission: Optional[Submission] = None
     ) -> bool:
         return False
 
 
-def _checked(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
+def _check_calls(calls: Iterable[JobCall[R]]) -> list[JobCall[R]]:
     given = list(calls)
     for at, call in enumerate(given):
         if not isinstance(call, JobCall):

@@ -1,4 +1,4 @@
-"""For development: runs a worker in a child process, and replaces it when the code changes."""
+"""Implements `--reload`: runs a worker in a child process, and restarts it when code changes."""
 
 import contextlib
 import os
@@ -10,30 +10,30 @@ from collections.abc import Sequence
 from schedd._worker.signals import on_stop_signals
 
 VARIABLE = "SCHEDD_RELOADED"
-LOOK_SECONDS = 0.5
+SCAN_SECONDS = 0.5
 
 
 def is_reloaded() -> bool:
-    """This process is the child."""
+    """Returns whether this process is the child that `run_with_reloads` has started."""
     return VARIABLE in os.environ
 
 
 def run_with_reloads(command: Sequence[str]) -> None:
-    """A child that ends by itself, as for a syntax error, is started again at the next change."""
+    """Runs `command`. If it exits, as after a syntax error, it is restarted at the next change."""
     stopped = threading.Event()
     with on_stop_signals(stopped.set):
         while not stopped.is_set():
-            sources = _sources()
+            sources = _scan_sources()
             with subprocess.Popen(command, env={**os.environ, VARIABLE: "1"}) as child:
-                while not stopped.wait(LOOK_SECONDS) and _sources() == sources:
+                while not stopped.wait(SCAN_SECONDS) and _scan_sources() == sources:
                     pass
                 if not stopped.is_set():
                     print("the code has changed: restarting the worker", file=sys.stderr)
                 child.terminate()
 
 
-def _sources() -> dict[str, int]:
-    """When each .py file below the working directory was changed, but for installed ones."""
+def _scan_sources() -> dict[str, int]:
+    """Returns the modification time of each of the project's .py files, by path."""
     times = {}
     for folder, folders, files in os.walk("."):
         skipped = ("node_modules", "site-packages", "__pycache__")

@@ -5,18 +5,18 @@ from dataclasses import dataclass
 from typing import Any, Optional
 
 from schedd import models
-from schedd._durations import Duration, duration_of
+from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
 
 
 @dataclass(frozen=True)
 class Retry:
-    """How a job is retried. What is left out is the queue's."""
+    """How a job is retried. The queue's policy supplies whatever is not set."""
 
     attempts: int = 0
-    """The first included."""
+    """The maximum number of attempts, including the first."""
     after: Optional[Sequence[Duration]] = None
-    """The wait before each retry, as in `["1d", "3d"]`, instead of a backoff. `[]`: no retry."""
+    """The wait before each retry, such as `["1d", "3d"]`. An empty list means no retries."""
     min_backoff: Optional[Duration] = None
     max_backoff: Optional[Duration] = None
     backoff_multiplier: float = 0.0
@@ -29,13 +29,15 @@ def to_retry_policy(retry: Retry) -> models.RetryPolicy:
     if isinstance(retry.after, str):
         raise invalid_argument("retry.after", f'give a list, as in ["{retry.after}"]')
     spans: dict[str, Any] = {
-        key: duration_of(getattr(retry, key), f"retry.{key}")
+        key: parse_duration(getattr(retry, key), f"retry.{key}")
         for key in ("min_backoff", "max_backoff", "max_age")
         if getattr(retry, key) is not None
     }
     return models.RetryPolicy(
         max_attempts=retry.attempts or int(retry.after is not None and not retry.after),
-        waits=[duration_of(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())],
+        waits=[
+            parse_duration(one, f"retry.after[{at}]") for at, one in enumerate(retry.after or ())
+        ],
         backoff_multiplier=retry.backoff_multiplier,
         jitter=retry.jitter,
         **spans,

@@ -1,4 +1,8 @@
-"""The children that an attempt starts. It succeeds only if all its starts have (CLIENT-24)."""
+"""Tracks the `start_jobs` calls of an attempt.
+
+The attempt succeeds only if all of them have, even if the handler catches their errors. Otherwise
+the job would complete with only some of its children (CLIENT-24).
+"""
 
 import re
 import threading
@@ -11,11 +15,11 @@ from schedd._worker.task import WorkerTask
 
 
 class InvalidGroup(NonRetryableError):
-    """What a job starts breaks a rule of groups, which no retry would change."""
+    """The jobs that a job starts break a rule of groups, so a retry would fail as well."""
 
 
 class Start:
-    """One call of `start_jobs`. Its children are sent inside `with`."""
+    """One call of `start_jobs`. Send its children inside a `with` block, which records errors."""
 
     def __init__(self, task: WorkerTask, what: Union[All, Member]) -> None:
         members = what if isinstance(what, All) else All([what])
@@ -27,7 +31,7 @@ class Start:
             self.children = Children(members, f"{len(starts)}." if starts else "", self._names)
             starts.append(self)
         if self.policy != starts[0].policy:
-            fix = "give each start the same, or make each a group with next"
+            fix = "use the same values in each start, or make each a group with next"
             why = f"all that a job starts has one tolerate and one timeout: {fix}"
             self.error = InvalidGroup(why)
             raise self.error
@@ -37,7 +41,8 @@ class Start:
 
     def __exit__(self, _: object, error: Optional[BaseException], __: object) -> None:
         if error is not None:
-            # The attempt fails anyway. A handler that repeats this start must not make that final.
+            # The attempt will fail and be retried. Forget the names, or a handler that repeats this
+            # start would get a duplicate-name error, which would make the failure permanent.
             self._names.clear()
         if isinstance(error, SchedulerError) and _is_never_valid(error):
             self.error = InvalidGroup(error.message)
@@ -48,19 +53,20 @@ class Start:
 
 _lock = threading.Lock()
 _GROUP_FIELD = re.compile(r"children\[|members\[|policy\b|if_exists$")
-# An operator can create the queue, secret or connection, or allow a larger payload.
-_MENDABLE_FIELD = re.compile(r"\]\.task\.(queue|target|callbacks|payload)\b")
+# Errors in these fields are retried, because an operator can fix them by creating the queue, secret
+# or connection, or by allowing larger payloads.
+_FIXABLE_FIELD = re.compile(r"\]\.task\.(queue|target|callbacks|payload)\b")
 
 
 def _is_never_valid(error: SchedulerError) -> bool:
     return "rule" in error.metadata or any(
-        _GROUP_FIELD.match(one.field) and not _MENDABLE_FIELD.search(one.field)
+        _GROUP_FIELD.match(one.field) and not _FIXABLE_FIELD.search(one.field)
         for one in error.violations
     )
 
 
 def check_starts(task: WorkerTask) -> None:
-    """Called when the handler has returned."""
+    """Raises the error of the first failed start. It is called after the handler has returned."""
     for start in task._starts:
         if start.error is not None:
             raise start.error

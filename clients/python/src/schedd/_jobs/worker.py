@@ -1,4 +1,7 @@
-"""The worker of an application: it declares before its first poll, and then about every minute."""
+"""An application's worker, which also declares its queues and schedules to the cluster.
+
+It declares them before its first poll, and then about once a minute.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +14,11 @@ from schedd._errors import SchedulerError
 from schedd._jobs.declaration import Declaration
 from schedd._retries import Retries
 from schedd._sync.client import Client
-from schedd._worker.attempt import pause_after
+from schedd._worker.attempt import compute_retry_pause
 from schedd._worker.handlers import Handler
 from schedd._worker.loop import AsyncWorker, WorkerOptions
 
-# Spread, so that the instances of one deploy do not ask together.
+# The interval is random within this range, so that the instances of a deploy do not call together.
 DECLARE_SECONDS = (45, 75)
 
 
@@ -39,24 +42,25 @@ class AppWorker(AsyncWorker):
             declaring.cancel()
 
     async def _declare_first(self, accepted: asyncio.Future[None]) -> None:
-        """Outlasts an outage, but not a refusal."""
+        """Makes the first declaration. It retries through outages, and raises a permanent error."""
         while self._stopping is None:
             self._retries = Retries(self._context.calls.settings)
             try:
                 await self._declare(self._retries)
                 return
             except SchedulerError as error:
-                # Once `start` has returned, nobody may be there to catch it.
+                # After `start` has returned, no caller may be left to catch the exception, so a
+                # permanent error is then reported as well.
                 if error.try_again != "no" or accepted.done():
                     self._report_error(error)
                 if error.try_again == "no":
                     raise
                 if not accepted.done():
                     accepted.set_result(None)
-                await self._wait_for_room(pause_after(error))
+                await self._wait_for_room(compute_retry_pause(error))
 
     async def _keep_declaring(self) -> None:
-        """Completes the changes that had to wait for the workers of an older revision."""
+        """Repeats the declaration, to apply changes that had to wait for older workers to stop."""
         while True:
             await asyncio.sleep(random.uniform(*DECLARE_SECONDS))
             try:

@@ -1,7 +1,7 @@
-"""Turns what a handler returns into a response that any server can send and any store hold.
+"""Converts a webhook handler's return value to a response that can be sent and stored.
 
-A handler that has returned has done the work, unless its status is 300 or more. Parts that cannot
-be sent are dropped and reported (RECEIVER-9).
+If a handler returns, its work counts as done unless its status is 300 or more. Parts that cannot be
+sent, such as an invalid header, are dropped and reported instead of failing it (RECEIVER-9).
 """
 
 import base64
@@ -13,11 +13,12 @@ from typing import Any, NamedTuple, Optional
 
 from schedd._content import RESULT_BYTES_MAX, TEXT, encode_result
 
-# Slightly more than schedd stores, so that it marks a body that was cut here as truncated.
+# This is slightly more than the server stores, so that the server marks a body that was cut here as
+# truncated.
 BODY_BYTES_MAX = RESULT_BYTES_MAX + 4
 HEADER_CHARS_MAX = 8 * 1024
 
-# The HTTP server sets these itself.
+# The HTTP server sets these headers itself.
 _FRAMING = {
     "connection",
     "content-length",
@@ -31,17 +32,17 @@ _FRAMING = {
 
 @dataclass(frozen=True)
 class Answer:
-    """What a handler returns to choose the status or headers. A 2xx status completes the task."""
+    """A handler's return value with its own status or headers. A 2xx status completes the task."""
 
     status: Optional[int] = None
-    """Default: 200, or 204 without a body."""
+    """The default is 200, or 204 if there is no body."""
     headers: Mapping[str, str] = field(default_factory=dict)
     body: object = None
-    """Bytes and text as they are, all else as JSON. Cut after 64 KiB."""
+    """Bytes and strings are sent as they are, and other values as JSON. The limit is 64 KiB."""
 
 
 class Response(NamedTuple):
-    """What a server has to send."""
+    """The HTTP response that your server should send."""
 
     status: int
     headers: dict[str, str]
@@ -49,46 +50,50 @@ class Response(NamedTuple):
 
     @property
     def is_final(self) -> bool:
-        """A promise to report later is not: if no report comes, the next attempt has to run."""
+        """Whether the task is done, so that later attempts only get this response again.
+
+        A promise to report later is not final: if no report comes, the next attempt has to run.
+        """
         is_later = self.status == 202 and "task-report-within" in self.headers
         return 200 <= self.status < 300 and not is_later
 
 
-def response_of(returned: Any, warn: Callable[[str], None]) -> Response:
-    answer = _answer_of(returned)
+def build_response(returned: Any, warn: Callable[[str], None]) -> Response:
+    answer = _to_answer(returned)
     status = answer.status
     if status is not None and not (isinstance(status, int) and 200 <= status <= 599):
         warn(f"the status {status!r} is not between 200 and 599: the work counts as done")
         status = None
     status = int(status or (204 if answer.body is None else 200))
-    headers = _sendable(answer.headers, warn)
+    headers = _filter_headers(answer.headers, warn)
     if answer.body is None or status in (204, 205, 304):
         return Response(status, headers, b"")
     content = encode_result(answer.body, BODY_BYTES_MAX)
     return Response(status, {"content-type": content.content_type, **headers}, content.data)
 
 
-def text_response(status: int, text: str) -> Response:
+def build_text_response(status: int, text: str) -> Response:
     wait = {"retry-after": "1"} if status == 503 else {}
     return Response(status, {"content-type": TEXT, **wait}, text.encode())
 
 
-def stored_of(response: Response) -> str:
-    """The form that the TypeScript receiver stores, so that both can share a table."""
+def serialize_response(response: Response) -> str:
+    """Serializes a response in the TypeScript receiver's format, so both can share a table."""
     body = base64.b64encode(response.body).decode()
     return json.dumps({"status": response.status, "headers": response.headers, "base64": body})
 
 
-def response_of_stored(text: str) -> Response:
+def parse_stored_response(text: str) -> Response:
     stored = json.loads(text)
-    headers = _sendable(stored["headers"], lambda _: None)
+    headers = _filter_headers(stored["headers"], lambda _: None)
     return Response(stored["status"], headers, base64.b64decode(stored["base64"]))
 
 
-def _answer_of(returned: Any) -> Answer:
+def _to_answer(returned: Any) -> Answer:
     if isinstance(returned, (Answer, Response)):
         return Answer(returned.status, returned.headers, returned.body)
-    # A framework's own response: if its status were ignored, a failure would count as done.
+    # Recognize a web framework's response object. If its status were ignored, an error response
+    # would count as a success.
     if hasattr(returned, "status_code"):
         status = returned.status_code
     elif hasattr(returned, "status") and hasattr(returned, "headers"):
@@ -99,7 +104,7 @@ def _answer_of(returned: Any) -> Answer:
     return Answer(status, getattr(returned, "headers", {}), body or None)
 
 
-def _sendable(given: Mapping[str, str], warn: Callable[[str], None]) -> dict[str, str]:
+def _filter_headers(given: Mapping[str, str], warn: Callable[[str], None]) -> dict[str, str]:
     headers: dict[str, str] = {}
     chars = 0
     for key, value in given.items() if hasattr(given, "items") else ():

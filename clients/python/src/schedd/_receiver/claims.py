@@ -1,8 +1,8 @@
-"""What the stores have in common: their results, their SQL, and the table in memory.
+"""The parts that the deduplication stores share: result types, SQL, and the in-memory table.
 
-At most one attempt per key runs at a time (RECEIVER-2). A final answer is replayed to every later
-attempt (RECEIVER-3). An attempt whose token is lower than one already seen does not start
-(RECEIVER-4).
+An attempt claims its task's key before it runs, so at most one attempt per key runs at a time
+(RECEIVER-2). A final answer is replayed to every later attempt (RECEIVER-3). An attempt does not
+start if the store has seen a higher fencing token (RECEIVER-4).
 """
 
 import re
@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple, Optional, Union
 
-# Three days of retries, and the seven in which a failed task can be redriven.
+# This covers three days of retries, and the seven days in which a failed task can be redriven.
 KEEP = timedelta(days=10)
 TABLE = "schedd_done"
-# Each claim deletes up to this many expired keys, so they go faster than they come.
+# Each claim deletes up to this many expired keys, so keys are removed faster than they are added.
 SWEPT_KEYS_MAX = 2
 
 
@@ -26,7 +26,7 @@ class Done:
 
     answer: str
     is_final: bool = True
-    """False if it has to run again: its writes are undone, and its answer is not kept."""
+    """False if the work has to run again. Its writes are then undone, and its answer is dropped."""
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ class Busy:
 
 @dataclass(frozen=True)
 class Stale:
-    """A later attempt has come, with this fencing token."""
+    """The attempt is outdated, because the store has seen this higher fencing token."""
 
     token: int
 
@@ -44,7 +44,7 @@ class Stale:
 Result = Union[Done, Busy, Stale]
 
 
-def why_unclaimed(answer: Optional[str], known_token: int, token: int) -> Result:
+def explain_failed_claim(answer: Optional[str], known_token: int, token: int) -> Result:
     if answer is not None:
         return Done(answer)
     return Stale(known_token) if known_token > token else Busy()
@@ -57,28 +57,28 @@ class _Entry(NamedTuple):
 
 
 class MemoryTable:
-    """Claims need no leases here: a holder cannot die and leave its table behind."""
+    """Holds claims in memory. They need no leases, because the table dies with their holders."""
 
     def __init__(self, keep: timedelta, max_keys: int) -> None:
         self._keep_seconds = keep.total_seconds()
         self._max_keys = max_keys
         self._lock = threading.Lock()
-        # In the order of expiry: every write moves its entry to the end.
+        # Entries are ordered by expiry, because every write moves its entry to the end.
         self._entries: OrderedDict[str, _Entry] = OrderedDict()
         self._held: dict[str, int] = {}
 
     def claim(self, key: str, token: int) -> Optional[Result]:
-        """None: the caller holds the key now, and has to `release` it."""
+        """Claims the key or returns why not. After None, the caller has to `release` the key."""
         with self._lock:
             now = time.monotonic()
             while self._entries and next(iter(self._entries.values())).expires <= now:
                 self._entries.popitem(last=False)
             if key in self._held:
-                return why_unclaimed(None, self._held[key], token)
+                return explain_failed_claim(None, self._held[key], token)
             entry = self._entries.get(key)
             if entry is not None and (entry.answer is not None or entry.token > token):
-                return why_unclaimed(entry.answer, entry.token, token)
-            # Evicting a key could repeat its work.
+                return explain_failed_claim(entry.answer, entry.token, token)
+            # A full table refuses new keys, because evicting an old one could repeat its work.
             if entry is None and len(self._entries) + len(self._held) >= self._max_keys:
                 raise OverflowError(f"the store holds {self._max_keys} keys already (max_keys)")
             self._entries.pop(key, None)
@@ -96,28 +96,28 @@ class Statements(NamedTuple):
 
     schema: list[str]
     claim: str
-    """Of key and token. It changes no row if the attempt must not run."""
+    """Takes the key and the token. It changes no row if the attempt must not run."""
     known: str
     answer: str
     sweep: str
 
 
-def postgres_statements(table: str, keep: timedelta) -> Statements:
-    """The table and the locks are those of the TypeScript store, so that both can share them."""
+def build_postgres_statements(table: str, keep: timedelta) -> Statements:
+    """Builds SQL with the TypeScript store's table and locks, so that both can share a database."""
     check_table(table)
     expiry = f"now() + interval '{keep.total_seconds():f} seconds'"
     return Statements(
         schema=[
-            # Of two concurrent `create … if not exists`, one would fail.
+            # The lock is needed because one of two concurrent `create … if not exists` would fail.
             f"select pg_advisory_xact_lock(hashtext('{table}'))",
-            *_schema(table, "timestamptz"),
+            *_build_schema(table, "timestamptz"),
         ],
         # A concurrent attempt gets no row at once, instead of blocking a connection. The lock ends
         # with the transaction, or with the connection if the receiver dies (RECEIVER-10).
         claim=f"""insert into {table} as known (key, token, forgotten_at)
             select key, token, {expiry} from (values (%s::text, %s::bigint)) as given (key, token)
             where pg_try_advisory_xact_lock(hashtextextended('{table}:' || key, 0))
-            {_on_conflict("now()")}""",
+            {_format_on_conflict("now()")}""",
         known=f"select answer, token from {table} where key = %s",
         answer=f"update {table} set answer = %s where key = %s",
         sweep=f"""delete from {table} where key in (
@@ -126,14 +126,14 @@ def postgres_statements(table: str, keep: timedelta) -> Statements:
     )
 
 
-def sqlite_statements(table: str, keep: timedelta) -> Statements:
-    """SQLite has one writer at a time, so the claim needs no lock of its own."""
+def build_sqlite_statements(table: str, keep: timedelta) -> Statements:
+    """Builds the SQL for SQLite. It has one writer at a time, so a claim needs no lock."""
     check_table(table)
     now = "julianday('now')"
     return Statements(
-        schema=_schema(table, "real"),
+        schema=_build_schema(table, "real"),
         claim=f"""insert into {table} as known (key, token, forgotten_at)
-            values (%s, %s, {now} + {keep / timedelta(days=1):.12f}) {_on_conflict(now)}""",
+            values (%s, %s, {now} + {keep / timedelta(days=1):.12f}) {_format_on_conflict(now)}""",
         known=f"select answer, token from {table} where key = %s",
         answer=f"update {table} set answer = %s where key = %s",
         sweep=f"""delete from {table} where key in (
@@ -142,11 +142,11 @@ def sqlite_statements(table: str, keep: timedelta) -> Statements:
 
 
 def postgres_schema(table: str = TABLE) -> str:
-    """The SQL that makes the table of a PostgreSQL store, for your own migrations."""
-    return "".join(f"{statement};\n" for statement in postgres_statements(table, KEEP).schema)
+    """Returns the SQL that creates a PostgreSQL store's table, for use in your own migrations."""
+    return "".join(f"{statement};\n" for statement in build_postgres_statements(table, KEEP).schema)
 
 
-def _schema(table: str, time_type: str) -> list[str]:
+def _build_schema(table: str, time_type: str) -> list[str]:
     columns = f"token bigint not null, answer text, forgotten_at {time_type} not null"
     index = f"{table.replace('.', '_')}_forgotten_at"
     return [
@@ -155,7 +155,7 @@ def _schema(table: str, time_type: str) -> list[str]:
     ]
 
 
-def _on_conflict(now: str) -> str:
+def _format_on_conflict(now: str) -> str:
     return f"""on conflict (key) do update
         set token = excluded.token, answer = null, forgotten_at = excluded.forgotten_at
         where known.forgotten_at <= {now}
@@ -163,6 +163,6 @@ def _on_conflict(now: str) -> str:
 
 
 def check_table(table: str) -> None:
-    """The name is interpolated into SQL."""
+    """Refuses anything but a plain table name, because the name is interpolated into SQL."""
     if not re.fullmatch(r"[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?", table):
         raise ValueError(f"table: {table!r} is not a plain name in lower case")

@@ -1,4 +1,4 @@
-"""What a webhook's handler is given."""
+"""Defines Delivery, the request that a webhook handler receives."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, Optional
 
 from schedd._wire import parse_time
 
-# The other clients and the SQL stores hold no larger token.
+# This is the largest token that all clients and stores can represent.
 COUNT_MAX = 2**53 - 1
 
 
@@ -23,29 +23,29 @@ class AwaitedCounts(NamedTuple):
 
 @dataclass(frozen=True)
 class Delivery:
-    """One attempt of a task, as it came by HTTP."""
+    """One attempt of a task, received as an HTTP request."""
 
     headers: Mapping[str, str] = field(repr=False)
-    """With their names in lower case."""
+    """The request's headers, with names in lower case."""
     body: bytes = field(repr=False)
     deadline: float = float("inf")
-    """When the handler's time is up, by `time.monotonic`."""
+    """The `time.monotonic` value at which the handler's time is up."""
 
     @property
     def task_id(self) -> str:
-        """The same in all attempts."""
+        """The task's id, which is the same in all attempts."""
         # The sender escapes full stops, which separate the parts of the signed content.
         return self.headers["webhook-id"].replace("%2E", ".")
 
     @property
     def attempt_number(self) -> int:
-        """From 1."""
-        return self._count("task-attempt") or 1
+        """The number of this attempt, starting at 1."""
+        return self._parse_count("task-attempt") or 1
 
     @property
     def fencing_token(self) -> int:
-        """Grows with every attempt; pass it to stores that can refuse stale writes."""
-        return self._count("task-fencing-token")
+        """A number that grows with every attempt. A store can use it to refuse stale writes."""
+        return self._parse_count("task-fencing-token")
 
     @property
     def content_type(self) -> str:
@@ -61,12 +61,12 @@ class Delivery:
 
     @property
     def schedule_id(self) -> Optional[str]:
-        """Set if a schedule created the task."""
+        """The id of the schedule that created the task, if any."""
         return self.headers.get("schedule-id")
 
     @property
     def report_token(self) -> Optional[str]:
-        """For `client.reports`, after a 202 with `task-report-within`."""
+        """The token for `client.reports`, needed after answering 202 with `task-report-within`."""
         return self.headers.get("task-report-token")
 
     @property
@@ -78,7 +78,7 @@ class Delivery:
         return AwaitedCounts(*(int(counts.get(name, 0)) for name in AwaitedCounts._fields))
 
     def time_left(self) -> timedelta:
-        """Of the receiver's `work_timeout`. A blocking handler bounds its own waits by it."""
+        """Returns what remains of `work_timeout`. A blocking handler should not wait longer."""
         return timedelta(seconds=min(max(self.deadline - time.monotonic(), 0), 86_400))
 
     def text(self) -> str:
@@ -87,6 +87,6 @@ class Delivery:
     def json(self) -> Any:
         return json.loads(self.body)
 
-    def _count(self, name: str) -> int:
+    def _parse_count(self, name: str) -> int:
         text = self.headers.get(name, "")
         return int(text) if re.fullmatch(r"[0-9]{1,16}", text) and int(text) <= COUNT_MAX else 0

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Literal, Optional, Protocol, Union
 
-# Bounds the computation that one request can cause.
+# This limits the computation that one request can cause.
 SIGNATURES_MAX = 16
 SECRET_BYTES_MIN = 24
 SECRET_BYTES_MAX = 64
@@ -17,7 +17,7 @@ PUBLIC_KEY_BYTES = 32
 
 SignatureFault = Literal["HEADER_MISSING", "HEADER_MALFORMED", "TOO_OLD", "TOO_NEW", "NO_MATCH"]
 
-# Whether a signature of these bytes was made with one key.
+# A key is a function that returns whether a signature of the given bytes was made with it.
 _Key = Callable[[bytes, str], bool]
 
 
@@ -59,25 +59,25 @@ class Verifier:
         listed = [secrets] if isinstance(secrets, str) else secrets
         if not listed:
             raise ValueError("secrets: give at least one, whsec_… or whpk_…")
-        self._keys = [_key_of(secret, f"secrets[{at}]") for at, secret in enumerate(listed)]
+        self._keys = [_parse_secret(secret, f"secrets[{at}]") for at, secret in enumerate(listed)]
         self._tolerance_ms = tolerance // timedelta(milliseconds=1)
         self._now = now
 
     def verify(self, headers: Headers, body: bytes) -> VerifiedWebhook:
-        """Raises SignatureError. `body` is the raw bytes: a parsed one does not match again."""
-        named = headers_by_name(headers)
-        webhook_id = _needed(named, "webhook-id")
-        timestamp = _needed(named, "webhook-timestamp")
-        signatures = _needed(named, "webhook-signature").split(" ")
-        sent_at = self._time_of(timestamp)
+        """Checks a request, or raises SignatureError. `body` must be the raw, unparsed bytes."""
+        named = normalize_headers(headers)
+        webhook_id = _require_header(named, "webhook-id")
+        timestamp = _require_header(named, "webhook-timestamp")
+        signatures = _require_header(named, "webhook-signature").split(" ")
+        sent_at = self._check_timestamp(timestamp)
         if len(signatures) > SIGNATURES_MAX:
             raise SignatureError("HEADER_MALFORMED", f"more than {SIGNATURES_MAX} signatures")
         signed = f"{webhook_id}.{timestamp}.".encode(errors="replace") + body
         if not any(matches(signed, one) for one in signatures for matches in self._keys):
-            raise SignatureError("NO_MATCH", "no signature is of one of the secrets")
+            raise SignatureError("NO_MATCH", "no signature matches any of the secrets")
         return VerifiedWebhook(webhook_id, sent_at)
 
-    def _time_of(self, seconds: str) -> datetime:
+    def _check_timestamp(self, seconds: str) -> datetime:
         if not re.fullmatch(r"[0-9]{1,12}", seconds):
             raise SignatureError("HEADER_MALFORMED", "webhook-timestamp is not a number of seconds")
         age_ms = round(self._now() * 1000) - int(seconds) * 1000
@@ -87,12 +87,12 @@ class Verifier:
                 "TOO_OLD", "webhook-timestamp is too long ago, or a clock is wrong"
             )
         if -age_ms > self._tolerance_ms:
-            raise SignatureError("TOO_NEW", "webhook-timestamp lies ahead: a clock is wrong")
+            raise SignatureError("TOO_NEW", "webhook-timestamp is in the future: a clock is wrong")
         return datetime.fromtimestamp(int(seconds), timezone.utc)
 
 
-def headers_by_name(headers: Headers) -> dict[str, str]:
-    """In lower case. A repeated header is joined, as HTTP has it, so that none of them prevails."""
+def normalize_headers(headers: Headers) -> dict[str, str]:
+    """Lowercases the names. Repeated headers are joined as in HTTP, so none overrides another."""
     named: dict[str, str] = {}
     for given, value in headers.items():
         name = given.lower()
@@ -100,14 +100,14 @@ def headers_by_name(headers: Headers) -> dict[str, str]:
     return named
 
 
-def _needed(headers: dict[str, str], name: str) -> str:
+def _require_header(headers: dict[str, str], name: str) -> str:
     if not headers.get(name):
         raise SignatureError("HEADER_MISSING", f"the header {name} is missing")
     return headers[name]
 
 
-def _key_of(secret: str, field: str) -> _Key:
-    """Messages leave out the secret, because they end up in logs."""
+def _parse_secret(secret: str, field: str) -> _Key:
+    """Parses a secret. Error messages never include it, because they end up in logs."""
     if not isinstance(secret, str):
         raise ValueError(f"{field} must be a string, not {type(secret).__name__}")
     if secret.startswith("whsk_"):
@@ -118,23 +118,23 @@ def _key_of(secret: str, field: str) -> _Key:
             raise ValueError(
                 f"{field}: whpk_ must be followed by {PUBLIC_KEY_BYTES} bytes in base64"
             )
-        return _asymmetric_key(key, field)
+        return _build_asymmetric_key(key, field)
     key = _decode_base64(secret.removeprefix("whsec_"))
     if key is None or not SECRET_BYTES_MIN <= len(key) <= SECRET_BYTES_MAX:
         size = f"{SECRET_BYTES_MIN} to {SECRET_BYTES_MAX} bytes"
         raise ValueError(f"{field}: give whsec_ with {size} in base64, or whpk_…")
-    return _symmetric_key(key)
+    return _build_symmetric_key(key)
 
 
-def _symmetric_key(key: bytes) -> _Key:
+def _build_symmetric_key(key: bytes) -> _Key:
     def matches(signed: bytes, signature: str) -> bool:
-        given = _bytes_of(signature, "v1,")
+        given = _decode_signature(signature, "v1,")
         return given is not None and hmac.compare_digest(given, hmac.digest(key, signed, "sha256"))
 
     return matches
 
 
-def _asymmetric_key(key: bytes, field: str) -> _Key:
+def _build_asymmetric_key(key: bytes, field: str) -> _Key:
     try:
         from cryptography.exceptions import InvalidSignature
         from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -144,7 +144,7 @@ def _asymmetric_key(key: bytes, field: str) -> _Key:
 
     def matches(signed: bytes, signature: str) -> bool:
         try:
-            public_key.verify(_bytes_of(signature, "v1a,") or b"", signed)
+            public_key.verify(_decode_signature(signature, "v1a,") or b"", signed)
         except InvalidSignature:
             return False
         return True
@@ -152,12 +152,12 @@ def _asymmetric_key(key: bytes, field: str) -> _Key:
     return matches
 
 
-def _bytes_of(signature: str, version: str) -> Optional[bytes]:
+def _decode_signature(signature: str, version: str) -> Optional[bytes]:
     return _decode_base64(signature[len(version) :]) if signature.startswith(version) else None
 
 
 def _decode_base64(text: str) -> Optional[bytes]:
-    """None for invalid base64, which the decoder would partly accept."""
+    """Decodes strictly, and returns None for invalid input that b64decode would partly accept."""
     plain = text.rstrip("=")
     try:
         decoded = base64.b64decode(plain + "==")

@@ -1,4 +1,4 @@
-"""The store in an SQLite file."""
+"""A deduplication store in an SQLite file."""
 
 import os
 import sqlite3
@@ -7,10 +7,19 @@ from contextlib import closing, contextmanager
 from datetime import timedelta
 from typing import Union
 
-from schedd._receiver.claims import KEEP, TABLE, Busy, Done, Result, Statements, sqlite_statements
+from schedd._receiver.claims import (
+    KEEP,
+    TABLE,
+    Busy,
+    Done,
+    Result,
+    Statements,
+    build_sqlite_statements,
+)
 from schedd._sync.stores import claim_and_work
 
-# A longer wait is the receiver's, which knows how long a request may take.
+# The store waits only briefly for the write lock and then returns Busy. The receiver retries, since
+# it knows how long the request may take.
 LOCK_SECONDS = 0.05
 COMMIT_MS = 5_000
 
@@ -20,7 +29,7 @@ class SqliteStore:
 
     The handler's context is a connection to the file: write through it, and leave the commit to the
     store. SQLite has one writer, so handlers run one at a time, also across processes. The store
-    makes its table by itself.
+    creates its table automatically.
     """
 
     def __init__(
@@ -29,7 +38,7 @@ class SqliteStore:
         if os.fspath(path) in ("", ":memory:"):
             raise ValueError("path: give a file, or use MemoryStore")
         self._path = os.path.abspath(path)
-        sql = sqlite_statements(table, keep)
+        sql = build_sqlite_statements(table, keep)
         self._sql = Statements(sql.schema, *(text.replace("%s", "?") for text in sql[1:]))
 
     def once(self, key: str, token: int, work: Callable[[sqlite3.Connection], Done]) -> Result:
@@ -51,7 +60,7 @@ class SqliteStore:
                 self._sql,
                 (key, token),
                 lambda: _savepoint(connection),
-                lambda: _in_transaction(connection, work),
+                lambda: _run_in_transaction(connection, work),
             )
             connection.commit()
         if isinstance(ended, Exception):
@@ -59,10 +68,10 @@ class SqliteStore:
         return ended
 
 
-def _in_transaction(
+def _run_in_transaction(
     connection: sqlite3.Connection, work: Callable[[sqlite3.Connection], Done]
 ) -> Done:
-    """Some errors end the whole transaction, and the handler may have caught one."""
+    """Runs the work, and raises if the handler has caught an error that ended the transaction."""
     done = work(connection)
     if not connection.in_transaction:
         raise sqlite3.OperationalError("an error in the handler has rolled back its transaction")
@@ -71,7 +80,10 @@ def _in_transaction(
 
 @contextmanager
 def _savepoint(connection: sqlite3.Connection) -> Iterator[None]:
-    """Refuses a commit inside, as by `with connection`: it would part the writes from their key."""
+    """Opens a savepoint, and forbids the handler to commit, as `with connection` would.
+
+    Such a commit would store the handler's writes without the record that the task is done.
+    """
     connection.execute("savepoint schedd_work")
     connection.set_authorizer(
         lambda action, *_: (

@@ -1,5 +1,5 @@
 # Generated from _async/calls.py by `npm run generate`; do not edit.
-"""Makes calls: retries each over the nodes until its deadline. Also pages and long polls."""
+"""Sends API calls and retries them on other nodes until their deadline. Also pages and polls."""
 
 import time
 import uuid
@@ -10,14 +10,14 @@ from typing import Optional, TypeVar
 from schedd._blocking import Transport, Interruption, sleep
 from schedd._errors import SchedulerError
 from schedd._http import NoAnswer
-from schedd._retries import Call, Retries, segment
-from schedd._settings import Settings, check_span
-from schedd._warnings import pass_on_warnings
+from schedd._retries import Call, Retries, escape_id
+from schedd._settings import Settings, check_duration
+from schedd._warnings import report_warnings
 from schedd._wire import Json, decode, encode
 
 T = TypeVar("T")
 
-# A node that has gone silent is noticed only after a poll, so each is short.
+# Long polls are kept short, because a silent node is only noticed when a poll times out.
 POLL_SECONDS_MAX = 3.0
 WAIT_MAX = timedelta(days=366)
 
@@ -28,7 +28,7 @@ class Calls:
         self.transport = transport
 
     def path(self, collection: str) -> str:
-        return f"/v1/namespaces/{segment('namespace', self.settings.namespace)}/{collection}"
+        return f"/v1/namespaces/{escape_id('namespace', self.settings.namespace)}/{collection}"
 
     def read(self, path: str, fields: Optional[Json] = None, wait: float = 0) -> Json:
         return self.call(Call("GET", path, fields or {}, wait=wait))
@@ -48,11 +48,12 @@ class Calls:
                 try:
                     return self._try(call, retries)
                 except SchedulerError as error:
-                    seconds = retries.wait_after(call, error)
+                    seconds = retries.plan_retry(call, error)
                 sleep(seconds)
         except Interruption as interruption:
-            # It has to stay what it is, or the caller's timeouts would not recognize it.
-            raise interruption from call.cancellation()
+            # Raise the original exception, or the caller's timeout handling would not recognize it.
+            # The request id travels in its cause.
+            raise interruption from call.build_cancellation()
 
     def items(self, path: str, fields: Json, name: str, shape: type[T]) -> Iterator[T]:
         """Fetches pages on demand. A page may be empty; only a missing token marks the end."""
@@ -74,13 +75,13 @@ class Calls:
         request = call.to_bytes(endpoint, self.settings)
         if self.transport.is_closed:
             raise SchedulerError("CLOSED", "the client is closed", "yes")
-        deadline = retries.deadline_of_try(call)
+        deadline = retries.begin_try(call)
         try:
             response = self.transport.exchange(endpoint, request, deadline)
         except NoAnswer as failure:
-            raise call.error_of(failure, endpoint) from failure
-        answer = call.answer_in(response, endpoint)
-        pass_on_warnings(answer, self.settings.on_warning)
+            raise call.convert_failure(failure, endpoint) from failure
+        answer = call.parse_response(response, endpoint)
+        report_warnings(answer, self.settings.on_warning)
         return answer
 
 
@@ -88,9 +89,9 @@ def new_request_id() -> str:
     return str(uuid.uuid4())
 
 
-def polls_within(timeout: timedelta) -> Iterator[float]:
-    """The seconds of each long poll, until the time is up. There is at least one."""
-    ends = time.monotonic() + check_span("timeout", timeout, timedelta(), WAIT_MAX)
+def split_into_polls(timeout: timedelta) -> Iterator[float]:
+    """Yields the length of each long poll in seconds until `timeout` is over, at least once."""
+    ends = time.monotonic() + check_duration("timeout", timeout, timedelta(), WAIT_MAX)
     while True:
         yield min(max(ends - time.monotonic(), 0.001), POLL_SECONDS_MAX)
         if time.monotonic() >= ends:

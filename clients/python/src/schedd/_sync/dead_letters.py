@@ -1,5 +1,5 @@
 # Generated from _async/dead_letters.py by `npm run generate`; do not edit.
-"""`client.dead_letters`, and `client.operations`, by which calls for many of them are followed."""
+"""Implements `client.dead_letters`, and `client.operations`, which tracks bulk changes."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Optional
 
-from schedd._sync.calls import Calls, new_request_id, polls_within, view
+from schedd._sync.calls import Calls, new_request_id, split_into_polls, view
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import Overrides
-from schedd._inputs import bulk_filter_json, filter_json, overrides_json
-from schedd._retries import Call, segment
+from schedd._inputs import encode_bulk_filter, encode_filter, encode_overrides
+from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
 from schedd.models import DeadLetter, Operation, Task, TaskFilter
 
@@ -20,22 +20,22 @@ if TYPE_CHECKING:
 
 
 class DeadLetters:
-    """The tasks that have failed for good.
+    """The calls for dead letters, which are tasks that have failed permanently.
 
-    The calls for many take a filter, and match all without one. `dry_run` only counts, and
-    `max_affected` refuses a call that would change more.
+    The bulk calls take a filter, and match all dead letters if none is given. With `dry_run` they
+    only count. They fail if they would change more than `max_affected` tasks.
     """
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
 
     def list(self, *, full: bool = False, **where: Unpack[TaskFilter]) -> Iterator[DeadLetter]:
-        """Newest first, fetched page by page. `full` includes payloads and the last attempts."""
-        fields = {"filter": filter_json(TaskFilter, where), "view": view(full)}
+        """Yields dead letters, newest first. `full` includes payloads and the last attempts."""
+        fields = {"filter": encode_filter(TaskFilter, where), "view": view(full)}
         return self._calls.items(self._calls.path("deadLetters"), fields, "deadLetters", DeadLetter)
 
     def get(self, task_id: str) -> DeadLetter:
-        """One dead letter with its last attempts."""
+        """Returns one dead letter with its last attempts."""
         return decode(DeadLetter, (self._calls.read(self._path(task_id))).get("deadLetter"))
 
     def redrive(
@@ -47,9 +47,9 @@ class DeadLetters:
         request_id: Optional[str] = None,
         **overrides: Unpack[Overrides],
     ) -> Task:
-        """Runs the task again, with these changes."""
+        """Runs the task again, after applying `overrides` to it."""
         time = encode(datetime, at, "at")
-        body = {"overrides": overrides_json(overrides), "scheduleTime": time, "etag": etag}
+        body = {"overrides": encode_overrides(overrides), "scheduleTime": time, "etag": etag}
         answer = self._calls.write(f"{self._path(task_id)}:redrive", body, request_id)
         return decode(Task, answer.get("task"))
 
@@ -64,7 +64,7 @@ class DeadLetters:
     ) -> Operation:
         """Runs all matching dead letters again."""
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
-        return self._bulk("redrive", where, options, request_id)
+        return self._start_operation("redrive", where, options, request_id)
 
     def purge(
         self,
@@ -76,39 +76,39 @@ class DeadLetters:
     ) -> Operation:
         """Deletes all matching dead letters."""
         options = {"dryRun": dry_run, "maxAffected": max_affected}
-        return self._bulk("purge", where, options, request_id)
+        return self._start_operation("purge", where, options, request_id)
 
     def _path(self, task_id: str) -> str:
-        return self._calls.path(f"deadLetters/{segment('task_id', task_id)}")
+        return self._calls.path(f"deadLetters/{escape_id('task_id', task_id)}")
 
-    def _bulk(
+    def _start_operation(
         self, verb: str, where: TaskFilter, options: Json, request_id: Optional[str]
     ) -> Operation:
         if options["maxAffected"] == 0:
             raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
         request_id = request_id or new_request_id()
         options = {**options, "requestId": request_id}
-        body = {"filter": bulk_filter_json(TaskFilter, where), "options": options}
+        body = {"filter": encode_bulk_filter(TaskFilter, where), "options": options}
         call = Call("POST", self._calls.path(f"deadLetters:{verb}"), body, True, request_id)
         return decode(Operation, (self._calls.call(call)).get("operation"))
 
 
 class Operations:
-    """Work that continues after the call that started it."""
+    """The calls for operations, which are bulk changes that continue on the server."""
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
 
     def get(self, operation_id: str) -> Operation:
-        """The operation with its progress."""
+        """Returns the operation with its progress."""
         answer = self._calls.read(self._path(operation_id))
         return decode(Operation, answer.get("operation"))
 
     def wait(
         self, operation_id: str, *, timeout: timedelta = timedelta(seconds=30)
     ) -> Operation:
-        """The operation once it has ended, however that was; else `DEADLINE_EXCEEDED`."""
-        for seconds in polls_within(timeout):
+        """Waits until the operation has ended in any way, or raises `DEADLINE_EXCEEDED`."""
+        for seconds in split_into_polls(timeout):
             answer = self._calls.poll(f"{self._path(operation_id)}:wait", {}, seconds)
             operation = decode(Operation, answer.get("operation"))
             if operation.state not in ("PENDING", "RUNNING"):
@@ -117,9 +117,9 @@ class Operations:
         raise SchedulerError("DEADLINE_EXCEEDED", message, "yes", answered=True)
 
     def cancel(self, operation_id: str, *, request_id: Optional[str] = None) -> Operation:
-        """What it has done stays done."""
+        """Stops the operation. The changes that it has already made are not undone."""
         answer = self._calls.write(f"{self._path(operation_id)}:cancel", {}, request_id)
         return decode(Operation, answer.get("operation"))
 
     def _path(self, operation_id: str) -> str:
-        return f"/v1/operations/{segment('operation_id', operation_id)}"
+        return f"/v1/operations/{escape_id('operation_id', operation_id)}"

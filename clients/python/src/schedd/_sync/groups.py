@@ -1,17 +1,30 @@
 # Generated from _async/groups.py by `npm run generate`; do not edit.
-"""`client.groups`: writes groups of any size from iterables, and seals each last (CLIENT-23)."""
+"""Implements `client.groups`. A group is a parent task that runs after its children have ended.
+
+Children are read from an iterable and sent in parts, so a group can have any size. The last part
+seals the group, which tells the server that no more children follow. Sealing comes last so that a
+crash cannot make the parent run after only some of its children (CLIENT-23).
+"""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple, Optional, Union
 
 from schedd._sync.calls import Calls
 from schedd._blocking import each
-from schedd._batch import new_task_json
-from schedd._children import POSITION_MARK, AnyIterable, Child, Part, child_json, claim_name, unread
+from schedd._batch import encode_new_task
+from schedd._children import (
+    POSITION_MARK,
+    AnyIterable,
+    Child,
+    Part,
+    claim_name,
+    encode_child,
+    ensure_unread,
+)
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
 from schedd._receiver.delivery import Delivery
-from schedd._retries import Call, segment
+from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
 from schedd._worker.task import WorkerTask
 from schedd.models import AwaitedTask, GroupPolicy, Task, TaskState
@@ -25,13 +38,13 @@ class _Parent(NamedTuple):
     seals: bool
     lease: Optional[Json] = None
     checks_sealed: bool = False
-    """Sends the children of a sealed inner group, so that the server refuses those that differ."""
+    """Whether to resend the children of sealed inner groups, so that the server compares them."""
     is_resumable: bool = True
-    """A second try would add to this same group."""
+    """Whether repeating the call would continue this group instead of creating another."""
 
 
 class Groups:
-    """The client's timeout holds for each of the calls that a method makes."""
+    """The calls for groups. The client's timeout applies to each request, not to a method."""
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
@@ -44,14 +57,16 @@ class Groups:
         policy: Optional[GroupPolicy] = None,
         leave_open: bool = False,
     ) -> str:
-        """Creates a task that runs when its children are over, and returns its id.
+        """Creates a task that runs when its children have ended, and returns its id.
 
-        With a `task_id` and `if_exists` KEEP, a second call finishes what the first left open.
+        If the task has a `task_id` and `if_exists` is KEEP, repeating an interrupted call completes
+        the same group.
         """
-        body = {"task": new_task_json(task), "policy": encode(GroupPolicy, policy, "policy")}
-        # Without KEEP a second try makes another group, and what this one stored would run twice.
+        body = {"task": encode_new_task(task), "policy": encode(GroupPolicy, policy, "policy")}
+        # Unless `if_exists` is KEEP, a repeated call creates a second group, and any children that
+        # this call has stored would run twice.
         parent = _Parent("", not leave_open, is_resumable=task.get("if_exists") == "KEEP")
-        for part in _parts_of(parent, children):
+        for part in _split_into_parts(parent, children):
             if parent.task_id:
                 self._send(parent, part)
                 continue
@@ -59,7 +74,7 @@ class Groups:
             made = self._write(self._calls.path("tasks:createGroup"), body, part)
             parent = parent._replace(task_id=decode(Task, made.get("task")).task_id)
             if not made.get("existing"):
-                self._fill_inner(parent, part, made, may_exist=False)
+                self._send_inner_group(parent, part, made, may_exist=False)
             elif _is_sealed(made):
                 break
             else:
@@ -68,11 +83,11 @@ class Groups:
 
     def add(self, task_id: str, children: Children) -> None:
         """Adds children to a group that was left open."""
-        self._fill(_Parent(task_id, seals=False, checks_sealed=True), children)
+        self._send_children(_Parent(task_id, seals=False, checks_sealed=True), children)
 
     def seal(self, task_id: str) -> None:
-        """Says that no more children follow."""
-        self._fill(_Parent(task_id, seals=True), ())
+        """Tells the server that no more children will be added to the group."""
+        self._send_children(_Parent(task_id, seals=True), ())
 
     def start(
         self,
@@ -81,15 +96,16 @@ class Groups:
         *,
         policy: Optional[GroupPolicy] = None,
     ) -> None:
-        """Starts children of a running task, which then lasts until they are over.
+        """Starts children of a running task. The task does not complete before they have ended.
 
-        If it raises, let the attempt fail: its success would seal half a group.
+        If this raises, let the attempt fail. A successful attempt would seal the group with only
+        some of its children.
         """
         token = attempt.fencing_token
         if not token:
             raise invalid_argument("attempt", "has no fencing token")
         lease = {"leaseToken": str(token), "policy": encode(GroupPolicy, policy, "policy")}
-        self._fill(_Parent(attempt.task_id, seals=False, lease=lease), children)
+        self._send_children(_Parent(attempt.task_id, seals=False, lease=lease), children)
 
     def awaited(
         self,
@@ -97,7 +113,7 @@ class Groups:
         *,
         states: Sequence[TaskState] = (),
     ) -> Iterator[AwaitedTask]:
-        """The children or predecessors that a running task has waited for, with their results."""
+        """Yields the children or predecessors that a running task waited for, with results."""
         report: Json = {"leaseToken": str(attempt.fencing_token)}
         if isinstance(attempt, Delivery):
             report = {"reportToken": attempt.report_token}
@@ -112,8 +128,8 @@ class Groups:
                 return
             fields["pageToken"] = page["nextPageToken"]
 
-    def _fill(self, parent: _Parent, children: Children) -> None:
-        for part in _parts_of(parent, children):
+    def _send_children(self, parent: _Parent, children: Children) -> None:
+        for part in _split_into_parts(parent, children):
             self._send(parent, part)
 
     def _send(self, parent: _Parent, part: Part) -> None:
@@ -121,9 +137,9 @@ class Groups:
         if part.children or body["seal"]:
             added = self._write(self._path(parent.task_id), body, part)
             may_exist = added.get("addedCount", 0) < len(part.children)
-            self._fill_inner(parent, part, added, may_exist=may_exist)
+            self._send_inner_group(parent, part, added, may_exist=may_exist)
 
-    def _fill_inner(
+    def _send_inner_group(
         self,
         outer: _Parent,
         part: Part,
@@ -134,23 +150,24 @@ class Groups:
         if part.inner is None or part.inner.children is None:
             return
         task_id = answer["childIds"][-1]
-        # Another group may have had this position before. Only its children tell, so they are sent.
+        # An inner group that is named by its position may be a different group than in an earlier
+        # try. Only its children can reveal that, so they are sent even if it is sealed.
         checks_sealed = outer.checks_sealed or part.inner.name.startswith(POSITION_MARK)
         may_skip = may_exist and not checks_sealed
         if not (may_skip and _is_sealed(self._write(self._path(task_id), {}, Part()))):
             parent = outer._replace(
                 task_id=task_id, seals=True, lease=None, checks_sealed=checks_sealed
             )
-            self._fill(parent, part.inner.children)
+            self._send_children(parent, part.inner.children)
 
     def _write(self, path: str, body: Json, part: Part) -> Json:
         try:
             return self._calls.write(path, {**body, "children": part.children}, None)
         except SchedulerError as error:
-            raise part.naming(error) from error.__cause__
+            raise part.name_children_in(error) from error.__cause__
 
     def _path(self, task_id: str, method: str = "addChildren") -> str:
-        return self._calls.path(f"tasks/{segment('task_id', task_id)}:{method}")
+        return self._calls.path(f"tasks/{escape_id('task_id', task_id)}:{method}")
 
 
 def _is_sealed(answer: Json) -> bool:
@@ -158,24 +175,26 @@ def _is_sealed(answer: Json) -> bool:
     return counts is not None and counts.sealed
 
 
-def _parts_of(parent: _Parent, children: Children) -> Iterator[Part]:
-    """Ends with a part that `is_last`, which may be empty."""
+def _split_into_parts(parent: _Parent, children: Children) -> Iterator[Part]:
+    """Splits the children into requests. The final part has `is_last` set, and may be empty."""
     part = Part()
     names: dict[str, object] = {}
     try:
-        for child in each(unread(children)):
-            json = child_json(child)
+        for child in each(ensure_unread(children)):
+            json = encode_child(child)
             claim_name(names, child)
             while not part.take(json):
                 yield part
                 part = Part()
-            # Its children may come from the cursor that the next sibling moves on.
+            # An inner group ends the part, so that its children are read right away. They may come
+            # from a cursor that reading the next sibling would advance.
             if child.children is not None:
                 yield Part(part.children, inner=child)
                 part = Part()
     except Exception as error:
-        # A cursor does not give its rows twice, so those that were read are stored. An invalid
-        # child is another matter: the caller has to correct the list before any of this part runs.
+        # The iterable has raised. A cursor does not return its rows twice, so the children read so
+        # far are stored. That does not apply if a child is invalid, because the caller has to
+        # correct the list before any child of this part runs.
         is_invalid = isinstance(error, SchedulerError) and error.code == "INVALID_ARGUMENT"
         if parent.is_resumable and part.children and not is_invalid:
             yield part

@@ -1,5 +1,5 @@
 # Generated from _async/handles.py by `npm run generate`; do not edit.
-"""Enqueues the calls of jobs, and follows their tasks."""
+"""Creates the tasks of enqueued jobs, and provides the handles that follow those tasks."""
 
 import math
 import time
@@ -11,30 +11,30 @@ from typing import Generic, Optional, TypeVar
 from schedd._sync.calls import WAIT_MAX, new_request_id
 from schedd._sync.client import Client
 from schedd._blocking import sleep
-from schedd._durations import Duration, duration_of
+from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError
-from schedd._jobs.calls import Receipt, Shipment, failure_of
-from schedd._jobs.codecs import Misfit
+from schedd._jobs.calls import Receipt, Submission, build_job_failure
+from schedd._jobs.codecs import TypeMismatch
 from schedd._jobs.signature import Signature
 from schedd._results import TaskUpdate
 from schedd.models import GroupProgress, Task, TaskState
 
 R_co = TypeVar("R_co", covariant=True)
 
-# How long a handle waits for the relay to forward its task.
+# How long a handle waits for the outbox relay to forward its task to the cluster.
 RELAY_SECONDS = 30
 PAUSE_SECONDS = 0.1
 
 
-def send(client: Client, shipment: Shipment) -> None:
-    """Raises if a task was not created. The others of the shipment are."""
-    request_id = shipment.request_id or new_request_id()
-    if len(shipment.tasks) == 1:
-        task = client.tasks.create(request_id=request_id, **shipment.tasks[0])
-        shipment.receipts[0].task_id, shipment.receipts[0].stage = task.task_id, "created"
+def send(client: Client, submission: Submission) -> None:
+    """Creates the tasks and fills in their receipts. If one fails, the others remain created."""
+    request_id = submission.request_id or new_request_id()
+    if len(submission.tasks) == 1:
+        task = client.tasks.create(request_id=request_id, **submission.tasks[0])
+        submission.receipts[0].task_id, submission.receipts[0].stage = task.task_id, "created"
         return
-    results = client.tasks.create_many(shipment.tasks, request_id=request_id)
-    for receipt, result in zip(shipment.receipts, results):
+    results = client.tasks.create_many(submission.tasks, request_id=request_id)
+    for receipt, result in zip(submission.receipts, results):
         receipt.task_id, receipt.stage = result.task_id, "created"
     errors = {at: result.error for at, result in enumerate(results) if result.error is not None}
     for at, error in errors.items():
@@ -45,7 +45,7 @@ def send(client: Client, shipment: Shipment) -> None:
 
 
 class Handle(Generic[R_co]):
-    """One enqueued job."""
+    """A reference to one enqueued job."""
 
     def __init__(self, client: Client, receipt: Receipt, signature: Signature) -> None:
         self._client = client
@@ -54,29 +54,32 @@ class Handle(Generic[R_co]):
 
     @property
     def id(self) -> str:
-        """Its task's. With `dedupe` or `ordering_key`, empty until the cluster has the task."""
+        """The task's id. With `dedupe` or `ordering_key` it is empty until the task exists."""
         return self._receipt.task_id
 
     def result(self, timeout: Optional[Duration] = None) -> R_co:
-        """Waits for what the job returns. Raises JobFailed, or `DEADLINE_EXCEEDED` at `timeout`."""
-        seconds = math.inf if timeout is None else duration_of(timeout, "timeout").total_seconds()
+        """Waits for the job's result. Raises JobFailed, or `DEADLINE_EXCEEDED` after `timeout`."""
+        seconds = (
+            math.inf if timeout is None else parse_duration(timeout, "timeout").total_seconds()
+        )
         ends = time.monotonic() + seconds
-        self._until_created(min(seconds, RELAY_SECONDS))
-        task = self._until_ended(ends)
+        self._wait_until_created(min(seconds, RELAY_SECONDS))
+        task = self._wait_until_ended(ends)
         if task.state != "COMPLETED":
-            raise failure_of(task)
+            raise build_job_failure(task)
         try:
-            value: R_co = self._signature.result_in(task.result)
-        except Misfit as misfit:
-            message = f"task {self.id} has completed, but its result cannot be read: {misfit}"
+            value: R_co = self._signature.decode_result(task.result)
+        except TypeMismatch as mismatch:
+            message = f"task {self.id} has completed, but its result cannot be read: {mismatch}"
             raise SchedulerError("INVALID_RESULT", message) from None
         return value
 
     def cancel(self) -> bool:
-        """False if the job had ended, or is gone."""
-        self._until_created(RELAY_SECONDS)
+        """Cancels the job. Returns False if it had already ended or no longer exists."""
+        self._wait_until_created(RELAY_SECONDS)
         try:
-            # A cancellation answers alike whether it was the first or not.
+            # The response to a cancellation does not say whether the task was already cancelled, so
+            # read the task first.
             if (self._client.tasks.get(self.id)).end_time is not None:
                 return False
             return (self._client.tasks.cancel(self.id)).task.state == "CANCELLED"
@@ -86,25 +89,28 @@ class Handle(Generic[R_co]):
             return False
 
     def progress(self) -> Optional[GroupProgress]:
-        """The counts of the jobs that it has started, or else of those that it runs after."""
-        self._until_created(RELAY_SECONDS)
+        """Counts the jobs that this job has started or, if there are none, that it waits for."""
+        self._wait_until_created(RELAY_SECONDS)
         task = self._client.tasks.get(self.id)
         return task.started or task.awaited
 
     def children(self, states: Sequence[TaskState] = ()) -> Iterator[Task]:
-        """The members of its group and the jobs that it has started. `parent.name` tells which."""
-        self._until_created(RELAY_SECONDS)
+        """Yields the members of this job's group and the jobs that it has started.
+
+        Each task's `parent.name` is its name within the group.
+        """
+        self._wait_until_created(RELAY_SECONDS)
         for task in self._client.tasks.list(parent_id=self.id, states=states):
             yield task
 
     def watch(self) -> Iterator[TaskUpdate]:
-        """Its `state`, `progress` and new log `lines` at each change, until it has ended."""
-        self._until_created(RELAY_SECONDS)
+        """Yields the job's `state`, `progress` and new log `lines` until the job has ended."""
+        self._wait_until_created(RELAY_SECONDS)
         for update in self._client.tasks.watch(self.id):
             yield update
 
-    def _until_ended(self, ends: float) -> Task:
-        """Outlasts an outage."""
+    def _wait_until_ended(self, ends: float) -> Task:
+        """Waits for the task to end, and keeps trying while the cluster is unavailable."""
         while True:
             left = max(0, min(ends - time.monotonic(), WAIT_MAX.total_seconds()))
             try:
@@ -114,7 +120,7 @@ class Handle(Generic[R_co]):
                     raise
             sleep(PAUSE_SECONDS)
 
-    def _until_created(self, seconds: float) -> None:
+    def _wait_until_created(self, seconds: float) -> None:
         if self._receipt.stage == "created":
             return
         if self._receipt.stage == "uncommitted" or not self.id:

@@ -14,18 +14,18 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Generic, Optional, TypeVar, Union
 
-from schedd._blocking import run_handler, sleep, to_its_end
+from schedd._blocking import run_handler, run_shielded, sleep
 from schedd._sync.stores import Store
 from schedd._receiver.answer import (
     Response,
-    response_of,
-    response_of_stored,
-    stored_of,
-    text_response,
+    build_response,
+    build_text_response,
+    parse_stored_response,
+    serialize_response,
 )
 from schedd._receiver.claims import Busy, Done, Result, Stale
 from schedd._receiver.delivery import Delivery
-from schedd._receiver.signature import Headers, SignatureError, Verifier, headers_by_name
+from schedd._receiver.signature import Headers, SignatureError, Verifier, normalize_headers
 from schedd._tracing import process_span
 
 Context = TypeVar("Context")
@@ -37,21 +37,23 @@ logger = logging.getLogger("schedd.receiver")
 
 
 class Receiver(Generic[Context]):
-    """Runs the handler once for each task, and replays its answer to later attempts.
+    """Runs the handler once for each task, and replays its response to later attempts.
 
     Args:
-        handler: Gets the Delivery and the store's context. It returns None, the body of the answer,
-            or an Answer. If it raises or answers 300 or more, the task is retried.
-        secrets: `whsec_…` or `whpk_…`; several during a rotation. `"UNSIGNED"` accepts anyone.
+        handler: Is called with the Delivery and the store's context. It returns None, a response
+            body or an Answer. If it raises or its status is 300 or more, the task is retried.
+        secrets: `whsec_…` or `whpk_…`, or several during a rotation. `"UNSIGNED"` accepts anyone.
         store: Records which tasks are done.
-        scope: A prefix for the keys, for when namespaces or clusters share a store.
-        tolerance: How far the time of a request may be from now.
-        work_timeout: Then a coroutine is cancelled. A blocking handler cannot be: it sees
-            `delivery.time_left()`, and no other attempt of its task starts before it returns.
-        wait_timeout: How long an attempt waits for another that is still running.
-        max_body_bytes: Longer requests get a 413.
-        max_requests: More at the same time get a 503.
-        on_error: Gets the errors of handler and store, and the task's id. Default: logs them.
+        scope: A prefix for the store's keys. Set it if namespaces or clusters share a store.
+        tolerance: How far a request's timestamp may differ from the current time.
+        work_timeout: The time after which a coroutine handler is cancelled. A blocking handler
+            cannot be cancelled, so it should check `delivery.time_left()`. No other attempt of its
+            task starts before it returns.
+        wait_timeout: How long an attempt waits for another attempt that is still running.
+        max_body_bytes: Longer requests get the status 413.
+        max_requests: Concurrent requests beyond this number get the status 503.
+        on_error: Receives each error of the handler or the store, with the task's id. By default
+            the errors are logged.
     """
 
     def __init__(
@@ -81,32 +83,32 @@ class Receiver(Generic[Context]):
     def respond(self, headers: Headers, body: bytes) -> Response:
         """Answers one request. `body` is its raw bytes; read no more than `max_body_bytes` + 1."""
         if len(body) > self.max_body_bytes:
-            return text_response(413, f"the body is longer than {self.max_body_bytes} bytes")
-        named = headers_by_name(headers)
+            return build_text_response(413, f"the body is longer than {self.max_body_bytes} bytes")
+        named = normalize_headers(headers)
         try:
             if self._verifier is not None:
                 self._verifier.verify(named, body)
         except SignatureError as error:
-            return text_response(401, str(error))
+            return build_text_response(401, str(error))
         if not named.get("webhook-id"):
-            return text_response(400, "the header webhook-id is missing")
-        return to_its_end(self._answer(Delivery(named, body)))
+            return build_text_response(400, "the header webhook-id is missing")
+        return run_shielded(self._answer(Delivery(named, body)))
 
     def _answer(self, delivery: Delivery) -> Response:
         if not self._slots.acquire(blocking=False):
-            return text_response(503, "too many requests at the same time")
+            return build_text_response(503, "too many requests at the same time")
         try:
             result = self._run_once(delivery)
             if isinstance(result, Busy):
-                return text_response(503, "another attempt is at work")
+                return build_text_response(503, "another attempt is at work")
             if isinstance(result, Stale):
-                return text_response(
+                return build_text_response(
                     409, f"a later attempt has come, with fencing token {result.token}"
                 )
-            return response_of_stored(result.answer)
+            return parse_stored_response(result.answer)
         except Exception as error:
             self._report(error, delivery)
-            return text_response(500, "the work failed; it can be tried again")
+            return build_text_response(500, "the work failed; it can be tried again")
         finally:
             self._slots.release()
 
@@ -126,8 +128,8 @@ class Receiver(Generic[Context]):
         timed = replace(delivery, deadline=time.monotonic() + self._work_seconds)
         with process_span("process", delivery.headers, {"schedd.task.id": delivery.task_id}):
             returned = run_handler(lambda: self._handler(timed, context), self._work_seconds)
-        response = response_of(returned, lambda why: self._report(ValueError(why), delivery))
-        return Done(stored_of(response), response.is_final)
+        response = build_response(returned, lambda why: self._report(ValueError(why), delivery))
+        return Done(serialize_response(response), response.is_final)
 
     def _report(self, error: Exception, delivery: Delivery) -> None:
         if self._on_error is None:

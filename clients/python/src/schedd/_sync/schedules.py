@@ -1,5 +1,5 @@
 # Generated from _async/schedules.py by `npm run generate`; do not edit.
-"""`client.schedules`: recurring definitions that make tasks."""
+"""Implements `client.schedules`. A schedule creates a task at each of its times."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Optional
 
 from schedd._sync.batches import Batches
 from schedd._sync.calls import Calls, new_request_id, view
-from schedd._batch import schedule_items_of
+from schedd._batch import build_schedule_items
 from schedd._fields import DEFINITION_MASK, Overrides, ScheduleFields, TimeFields
-from schedd._inputs import overrides_json, schedule_json, spec_json, update_mask
+from schedd._inputs import build_update_mask, encode_overrides, encode_schedule, encode_spec
 from schedd._results import CreatedSchedule, ScheduleBatchResult
-from schedd._retries import Call, segment
+from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode, encode_fields
 from schedd.models import MatchingTime, Schedule, ScheduleFilter, Task, TaskState
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Schedules:
-    """`request_id` and `etag` work as they do for tasks."""
+    """The calls for schedules. `request_id` and `etag` work as they do in `client.tasks`."""
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
@@ -36,8 +36,8 @@ class Schedules:
         request_id: Optional[str] = None,
         **fields: Unpack[ScheduleFields],
     ) -> CreatedSchedule:
-        """With `allow_existing`, a schedule with this id and definition is no error."""
-        schedule = {**schedule_json(fields), "scheduleId": schedule_id}
+        """Creates a schedule. With `allow_existing`, an identical existing one is not an error."""
+        schedule = {**encode_schedule(fields), "scheduleId": schedule_id}
         body = {"schedule": schedule, "allowExisting": allow_existing}
         answer = self._calls.write(self._calls.path("schedules"), body, request_id)
         created = answer.get("schedule")
@@ -50,21 +50,21 @@ class Schedules:
         allow_existing: bool = False,
         request_id: Optional[str] = None,
     ) -> builtins.list[ScheduleBatchResult]:
-        """Creates any number of schedules, given by id, as `tasks.create_many` does tasks."""
+        """Creates any number of schedules, keyed by id. It works like `tasks.create_many`."""
         request_id = request_id or new_request_id()
-        items = schedule_items_of(schedules, request_id)
+        items = build_schedule_items(schedules, request_id)
         batches = Batches(self._calls, "schedule", {"allowExisting": allow_existing})
         batches.create(items, request_id)
         return [ScheduleBatchResult(item.id, item.existing, item.error) for item in items]
 
     def get(self, schedule_id: str) -> Schedule:
-        """The schedule with its next times."""
+        """Returns the schedule with its next run times."""
         return decode(Schedule, (self._calls.read(self._path(schedule_id))).get("schedule"))
 
     def list(
         self, *, full: bool = False, page_size: int = 100, **where: Unpack[ScheduleFilter]
     ) -> Iterator[Schedule]:
-        """All matching schedules, fetched page by page. `full` includes payloads."""
+        """Yields all matching schedules, page by page. `full` includes payloads."""
         fields = {"filter": encode_fields(ScheduleFilter, where), "view": view(full)}
         path = self._calls.path("schedules")
         return self._calls.items(path, {**fields, "pageSize": page_size}, "schedules", Schedule)
@@ -77,12 +77,13 @@ class Schedules:
         request_id: Optional[str] = None,
         **fields: Unpack[ScheduleFields],
     ) -> Schedule:
-        """Creates the schedule, or replaces its whole definition: what is left out is cleared.
+        """Creates the schedule, or replaces its whole definition. Omitted fields are cleared.
 
-        A pause stays. Any number of instances may call it at every start.
+        A paused schedule stays paused. It is safe for every instance of an application to call this
+        at startup.
         """
         body = {
-            "schedule": schedule_json(fields),
+            "schedule": encode_schedule(fields),
             "updateMask": DEFINITION_MASK,
             "allowMissing": True,
             "updatePendingTasks": update_pending_tasks,
@@ -104,10 +105,10 @@ class Schedules:
 
         Any of `cron`, `every`, `rrule` and `times` replaces all four.
         """
-        schedule = schedule_json(changes)
+        schedule = encode_schedule(changes)
         body = {
             "schedule": {**schedule, "etag": etag},
-            "updateMask": update_mask(schedule),
+            "updateMask": build_update_mask(schedule),
             "allowMissing": allow_missing,
             "updatePendingTasks": update_pending_tasks,
         }
@@ -123,7 +124,7 @@ class Schedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> None:
-        """With `cancel_tasks`, its runs that have not ended are cancelled too."""
+        """Deletes the schedule. With `cancel_tasks`, its unfinished runs are cancelled too."""
         fields = {"cancelTasks": cancel_tasks, "allowMissing": allow_missing, "etag": etag}
         self._calls.write(self._path(schedule_id), fields, request_id, "DELETE")
 
@@ -136,9 +137,9 @@ class Schedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Schedule:
-        """Occurrences are skipped until `resume`, or until the given time."""
+        """Pauses the schedule. Its runs are skipped until `resume` or `until`."""
         body = {"reason": reason, "until": encode(datetime, until, "until"), "etag": etag}
-        answer = self._act(schedule_id, "pause", body, request_id)
+        answer = self._post_action(schedule_id, "pause", body, request_id)
         return decode(Schedule, answer.get("schedule"))
 
     def resume(
@@ -149,37 +150,41 @@ class Schedules:
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
     ) -> Schedule:
-        """With `catch_up`, the occurrences of the pause count as missed, not as skipped."""
+        """Ends a pause. With `catch_up`, the catch-up policy applies to the runs of the pause."""
         body = {"catchUp": catch_up, "etag": etag}
-        answer = self._act(schedule_id, "resume", body, request_id)
+        answer = self._post_action(schedule_id, "resume", body, request_id)
         return decode(Schedule, answer.get("schedule"))
 
     def trigger(
         self, schedule_id: str, *, request_id: Optional[str] = None, **overrides: Unpack[Overrides]
     ) -> Task:
         """Starts an extra run now, and returns its task."""
-        body = {"overrides": overrides_json(overrides)}
-        return decode(Task, (self._act(schedule_id, "trigger", body, request_id)).get("task"))
+        body = {"overrides": encode_overrides(overrides)}
+        return decode(
+            Task, (self._post_action(schedule_id, "trigger", body, request_id)).get("task")
+        )
 
     def occurrences(
         self, schedule_id: str, *, states: Sequence[TaskState] = (), full: bool = False
     ) -> Iterator[Task]:
-        """The retained tasks of the schedule."""
+        """Yields the tasks that the schedule has created and that are still retained."""
         fields = {"states": encode(Sequence[TaskState], states, "states"), "view": view(full)}
         return self._calls.items(f"{self._path(schedule_id)}/occurrences", fields, "tasks", Task)
 
     def preview(
         self, *, count: int = 10, after: Optional[datetime] = None, **times: Unpack[TimeFields]
     ) -> builtins.list[MatchingTime]:
-        """When a schedule with these times would run, from now or from `after` on."""
+        """Returns when a schedule with these `times` would run, starting now or at `after`."""
         start = encode(datetime, after, "after")
-        body = {"spec": spec_json(times), "count": count, "startTime": start}
+        body = {"spec": encode_spec(times), "count": count, "startTime": start}
         path = self._calls.path("schedules:matchingTimes")
         answer = self._calls.call(Call("POST", path, body))
         return [decode(MatchingTime, one) for one in answer.get("times", ())]
 
     def _path(self, schedule_id: str) -> str:
-        return self._calls.path(f"schedules/{segment('schedule_id', schedule_id)}")
+        return self._calls.path(f"schedules/{escape_id('schedule_id', schedule_id)}")
 
-    def _act(self, name: str, verb: str, body: Json, request_id: Optional[str]) -> Json:
+    def _post_action(
+        self, name: str, verb: str, body: Json, request_id: Optional[str]
+    ) -> Json:
         return self._calls.write(f"{self._path(name)}:{verb}", body, request_id)

@@ -15,8 +15,8 @@ from schedd._receiver.claims import (
     MemoryTable,
     Result,
     Statements,
-    postgres_statements,
-    why_unclaimed,
+    build_postgres_statements,
+    explain_failed_claim,
 )
 
 if TYPE_CHECKING:
@@ -26,19 +26,23 @@ Context_co = TypeVar("Context_co", covariant=True)
 
 
 class Store(Protocol[Context_co]):
-    """Its context, such as a transaction, is the second argument of a receiver's handler."""
+    """Records which tasks are done, and gives the handler a context such as a transaction."""
 
     def once(
         self, key: str, token: int, work: Callable[[Context_co], Done]
     ) -> Result:
-        """Runs the work, or returns why not. If the work raises, so does this, and a retry runs."""
+        """Runs `work` unless the key is done, is busy, or has seen a higher fencing token.
+
+        If `work` raises, the exception propagates and the key stays free for a retry.
+        """
         ...
 
 
 class MemoryStore:
-    """For tests, and for a single process that may forget at a restart. Its context is None.
+    """A store for tests, or for a single process that may forget its keys when it restarts.
 
-    It keeps each key for `keep`, and refuses new ones when it has `max_keys`.
+    It keeps each key for `keep`, and refuses new keys once it holds `max_keys`. The handler's
+    context is None.
     """
 
     def __init__(self, *, keep: timedelta = KEEP, max_keys: int = 1_000_000) -> None:
@@ -59,8 +63,9 @@ class MemoryStore:
 class PostgresStore:
     """Commits the handler's writes and the task's key together, so that they happen exactly once.
 
-    `connect` gives a psycopg 3 connection for one request, as `pool.connection` does. It is the
-    handler's context: write through it, and leave the commit to the store.
+    `connect` provides a psycopg 3 connection for one request, as `pool.connection` does. The
+    handler receives that connection as its context. It should write through it, and leave the
+    commit to the store.
     """
 
     def __init__(
@@ -71,10 +76,10 @@ class PostgresStore:
         keep: timedelta = KEEP,
     ) -> None:
         self._connect = connect
-        self._sql = postgres_statements(table, keep)
+        self._sql = build_postgres_statements(table, keep)
 
     def create_table(self) -> None:
-        """Makes the store's table unless it is there."""
+        """Creates the store's table if it does not exist."""
         with self._connect() as connection, connection.transaction():
             for statement in self._sql.schema:
                 connection.execute(statement)
@@ -88,7 +93,8 @@ class PostgresStore:
             self._connect() as connection,
             connection.cursor(row_factory=tuple_row) as cursor,
         ):
-            # Inside another transaction, the answer would be sent before anything is committed.
+            # If the connection were already in a transaction, ours would be only a savepoint, and
+            # the response would be sent before anything is committed.
             if connection.info.transaction_status.name != "IDLE":
                 raise RuntimeError("connect must give a connection that is not in a transaction")
             with connection.transaction():
@@ -116,7 +122,7 @@ class Cursor(Protocol):
 
 
 class _NotFinal(Exception):
-    """Leaves a savepoint so that the work is undone."""
+    """Is raised inside a savepoint to roll back work whose response asks for a retry."""
 
 
 def claim_and_work(
@@ -126,17 +132,18 @@ def claim_and_work(
     savepoint: Callable[[], AbstractContextManager[object]],
     work: Callable[[], Done],
 ) -> Result | Exception:
-    """The transaction of an SQL store.
+    """Claims the key, runs the work and stores its answer, inside the caller's transaction.
 
-    A failure of the work is returned, for the caller to raise after the commit: the work is undone,
-    but its fencing token stays (RECEIVER-4).
+    If the work raises, the exception is returned, and the caller raises it after the commit. The
+    work is rolled back, but its fencing token is kept, so that older attempts are still refused
+    (RECEIVER-4).
     """
     key, token = claim
     cursor.execute(sql.claim, claim)
     if cursor.rowcount == 0:
         cursor.execute(sql.known, (key,))
         answer, known_token = cursor.fetchone() or (None, 0)
-        return why_unclaimed(answer, known_token, token)
+        return explain_failed_claim(answer, known_token, token)
     try:
         with savepoint():
             done = work()
@@ -147,6 +154,6 @@ def claim_and_work(
         return done
     except Exception as error:
         return error
-    # Last, so that the rows it locks are not held while the work runs.
+    # Expired keys are deleted last, so that their rows are not locked while the work runs.
     cursor.execute(sql.sweep, ())
     return done

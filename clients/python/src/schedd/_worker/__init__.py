@@ -1,1 +1,1 @@
-"""Workers. There is one loop, for asyncio; the blocking worker runs it in a thread."""
+"""The worker. Its loop is written for asyncio, and the blocking worker runs it in a thread."""

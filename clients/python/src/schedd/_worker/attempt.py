@@ -1,7 +1,7 @@
-"""One attempt on a worker: keeps its lease, runs its handler, and reports until a node has heard.
+"""Runs one attempt on a worker: renews its lease, calls its handler and reports the outcome.
 
-The worker trusts a lease from when its request was SENT, and less long than the server keeps it, so
-a handler is told to stop before another worker can get its task (CLIENT-10).
+The worker counts a lease from the moment it sent the request, and gives it up earlier than the
+server does. A handler is therefore aborted before another worker can get its task (CLIENT-10).
 """
 
 import asyncio
@@ -14,23 +14,32 @@ from typing import Any, Optional
 
 from schedd._async.calls import AsyncCalls, new_request_id
 from schedd._errors import SchedulerError
-from schedd._outcomes import AbortCause, AttemptAborted, Outcome, abandoned, timed_out
-from schedd._retries import segment
+from schedd._outcomes import (
+    AbortCause,
+    AttemptAborted,
+    Outcome,
+    build_abandoned_outcome,
+    build_timeout_outcome,
+)
+from schedd._retries import escape_id
 from schedd._wire import Json
-from schedd._worker.fallback import FALLBACKS_MAX, fallback_for
-from schedd._worker.handlers import Handlers, outcome_of
+from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
+from schedd._worker.handlers import Handlers, run_attempt
 from schedd._worker.task import Assignment, WorkerTask
 
-# Only the answer to a heartbeat tells of a cancellation, so they come this often for long leases.
+# The worker learns of a cancellation only from a heartbeat's response, so it sends heartbeats at
+# least this often, even for long leases.
 HEARTBEAT_SECONDS_MAX = 5.0
-# The first heartbeat shows the task as RUNNING; for a shorter attempt that is not worth a write.
+# The first heartbeat marks the task as RUNNING. That write is skipped for attempts shorter than
+# this.
 HEARTBEAT_SECONDS_MIN = 1.0
-# The share of a lease that is left for a handler to stop in.
+# A handler is aborted this share of the lease before the lease expires, so that it has time to
+# stop.
 MARGIN_SHARE = 0.1
-# A node before 0.6.0 does not time an attempt out by itself. It hears of a handler that goes on
-# this long after its timeout.
+# A node before 0.6.0 does not enforce attempt timeouts. The worker reports the timeout if the
+# handler is still running this long after it.
 TIMEOUT_GRACE_SECONDS = 0.25
-# A handler that still runs this long after it was told to stop is overdue.
+# A handler that is still running this long after an abort is reported as overdue.
 OVERDUE_SECONDS = 5
 
 RELEASED = Outcome("release", {})
@@ -58,37 +67,40 @@ class WorkerAttempt:
         self._context = context
         self._task = WorkerTask(assignment)
         self._renewed = asked
-        # Not the attempt's `deadline_time`: that is by another clock, and includes time to report.
+        # The attempt's `deadline_time` is not used, because it is on the server's clock and
+        # includes the time for reporting.
         timeout = assignment.task.attempt_timeout
         self._times_out = time.monotonic() + (timeout.total_seconds() if timeout else math.inf)
         self._handling: Optional[asyncio.Task[Outcome]] = None
         self._alarm: Optional[asyncio.TimerHandle] = None
         self._overdue_alarm: Optional[asyncio.TimerHandle] = None
         self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        # The lease has ended, so there is nothing to renew, and only a success to report.
+        # This is set when the lease has ended. Renewal stops, and only a success is still reported.
         self._is_revoked = False
-        # The outcome does not count, but its report frees the task's place in the queue's limits.
+        # This is set when the task was cancelled. The outcome is then ignored, but it is still
+        # reported to free the task's slot in the queue's limits.
         self._is_cancelled = False
         self.is_overdue = False
 
     async def run(self) -> None:
-        # An answer that was long on its way may name a lease that has passed to another worker.
+        # If the lease took long to arrive, it may already have passed to another worker. Confirm it
+        # before the handler starts.
         while time.monotonic() - self._renewed > self._context.lease_seconds / 2:
             await self._heartbeat()
             if self._task._stop.cause is not None:
                 if not self._is_revoked:
                     await self.release()
                 return
-        self._handling = asyncio.ensure_future(outcome_of(self._context.handlers, self._task))
+        self._handling = asyncio.ensure_future(run_attempt(self._context.handlers, self._task))
         keeping = asyncio.ensure_future(self._keep_lease())
         self._set_alarm()
         try:
             outcome = await self._await_outcome(self._handling)
-            if outcome is not None and (outcome.counts_late or not self._is_revoked):
+            if outcome is not None and (outcome.is_accepted_late or not self._is_revoked):
                 await self._report_end(outcome)
             keeping.cancel()
-            # A handler that outlives its attempt keeps its slot.
-            await self._until_ended(self._handling, None)
+            # A handler that outlives its attempt occupies its worker slot until it ends.
+            await self._wait_for_handler(self._handling, None)
         finally:
             for pending in (keeping, self._alarm, self._overdue_alarm):
                 if pending is not None:
@@ -109,7 +121,7 @@ class WorkerAttempt:
             self._overdue_alarm = loop.call_later(OVERDUE_SECONDS, self._on_overdue, cause)
 
     def abandon(self) -> None:
-        """Stops waiting for the handler. Left to expire, the lease would use up an attempt."""
+        """Gives up on the handler and reports that, as an expired lease would cost an attempt."""
         self._abandoned.set_result(None)
 
     def _on_overdue(self, cause: AbortCause) -> None:
@@ -136,7 +148,7 @@ class WorkerAttempt:
         is_first = True
         while not self._is_revoked:
             await asyncio.sleep(min(HEARTBEAT_SECONDS_MIN, self._seconds_to_renewal(interval)))
-            if is_first or self._task._output.has_news or self._seconds_to_renewal(interval) <= 0:
+            if is_first or self._task._output.has_update or self._seconds_to_renewal(interval) <= 0:
                 is_first = False
                 await self._heartbeat()
                 self._set_alarm()
@@ -145,11 +157,11 @@ class WorkerAttempt:
         return self._renewed + interval - time.monotonic()
 
     async def _heartbeat(self) -> None:
-        sent, news = time.monotonic(), self._task._output.news()
+        sent, update = time.monotonic(), self._task._output.build_update()
         try:
-            answer = await self._send("heartbeat", {"progress": news.json}, None)
+            answer = await self._send("heartbeat", {"progress": update.json}, None)
         except SchedulerError as error:
-            if error.code == "INVALID_ARGUMENT" and self._task._output.keep_to_text():
+            if error.code == "INVALID_ARGUMENT" and self._task._output.fall_back_to_text():
                 await self._heartbeat()
                 return
             if error.code not in _ENDED:
@@ -159,9 +171,10 @@ class WorkerAttempt:
             is_timeout = error.metadata.get("stop_reason") == "TIMED_OUT"
             self.abort("TIMED_OUT" if is_timeout else "LEASE_LOST")
             return
-        # The answer's own time shrinks towards the attempt's timeout, which has its own alarm.
+        # The response's `leaseTtl` is ignored. It shrinks as the attempt's timeout approaches, and
+        # the alarm handles that timeout separately.
         self._renewed = sent
-        self._task._output.confirm(news)
+        self._task._output.confirm(update)
         cause = _STOP_REASONS.get(answer.get("stopReason", ""))
         if cause is not None or answer.get("cancelRequested"):
             self._is_cancelled = cause not in ("REPLACED", "TIMED_OUT")
@@ -169,22 +182,31 @@ class WorkerAttempt:
             self.abort(cause or "CANCELLED")
 
     async def _await_outcome(self, handling: "asyncio.Task[Outcome]") -> Optional[Outcome]:
-        """None: there is nothing to report, since a cancelled task has to keep its place."""
+        """Waits for the outcome to report.
+
+        Returns None if a cancelled task's handler is still running. A report would free the task's
+        slot in the queue's limits too early.
+        """
         seconds = self._times_out + TIMEOUT_GRACE_SECONDS - time.monotonic()
-        # A cluster that waits for the handler ends the attempt by itself if that takes too long.
+        # If the cluster allows the handler to overrun its timeout, the cluster also ends the
+        # attempt when that takes too long.
         is_unbounded = self._task._may_overrun or math.isinf(seconds)
-        await self._until_ended(handling, None if is_unbounded else seconds)
+        await self._wait_for_handler(handling, None if is_unbounded else seconds)
         if handling.cancelled():
-            # It was aborted before its first step, so the handler was never called.
+            # The attempt was aborted before its coroutine started, so the handler was never called.
             return RELEASED
         if handling.done():
             return handling.result()
         if self._is_cancelled:
             return None
         lease_ttl = timedelta(seconds=self._context.lease_seconds)
-        return abandoned(lease_ttl) if self._abandoned.done() else timed_out()
+        return (
+            build_abandoned_outcome(lease_ttl)
+            if self._abandoned.done()
+            else build_timeout_outcome()
+        )
 
-    async def _until_ended(
+    async def _wait_for_handler(
         self, handling: "asyncio.Task[Outcome]", seconds: Optional[float]
     ) -> None:
         either: list[asyncio.Future[Any]] = [handling, self._abandoned]
@@ -195,7 +217,7 @@ class WorkerAttempt:
             refusal = await self._report(outcome)
             if refusal is None:
                 return
-            fallback = fallback_for(outcome, refusal.message) if fallbacks_left else None
+            fallback = choose_fallback(outcome, refusal.message) if fallbacks_left else None
             change = fallback.change if fallback else "its lease will expire"
             what = f"the outcome of task {self._task.task_id} was refused ({refusal.message})"
             self._context.on_error(replace(refusal, message=f"{what}, so {change}"))
@@ -204,42 +226,45 @@ class WorkerAttempt:
             outcome = fallback.outcome
 
     async def _report(self, outcome: Outcome) -> Optional[SchedulerError]:
-        """Outlasts any outage. Returns the error if a node refuses the report as invalid."""
+        """Sends a report, and retries through outages. Returns the error if it is invalid."""
         request_id = new_request_id()
         output = self._task._output
-        last = output.news().json if output.has_news else None
+        last = output.build_update().json if output.has_update else None
         while True:
             try:
                 await self._send(outcome.verb, outcome.fields, request_id, last)
                 return None
             except SchedulerError as error:
                 if error.code == "INVALID_ARGUMENT" and last is not None:
-                    # Nodes before 0.6.0 do not know the field, and the outcome matters more.
+                    # Nodes before 0.6.0 refuse `lastProgress`, so send the outcome without it.
                     last, request_id = None, new_request_id()
                     continue
                 if error.code == "INVALID_ARGUMENT":
                     return error
                 if error.code in _ENDED:
-                    # A node that has cancelled the attempt, or timed it out, is expected to say so.
+                    # This error is expected if the attempt was cancelled or has timed out.
                     if not self._is_cancelled and self._task._stop.cause != "TIMED_OUT":
                         self._context.on_error(error)
                     return None
-                # Any other refusal, such as that of an expired key, may pass.
+                # Any other error, such as an expired API key, may be temporary.
                 await self._back_off(error)
 
     async def _back_off(self, error: SchedulerError) -> None:
         self._context.on_error(error)
-        await asyncio.sleep(pause_after(error))
+        await asyncio.sleep(compute_retry_pause(error))
 
     async def _send(
         self, verb: str, fields: Json, request_id: Optional[str], last: Optional[Json] = None
     ) -> Json:
         calls = self._context.calls
-        path = calls.path("tasks/" + segment("task_id", self._task.task_id, f":{verb}"))
+        path = calls.path("tasks/" + escape_id("task_id", self._task.task_id, f":{verb}"))
         report = {"leaseToken": str(self._task.fencing_token), "lastProgress": last}
         return await calls.write(path, {"report": report, **fields}, request_id)
 
 
-def pause_after(error: SchedulerError) -> float:
-    """The seconds before a worker asks again. Even a refusal may pass, as when a key is renewed."""
+def compute_retry_pause(error: SchedulerError) -> float:
+    """Returns the seconds before a worker retries.
+
+    Workers also retry permanent errors, because causes such as an expired key can be fixed.
+    """
     return max(1 if error.try_again == "no" else 0.25, error.retry_after.total_seconds())

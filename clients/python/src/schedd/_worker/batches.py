@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 from datetime import timedelta
 from typing import Any, NamedTuple, Optional
 
-from schedd._durations import Duration, duration_of
+from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
 from schedd._wire import encode
 from schedd._worker.task import WorkerTask, running_tasks
@@ -17,8 +17,8 @@ SIZE_MAX = 10_000
 class Batch:
     """A worker's handler that takes a list of up to `size` tasks, collected for at most `wait`.
 
-    It returns a result or an exception for each, in their order. If it raises, all fail.
-    `read` makes the list's item of a task; a task for which it raises fails alone, at once.
+    The handler returns a result or an exception for each task, in order. If it raises, all tasks
+    fail. `read` converts a task to its list item. If `read` raises, only that task fails.
     """
 
     def __init__(
@@ -33,7 +33,7 @@ class Batch:
             raise invalid_argument("size", f"must be 1 to {SIZE_MAX}")
         self.handler = handler
         self.size = size
-        self.wait = duration_of(wait, "wait")
+        self.wait = parse_duration(wait, "wait")
         self.read = read
 
 
@@ -41,7 +41,7 @@ class _Member(NamedTuple):
     task: WorkerTask
     item: object
     outcome: "asyncio.Future[object]"
-    """A result or an exception, as a value."""
+    """Resolves to the task's result or exception. It never raises."""
 
 
 class Collector:
@@ -55,13 +55,13 @@ class Collector:
         self._runs: dict[WorkerTask, tuple[asyncio.Task[None], set[WorkerTask]]] = {}
 
     async def run(self, task: WorkerTask) -> object:
-        """Returns or raises the task's part of its batch's outcome."""
+        """Adds the task to a batch, and returns or raises the task's own outcome."""
         loop = asyncio.get_running_loop()
         member = self._collected[task] = _Member(task, self._batch.read(task), loop.create_future())
         if len(self._collected) >= self._batch.size:
             self.flush()
         else:
-            # A task that timed out while it was collected would never run.
+            # Collect for at most half of the task's timeout, or it could time out before it runs.
             wait = min(self._batch.wait, (task.record.attempt_timeout or timedelta.max) / 2)
             self._flush_at(loop.time() + wait.total_seconds())
         try:
@@ -69,11 +69,13 @@ class Collector:
         except asyncio.CancelledError:
             if self._collected.pop(task, None) is not None or task._stop.cause is None:
                 raise
-            # The others still need the handler. Until it ends, it may be working on this task too.
+            # This task was aborted while its batch is running. The handler continues as long as
+            # other tasks need it. It may still be working on this task, so wait for it.
             run, needed_by = self._runs[task]
             needed_by.remove(task)
             if not needed_by:
-                # Not at once: what is cancelled before its first step gives no outcomes.
+                # Cancel in the loop's next turn. If the batch were cancelled before it has started,
+                # it would never set its outcomes.
                 loop.call_soon(run.cancel)
             await asyncio.shield(member.outcome)
         finally:
@@ -91,7 +93,7 @@ class Collector:
         self._timer = asyncio.get_running_loop().call_at(time, self.flush)
 
     def flush(self) -> None:
-        """Runs what has been collected."""
+        """Runs the collected tasks as a batch."""
         if self._timer is not None:
             self._timer.cancel()
         members = [one for one in self._collected.values() if one.task._stop.cause is None]
@@ -108,7 +110,7 @@ class Collector:
         items = [member.item for member in members]
         try:
             returned = await call_handler(self._batch.handler, items, self._threads)
-            outcomes = outcomes_of(returned, len(members))
+            outcomes = check_outcomes(returned, len(members))
         except (KeyboardInterrupt, GeneratorExit):
             raise
         except BaseException as error:
@@ -117,7 +119,7 @@ class Collector:
             member.outcome.set_result(outcome)
 
 
-def outcomes_of(returned: object, count: int) -> Sequence[object]:
+def check_outcomes(returned: object, count: int) -> Sequence[object]:
     if isinstance(returned, (list, tuple)) and len(returned) == count:
         return returned
     what = f"{len(returned)} outcomes" if isinstance(returned, (list, tuple)) else "no list"

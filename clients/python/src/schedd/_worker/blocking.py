@@ -1,4 +1,4 @@
-"""Worker: the worker for programs without an event loop."""
+"""Defines Worker, which wraps AsyncWorker for programs without an event loop."""
 
 from __future__ import annotations
 
@@ -24,10 +24,11 @@ _calling_worker: ContextVar[Optional[Worker]] = ContextVar("schedd_worker", defa
 
 
 class Worker:
-    """Pulls tasks and runs each handler in a thread, while another keeps the leases.
+    """Pulls tasks and runs each handler in a thread. A background thread renews the leases.
 
-    `handlers` has them by name; `"*"` takes all other tasks. What a handler returns is the task's
-    result. If it raises, the attempt fails: see RetryAfter, NonRetryableError and Snooze.
+    `handlers` maps names to handlers, and `"*"` matches all other tasks. A handler's return value
+    is the task's result. If it raises, the attempt fails. RetryAfter, NonRetryableError and Snooze
+    control what happens next.
     """
 
     def __init__(
@@ -36,7 +37,7 @@ class Worker:
         self._wrap(AsyncWorker(client, handlers, **options))
 
     @classmethod
-    def _of(cls, worker: AsyncWorker) -> Worker:
+    def _from_async(cls, worker: AsyncWorker) -> Worker:
         blocking = cls.__new__(cls)
         blocking._wrap(worker)
         return blocking
@@ -56,9 +57,9 @@ class Worker:
             self._ended.result()
 
     def start(self) -> None:
-        """Works in the background. Raises if a node refuses the worker, as for a wrong key.
+        """Starts the worker in the background. Raises if a node refuses it, as for an invalid key.
 
-        If no node answers within the client's timeout, it returns and the worker keeps trying.
+        If no node answers within the client's timeout, this returns and the worker keeps trying.
         """
         self._launch()
         concurrent.futures.wait([self._started, self._ended], return_when="FIRST_COMPLETED")
@@ -104,10 +105,10 @@ class Worker:
         self._is_running.set()
         async with self._worker:
             self._started.set_result(None)
-            await self._worker._until_stopping()
+            await self._worker._wait_until_stopping()
 
     def _abandon_poll(self) -> None:
-        """For a cluster that is about to end, where a task that is on its way does not matter."""
+        """Cancels the poll, which may lose a lease. Use it only when a test cluster closes."""
         with contextlib.suppress(RuntimeError):
             if self._loop is not None and self._worker._polling is not None:
                 self._loop.call_soon_threadsafe(self._worker._polling.cancel)

@@ -5,7 +5,13 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple, Union
 
 from schedd._content import encode_result
-from schedd._outcomes import AttemptAborted, Outcome, Snooze, completed, outcome_of_error
+from schedd._outcomes import (
+    AttemptAborted,
+    Outcome,
+    Snooze,
+    build_success,
+    convert_error_to_outcome,
+)
 from schedd._tracing import process_span
 from schedd._worker.batches import Batch, Collector
 from schedd._worker.task import WorkerTask, running_tasks
@@ -13,7 +19,7 @@ from schedd._worker.threads import HandlerThreads, call_handler
 from schedd.models import TraceContext
 
 Handler = Union[Callable[[WorkerTask], object], Batch]
-# A handler as one worker has it.
+# Inside a worker, each Batch is replaced by the Collector that gathers its tasks.
 OwnHandler = Union[Callable[[WorkerTask], object], Collector]
 
 
@@ -28,47 +34,50 @@ def handler_name_of(task: WorkerTask) -> str:
     return target.worker.handler if target and target.worker else ""
 
 
-async def outcome_of(handlers: Handlers, task: WorkerTask) -> Outcome:
-    """Whatever the handler raises, `sys.exit` included, fails the attempt and not the worker."""
+async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
+    """Runs the task's handler. Even `sys.exit` in it fails only the attempt, not the worker."""
     record = task.record
     name = handler_name_of(task)
     carrier = vars(record.trace_context or TraceContext())
     attributes = {"schedd.task.id": task.task_id, "schedd.handler": name}
     try:
         with process_span(f"process {record.queue}", carrier, attributes, harmless=(Snooze,)):
-            handler = _handler_for(handlers.by_name, name)
+            handler = _find_handler(handlers.by_name, name)
             task._stop.raise_if_set()
             if isinstance(handler, Collector):
-                return _judge_return(task, await handler.run(task))
+                return _convert_return(task, await handler.run(task))
             running_tasks.set([task])
-            return _judge_return(task, await call_handler(handler, task, handlers.threads))
+            return _convert_return(task, await call_handler(handler, task, handlers.threads))
     except asyncio.CancelledError as error:
         cause = task._stop.cause
-        return _failed(handlers, task, AttemptAborted(cause) if cause else error)
+        return _convert_error(handlers, task, AttemptAborted(cause) if cause else error)
     except (KeyboardInterrupt, GeneratorExit):
         raise
     except BaseException as error:
-        return _failed(handlers, task, error)
+        return _convert_error(handlers, task, error)
 
 
-def _judge_return(task: WorkerTask, result: object) -> Outcome:
-    """Raises if the handler may have returned because it was told to stop (CLIENT-25)."""
+def _convert_return(task: WorkerTask, result: object) -> Outcome:
+    """Builds the success report, unless the handler may have returned early.
+
+    A handler that has read its stop signal may have skipped work, so it is not trusted (CLIENT-25).
+    """
     seen = task._stop.cause if task._stop.was_read else None
-    # A run that is replaced is allowed to return early.
+    # A run that a later run of its schedule replaces is allowed to return early.
     if seen is not None and seen != "REPLACED":
         raise AttemptAborted(seen)
-    return completed(encode_result(result), accept_late=task._may_overrun and seen is None)
+    return build_success(encode_result(result), accept_late=task._may_overrun and seen is None)
 
 
-def _failed(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outcome:
-    # A handler that stops when it is told to has not failed, unless it has taken too long.
+def _convert_error(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outcome:
+    # Stopping on request is not reported as a handler error, unless the cause is a timeout.
     has_obeyed = isinstance(error, AttemptAborted) and error.cause != "TIMED_OUT"
     if not has_obeyed and not isinstance(error, Snooze):
         handlers.on_failure(error, task)
-    return outcome_of_error(error, task._stop.cause)
+    return convert_error_to_outcome(error, task._stop.cause)
 
 
-def _handler_for(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:
+def _find_handler(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:
     handler = handlers.get(name, handlers.get("*"))
     if handler is None and name == "" and len(handlers) == 1:
         (handler,) = handlers.values()

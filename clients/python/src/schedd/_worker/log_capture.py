@@ -1,4 +1,4 @@
-"""Copies the records of `logging` to the log of the attempt that they were written in."""
+"""Copies records from `logging` to the log of the attempt whose handler wrote them."""
 
 import logging
 from typing import Optional
@@ -8,7 +8,7 @@ from schedd._worker.task import running_tasks
 
 
 class LogCapture(logging.Handler):
-    """A handler of the root logger, so the loggers' levels and filters hold."""
+    """A handler on the root logger, so the application's log levels and filters apply."""
 
     def start(self) -> None:
         logging.root.addHandler(self)
@@ -17,10 +17,11 @@ class LogCapture(logging.Handler):
         logging.root.removeHandler(self)
 
     def emit(self, record: logging.LogRecord) -> None:
-        # Each worker of a process has added one.
+        # Each worker in the process installs a LogCapture. Only the first one copies the record.
         if self is not next((one for one in logging.root.handlers if _is_capture(one)), None):
             return
-        # Without any handler, warnings go to standard error. This one must not end that.
+        # If no handler is configured, `logging` writes warnings to standard error. Installing this
+        # handler would turn that off, so it does the same itself.
         fallback = logging.lastResort
         if fallback and record.levelno >= fallback.level and not _has_other_handler(record.name):
             fallback.handle(record)
@@ -33,7 +34,7 @@ class LogCapture(logging.Handler):
             self.handleError(record)
             return
         if record.exc_info and len(line) > LINE_CHARACTERS_MAX:
-            # A traceback has its most telling lines last.
+            # Cut out the middle, because the most useful lines of a traceback come last.
             half = LINE_CHARACTERS_MAX // 2
             line = f"{line[: half - 1]}…{line[-half:]}"
         for task in tasks:

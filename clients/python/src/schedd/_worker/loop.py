@@ -1,4 +1,4 @@
-"""AsyncWorker: leases as many tasks as it has room for, and stops without losing one."""
+"""Defines AsyncWorker, which polls for as many tasks as it has room for and stops gracefully."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from schedd._async.client import AsyncClient
 from schedd._async.runtime import AsyncTransport
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._retries import Call, Retries
-from schedd._settings import TIMEOUT_MAX, check_span
+from schedd._settings import TIMEOUT_MAX, check_duration
 from schedd._sync.client import Client
 from schedd._wire import check_names, decode, encode
-from schedd._worker.attempt import AttemptContext, WorkerAttempt, pause_after
+from schedd._worker.attempt import AttemptContext, WorkerAttempt, compute_retry_pause
 from schedd._worker.batches import Batch, Collector
 from schedd._worker.handlers import Handler, Handlers, OwnHandler, handler_name_of
 from schedd._worker.log_capture import LogCapture
@@ -38,22 +38,24 @@ if TYPE_CHECKING:
 
 CONCURRENCY_MAX = 10_000
 LEASE_TASKS_MAX = 100
-# As `maxTasks`: the poll leases nothing, and only tells of overdue handlers.
+# A poll with this `maxTasks` leases nothing. It only reports handlers that ignore their abort.
 NO_TASKS = -1
-# A task may be on its way when a poll is abandoned, and would be leased to nobody. So `stop` waits
-# for the poll in flight, which therefore is short.
+# Polls are short because `stop` waits for the one in flight. If it cancelled the poll, a task that
+# is already on its way would be leased to nobody.
 POLL_SECONDS = 1.5
-# The first poll only shows that a node accepts the worker. It does wait, since a test cluster's
-# clock heeds only workers whose polls do.
+# The first poll only checks that a node accepts the worker. Its wait is not zero, because a test
+# cluster's clock only waits for workers that use long polls.
 FIRST_POLL_SECONDS = 0.001
-# After the timeout of `stop`: the time for the last poll, and for aborted handlers to be reported.
+# After its timeout, `stop` waits this long for the last poll and for aborted handlers to be
+# reported.
 LAST_SECONDS = POLL_SECONDS + 0.5
-# Then: the time to report the handlers that have not ended.
+# `stop` then waits this long for the reports of handlers that still have not ended.
 LAST_REPORTS_SECONDS = 1.0
 PAUSE_SECONDS_FIRST = 0.001
 PAUSE_SECONDS_MAX = 0.25
 STALL_CHECK_SECONDS = 1.0
-# Nodes before 0.7.0 refuse `reportsTimeouts`. After this long they may have been upgraded.
+# Nodes before 0.7.0 refuse `reportsTimeouts`. The worker sends it again after this long, in case
+# they have been upgraded.
 OLDER_NODE_SECONDS = 60.0
 
 STALL_TEXT = (
@@ -69,28 +71,28 @@ class WorkerOptions(TypedDict, total=False):
     """The options of a worker."""
 
     queues: Sequence[str]
-    """The queues to pull from, in the client's namespace. Default: `default`."""
+    """The queues to poll, in the client's namespace. The default is the queue `default`."""
     concurrency: int
-    """Attempts at the same time. Default 10, or the size of the largest batch."""
+    """How many attempts run at once. The default is 10, or the largest batch size if greater."""
     lease_ttl: timedelta
-    """How long the worker may be silent before it loses its tasks. Default 15 seconds."""
+    """How long the worker may be silent before it loses its tasks. The default is 15 seconds."""
     stop_timeout: timedelta
-    """When a stop aborts running handlers, which uses up no attempt. Default 30 seconds."""
+    """How long `stop` waits before it aborts handlers, by default 30 s. That costs no attempt."""
     worker_id: str
-    """Default: host, process and a random part."""
+    """The worker's name. The default consists of the host, the process id and a random part."""
     labels: Mapping[str, str]
-    """Shown with the worker in `schedctl worker list`."""
+    """Labels that `schedctl worker list` shows with the worker."""
     capture_logging: bool
-    """Adds what a handler writes with `logging` to its attempt's log. Default: only for jobs."""
+    """Whether to copy `logging` output to the log of the attempt. By default only jobs do."""
     on_error: Callable[[SchedulerError], None]
-    """Gets errors outside handlers, such as a lost cluster. Default: logs a warning."""
+    """Receives errors outside handlers, such as a lost connection. By default they are logged."""
     on_handler_error: Callable[[BaseException, WorkerTask], None]
-    """Gets what a handler has raised to fail its attempt. Default: logs it with its traceback."""
+    """Receives the exceptions that fail attempts. By default they are logged with a traceback."""
 
 
 @dataclass
 class _Poll:
-    """A request for leases. It is repeated until it has an answer, which may hold tasks."""
+    """A request for leases. If its response is lost it is repeated, as it may have leased tasks."""
 
     call: Call
     asked: float = field(default_factory=time.monotonic)
@@ -100,8 +102,9 @@ class _Poll:
 class AsyncWorker:
     """Pulls tasks and runs their handlers: coroutines on the event loop, functions in threads.
 
-    `handlers` has them by name; `"*"` takes all other tasks. What a handler returns is the task's
-    result. If it raises, the attempt fails: see RetryAfter, NonRetryableError and Snooze.
+    `handlers` maps names to handlers, and `"*"` matches all other tasks. A handler's return value
+    is the task's result. If it raises, the attempt fails. RetryAfter, NonRetryableError and Snooze
+    control what happens next.
     """
 
     def __init__(
@@ -117,24 +120,26 @@ class AsyncWorker:
             or not all(callable(one) or isinstance(one, Batch) for one in handlers.values())
         ):
             raise invalid_argument("handlers", 'give functions by name, as in {"greet": greet}')
-        self._concurrency = _concurrency_of(options, handlers)
+        self._concurrency = _resolve_concurrency(options, handlers)
         ttl = options.get("lease_ttl", timedelta(seconds=15))
-        lease_seconds = check_span("lease_ttl", ttl, timedelta(seconds=5), timedelta(hours=12))
+        lease_seconds = check_duration("lease_ttl", ttl, timedelta(seconds=5), timedelta(hours=12))
         self._stop_seconds = _stop_seconds(options.get("stop_timeout", timedelta(seconds=30)))
         self.worker_id: str = options.get("worker_id") or _new_worker_id()
-        self._wanted = {
+        self._poll_fields = {
             "workerId": self.worker_id,
             "queues": encode(Sequence[str], options.get("queues", ["default"]), "queues"),
             "handlers": [] if "*" in handlers else list(handlers),
             "leaseTtl": encode(timedelta, ttl, "lease_ttl"),
             "labels": encode(Mapping[str, str], options.get("labels"), "labels") or None,
         }
-        # Connections of its own, so that the application's calls cannot hold up a heartbeat; and
-        # short tries, so that a lease outlasts a silent node.
+        # The worker has its own connections, so that the application's calls cannot delay a
+        # heartbeat. Its tries are short, so that it leaves a silent node before a lease expires.
         settings = client._calls.settings
         settings = replace(settings, try_timeout=min(settings.try_timeout, ttl / 5))
         calls = AsyncCalls(settings, AsyncTransport(settings.nodes.tls))
-        on_failure = functools.partial(_tell, options.get("on_handler_error", _log_failure))
+        on_failure = functools.partial(
+            _call_error_hook, options.get("on_handler_error", _log_failure)
+        )
         threads = HandlerThreads()
         by_name: dict[str, OwnHandler] = {
             name: Collector(one, threads) if isinstance(one, Batch) else one
@@ -147,7 +152,7 @@ class AsyncWorker:
         self._attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
         self._retries: Optional[Retries] = None
         self._pause = 0.0
-        self._tells_overdue = True
+        self._reports_overdue = True
         self._reports_timeouts_from = -math.inf
         self._polling: Optional[asyncio.Task[None]] = None
         self._stopping: Optional[asyncio.Task[None]] = None
@@ -157,12 +162,12 @@ class AsyncWorker:
         loop = asyncio.get_running_loop()
         with on_stop_signals(lambda: loop.call_soon_threadsafe(self._begin_stop, None)):
             async with self:
-                await self._until_stopping()
+                await self._wait_until_stopping()
 
     async def start(self) -> None:
-        """Works in the background. Raises if a node refuses the worker, as for a wrong key.
+        """Starts the worker in the background. Raises if a node refuses it, as for an invalid key.
 
-        If no node answers within the client's timeout, it returns and the worker keeps trying.
+        If no node answers within the client's timeout, this returns and the worker keeps trying.
         """
         if self._polling is not None or self._stopping is not None:
             raise RuntimeError("a worker runs only once: make a new one")
@@ -191,7 +196,7 @@ class AsyncWorker:
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
 
-    async def _until_stopping(self) -> None:
+    async def _wait_until_stopping(self) -> None:
         assert self._polling is not None
         await asyncio.wait([self._polling])
         if not self._polling.cancelled():
@@ -200,9 +205,11 @@ class AsyncWorker:
     async def _poll_until_stopped(self, accepted: asyncio.Future[None]) -> None:
         poll: Optional[_Poll] = None
         while self._stopping is None:
-            if self._room() <= 0:
+            if self._count_free_slots() <= 0:
                 await self._wait_for_room(POLL_SECONDS)
-                if self._stopping is not None or (self._room() <= 0 and not self._overdue_count()):
+                if self._stopping is not None or (
+                    self._count_free_slots() <= 0 and not self._overdue_count()
+                ):
                     continue
             if poll is None or not poll.may_hold_tasks:
                 poll = self._new_poll(POLL_SECONDS if accepted.done() else FIRST_POLL_SECONDS)
@@ -217,22 +224,22 @@ class AsyncWorker:
                     raise
                 assert poll is not None
                 if error.code == "INVALID_ARGUMENT" and poll.call.fields["overdueCount"]:
-                    # Nodes before 0.6.0 do not know the field.
-                    self._tells_overdue, poll = False, None
+                    # Nodes before 0.6.0 refuse `overdueCount`, so stop sending it.
+                    self._reports_overdue, poll = False, None
                     continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
                 self._report_error(error)
-                pause = pause_after(error)
+                pause = compute_retry_pause(error)
             if not accepted.done():
                 accepted.set_result(None)
             if pause > 0 and self._stopping is None:
                 await self._wait_for_room(pause)
 
-    def _room(self) -> int:
+    def _count_free_slots(self) -> int:
         return self._concurrency - len(self._attempts)
 
     def _overdue_count(self) -> int:
-        attempts = self._attempts.values() if self._tells_overdue else ()
+        attempts = self._attempts.values() if self._reports_overdue else ()
         return sum(attempt.is_overdue for attempt in attempts)
 
     async def _wait_for_room(self, seconds: float) -> None:
@@ -242,10 +249,10 @@ class AsyncWorker:
 
     def _new_poll(self, wait: float) -> _Poll:
         request_id = new_request_id()
-        room = min(self._room(), LEASE_TASKS_MAX)
+        room = min(self._count_free_slots(), LEASE_TASKS_MAX)
         if room <= 0:
             room, wait = NO_TASKS, 0
-        body = {**self._wanted, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
+        body = {**self._poll_fields, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
         body["overdueCount"] = self._overdue_count() or None
         if time.monotonic() >= self._reports_timeouts_from:
             body["reportsTimeouts"] = True
@@ -253,7 +260,7 @@ class AsyncWorker:
         return _Poll(Call("POST", path, body, True, request_id, wait))
 
     async def _lease(self, poll: _Poll) -> float:
-        """Starts the tasks that the poll brings. Returns the seconds to pause before the next."""
+        """Polls and starts the leased tasks. Returns the seconds to pause before the next poll."""
         calls = self._context.calls
         self._retries = Retries(calls.settings, poll.call.wait)
         assignments = (await calls.call(poll.call, self._retries)).get("assignments", ())
@@ -261,16 +268,17 @@ class AsyncWorker:
             attempt = WorkerAttempt(self._context, decode(Assignment, assignment), poll.asked)
             work = asyncio.ensure_future(attempt.release() if self._stopping else attempt.run())
             self._attempts[work] = attempt
-            work.add_done_callback(self._forget)
-        # A node that is stopping answers at once, with nothing. So does a test cluster whenever its
-        # clock moves, and that clock then waits for the next poll: the first pauses are short.
+            work.add_done_callback(self._remove_attempt)
+        # Back off if a poll returns early and empty, as it does on a node that is stopping. The
+        # first pauses are short, because a test cluster also ends polls whenever its clock moves,
+        # and then waits for the next poll.
         is_early = not assignments and time.monotonic() - poll.asked < poll.call.wait / 2
         longer = min(max(2 * self._pause, PAUSE_SECONDS_FIRST), PAUSE_SECONDS_MAX)
         self._pause = longer if is_early else 0
         return self._pause
 
     def _watch_for_stalls(self, due: float) -> None:
-        """Otherwise nothing would tell why finished work is refused and repeated."""
+        """Warns if the event loop was blocked. Nothing else would explain why leases are lost."""
         late = time.monotonic() - due
         if late > self._context.lease_seconds / 2 and self._attempts:
             logger.warning(STALL_TEXT, self.worker_id, late, self._context.lease_seconds)
@@ -278,7 +286,7 @@ class AsyncWorker:
             STALL_CHECK_SECONDS, self._watch_for_stalls, time.monotonic() + STALL_CHECK_SECONDS
         )
 
-    def _forget(self, work: asyncio.Task[None]) -> None:
+    def _remove_attempt(self, work: asyncio.Task[None]) -> None:
         del self._attempts[work]
         self._has_room.set()
         if not work.cancelled() and work.exception() is not None:
@@ -299,28 +307,28 @@ class AsyncWorker:
         for handler in self._context.handlers.by_name.values():
             if isinstance(handler, Collector):
                 handler.flush()
-        await self._until_idle(seconds)
+        await self._wait_until_idle(seconds)
         for attempt in self._attempts.values():
             attempt.abort("WORKER_STOPPED")
-        await self._until_idle(LAST_SECONDS)
+        await self._wait_until_idle(LAST_SECONDS)
         for attempt in self._attempts.values():
             attempt.abandon()
-        await self._until_idle(LAST_REPORTS_SECONDS)
-        for work in self._unfinished():
+        await self._wait_until_idle(LAST_REPORTS_SECONDS)
+        for work in self._list_unfinished():
             work.cancel()
-        await self._until_idle(LAST_SECONDS)
+        await self._wait_until_idle(LAST_SECONDS)
         self._stall_check.cancel()
         if self._log_capture is not None:
             self._log_capture.stop()
         self._context.handlers.threads.close()
         await self._context.calls.transport.close()
 
-    async def _until_idle(self, seconds: float) -> None:
+    async def _wait_until_idle(self, seconds: float) -> None:
         ends = time.monotonic() + seconds
-        while (unfinished := self._unfinished()) and time.monotonic() < ends:
+        while (unfinished := self._list_unfinished()) and time.monotonic() < ends:
             await asyncio.wait(unfinished, timeout=ends - time.monotonic())
 
-    def _unfinished(self) -> list[asyncio.Task[None]]:
+    def _list_unfinished(self) -> list[asyncio.Task[None]]:
         return [work for work in (self._polling, *self._attempts) if work and not work.done()]
 
     def _report_error(self, error: SchedulerError) -> None:
@@ -333,7 +341,7 @@ class AsyncWorker:
             logger.exception("on_error has failed")
 
 
-def _concurrency_of(options: WorkerOptions, handlers: Mapping[str, Handler]) -> int:
+def _resolve_concurrency(options: WorkerOptions, handlers: Mapping[str, Handler]) -> int:
     size = max((one.size for one in handlers.values() if isinstance(one, Batch)), default=1)
     concurrency: int = encode(int, options.get("concurrency", max(10, size)), "concurrency") or 0
     if not 1 <= concurrency <= CONCURRENCY_MAX:
@@ -344,7 +352,7 @@ def _concurrency_of(options: WorkerOptions, handlers: Mapping[str, Handler]) -> 
     return concurrency
 
 
-def _tell(
+def _call_error_hook(
     hook: Callable[[BaseException, WorkerTask], None], error: BaseException, task: WorkerTask
 ) -> None:
     try:
@@ -359,7 +367,7 @@ def _log_failure(error: BaseException, task: WorkerTask) -> None:
 
 
 def _stop_seconds(timeout: timedelta) -> float:
-    return check_span("stop_timeout", timeout, timedelta(), TIMEOUT_MAX)
+    return check_duration("stop_timeout", timeout, timedelta(), TIMEOUT_MAX)
 
 
 def _new_worker_id() -> str:

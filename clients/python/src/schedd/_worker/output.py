@@ -1,4 +1,4 @@
-"""The log and the progress of an attempt, kept until a node has confirmed them."""
+"""Buffers the log and progress of an attempt until a node has confirmed them."""
 
 import collections
 import json
@@ -12,7 +12,7 @@ from typing import NamedTuple, Optional
 from schedd._results import Progress
 from schedd._wire import Json, encode
 
-# The server keeps no more than this.
+# These are the server's limits for an attempt's log.
 LINES_MAX = 200
 CHARACTERS_MAX = 16_384
 LINE_CHARACTERS_MAX = 2_048
@@ -22,8 +22,8 @@ _LEVELS = (logging.ERROR, logging.WARNING, logging.INFO)
 logger = logging.getLogger("schedd.task")
 
 
-class News(NamedTuple):
-    """An AttemptProgress to send, and how far it goes."""
+class OutputUpdate(NamedTuple):
+    """An AttemptProgress message to send, with the last line and the progress that it covers."""
 
     json: Optional[Json]
     line_count: int
@@ -31,7 +31,7 @@ class News(NamedTuple):
 
 
 class AttemptOutput:
-    """Handlers write from any thread, and the attempt reads on the event loop."""
+    """A thread-safe buffer. Handlers write from any thread, and the event loop reads."""
 
     def __init__(self) -> None:
         self._lock = threading.RLock()
@@ -43,7 +43,7 @@ class AttemptOutput:
         self._is_text_only = False
 
     def add_line(self, level: int, message: str) -> None:
-        """`level` is one of `logging`."""
+        """Appends a line. `level` is a level of the `logging` module."""
         name = logging.getLevelName(next((one for one in _LEVELS if level >= one), logging.DEBUG))
         text = message[:LINE_CHARACTERS_MAX].encode(errors="replace").decode()
         time = encode(datetime, datetime.now(timezone.utc), "time")
@@ -57,13 +57,13 @@ class AttemptOutput:
 
     def set_progress(self, progress: Progress) -> None:
         done, total, message = progress
-        self._progress = Progress(_count_of(done), _count_of(total), message)
+        self._progress = Progress(_sanitize_count(done), _sanitize_count(total), message)
 
     @property
-    def has_news(self) -> bool:
+    def has_update(self) -> bool:
         return bool(self._unsent) or self._progress != self._sent_progress
 
-    def news(self) -> News:
+    def build_update(self) -> OutputUpdate:
         with self._lock:
             progress, lines, line_count = self._progress, list(self._unsent), self._line_count
         done, total, message = progress or Progress()
@@ -71,17 +71,20 @@ class AttemptOutput:
         if not self._is_text_only:
             fields.update(done=done or None, total=total or None, log=lines or None)
         is_empty = progress is None and not fields.get("log")
-        return News(None if is_empty else fields, line_count, progress)
+        return OutputUpdate(None if is_empty else fields, line_count, progress)
 
-    def confirm(self, news: News) -> None:
+    def confirm(self, update: OutputUpdate) -> None:
         with self._lock:
-            self._sent_progress = news.progress
-            while self._unsent and self._unsent[0]["lineNumber"] <= news.line_count:
+            self._sent_progress = update.progress
+            while self._unsent and self._unsent[0]["lineNumber"] <= update.line_count:
                 self._drop_oldest()
 
-    def keep_to_text(self) -> bool:
-        """For a node before 0.6.0, which refuses counts and lines. False if there were none."""
-        fields = self.news().json or {}
+    def fall_back_to_text(self) -> bool:
+        """Stops sending counts and log lines, which nodes before 0.6.0 refuse.
+
+        Returns False if the pending update had none, so they cannot have caused a refusal.
+        """
+        fields = self.build_update().json or {}
         had_more = any(fields.get(key) for key in ("done", "total", "log"))
         self._is_text_only |= had_more
         return had_more
@@ -113,25 +116,25 @@ class AttemptLog:
         self._write(logging.ERROR, message, fields)
 
     def _write(self, level: int, message: object, fields: dict[str, object]) -> None:
-        pairs = (f"{key}={_quoted(_text_of(value))}" for key, value in fields.items())
-        line = " ".join([_text_of(message), *pairs])
+        pairs = (f"{key}={_quote(_to_string(value))}" for key, value in fields.items())
+        line = " ".join([_to_string(message), *pairs])
         self._output.add_line(level, line)
         logger.log(level, "task %s: %s", self._task_id, line)
 
 
-def _text_of(value: object) -> str:
+def _to_string(value: object) -> str:
     try:
         return str(value)
     except Exception:
         return f"<{type(value).__name__}>"
 
 
-def _quoted(text: str) -> str:
+def _quote(text: str) -> str:
     return text if re.fullmatch(r'[^\s"=]+', text) else json.dumps(text, ensure_ascii=False)
 
 
-def _count_of(value: float) -> float:
-    """JSON has no NaN, and a report must not fail a handler."""
+def _sanitize_count(value: float) -> float:
+    """Replaces an invalid count such as NaN by 0, so that reporting cannot fail a handler."""
     try:
         return float(value) if 0 <= float(value) < math.inf else 0
     except (OverflowError, TypeError, ValueError):

@@ -1,4 +1,4 @@
-"""SIGTERM and SIGINT as the request for a graceful stop."""
+"""Turns SIGTERM and SIGINT into a graceful stop."""
 
 import os
 import signal
@@ -9,18 +9,18 @@ from contextlib import contextmanager
 from typing import Optional
 
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
-# A terminal signals the whole process group, and a wrapper passes the signal on as well. So
-# signals closer together than this are one request.
+# Signals closer together than this count as one. A terminal signals the whole process group, and a
+# wrapper process may forward the same signal again.
 DEBOUNCE_SECONDS = 2.0
 
-# For each `on_stop_signals` in force, what puts back the handlers from before it.
+# Each active `on_stop_signals` adds a function here that restores the previous signal handlers.
 _restorers: list[Callable[[], None]] = []
 _forking = threading.local()
 
 
 @contextmanager
 def on_stop_signals(stop: Callable[[], object]) -> Iterator[None]:
-    """The first signal calls `stop`. A later one has its usual effect, for who cannot wait."""
+    """Calls `stop` at the first signal. A later signal has its usual effect, to force an exit."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -52,7 +52,7 @@ def on_stop_signals(stop: Callable[[], object]) -> Iterator[None]:
 
 
 def _before_fork() -> None:
-    """A signal that came before the child has its handlers back would be lost, so it waits."""
+    """Blocks the stop signals, which a child would lose before it has restored its handlers."""
     _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS) if _restorers else None
 
 
@@ -61,12 +61,17 @@ def _after_fork() -> None:
         signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
 
 
-def _in_child() -> None:
-    """A child, as of `multiprocessing`, has no worker to stop. With our handler it would go on."""
+def _after_fork_in_child() -> None:
+    """Restores the previous handlers in a forked child, such as one of `multiprocessing`.
+
+    The child has no worker to stop, so with the worker's handler it would ignore the signal.
+    """
     while _restorers:
         _restorers.pop()()
     _after_fork()
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork, after_in_child=_in_child)
+    os.register_at_fork(
+        before=_before_fork, after_in_parent=_after_fork, after_in_child=_after_fork_in_child
+    )

@@ -1,4 +1,4 @@
-"""What a worker's handler is given."""
+"""Defines WorkerTask, the argument of a worker's handler."""
 
 import threading
 from collections.abc import Sequence
@@ -8,7 +8,7 @@ from datetime import timedelta
 from functools import cached_property
 from typing import Any, Optional
 
-from schedd._content import cut_text, encode_result
+from schedd._content import encode_result, truncate_text
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError
 from schedd._results import Progress
 from schedd._worker.output import AttemptLog, AttemptOutput
@@ -24,11 +24,11 @@ class Assignment:
     idempotency_key: str = ""
     last_attempt: bool = False
     overrun_limit: Optional[timedelta] = None
-    """Set if the cluster waits for a handler beyond its timeout, and accepts late successes."""
+    """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
 
 
 class StopSignal:
-    """The request to stop, as the worker itself uses it. Handlers see it through WorkerTask."""
+    """The request to abort an attempt. Handlers read it through WorkerTask, which records that."""
 
     def __init__(self) -> None:
         self.cause: Optional[AbortCause] = None
@@ -49,13 +49,13 @@ class WorkerTask:
         """The whole task, with its labels, metadata and undecoded payload."""
         self.task_id: str = assignment.task.task_id
         self.idempotency_key: str = assignment.idempotency_key
-        """The same in all attempts; use it to deduplicate side effects."""
+        """A key that is the same in all attempts. Use it to deduplicate side effects."""
         self.fencing_token: int = assignment.attempt.lease_token
-        """Grows with every attempt. Do not overwrite data written under a higher one."""
+        """A number that grows with every attempt. Never overwrite data that has a higher one."""
         self.attempt_number: int = assignment.attempt.attempt_number
-        """From 1."""
+        """The number of this attempt, starting at 1."""
         self.last_attempt: bool = assignment.last_attempt
-        """A failure ends the task. False promises no other attempt: it may grow too old."""
+        """True if a failure ends the task. If False, the task may still get too old to retry."""
         self._stop = StopSignal()
         self._may_overrun = bool(assignment.overrun_limit)
         self.progress: Optional[str] = None
@@ -63,13 +63,13 @@ class WorkerTask:
         self._output = AttemptOutput()
         self._starts: list[Any] = []
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)
-        """Kept with the attempt, as in `task.log.info("read", rows=3)`."""
+        """The log that is stored with the attempt, as in `task.log.info("read", rows=3)`."""
         self.transaction: Any = None
-        """In a job with `once`: the connection whose transaction records that it is done."""
+        """For a job with `once`, the connection whose transaction marks the job as done."""
 
     @property
     def abort_cause(self) -> Optional[AbortCause]:
-        """Why the handler has to stop, once it has to."""
+        """Why the handler has to stop, or None if it may continue."""
         self._stop.was_read = True
         return self._stop.cause
 
@@ -79,7 +79,7 @@ class WorkerTask:
 
     @property
     def aborted(self) -> threading.Event:
-        """Set when the handler has to stop. A coroutine is cancelled as well."""
+        """An event that is set when the handler has to stop. A coroutine is also cancelled."""
         self._stop.was_read = True
         return self._stop.event
 
@@ -89,7 +89,7 @@ class WorkerTask:
 
     @cached_property
     def payload(self) -> Any:
-        """JSON as its value, text as a string, anything else as bytes."""
+        """The payload, decoded by its content type to a JSON value, a string or bytes."""
         try:
             return self.record.decoded()
         except ValueError as error:
@@ -97,12 +97,13 @@ class WorkerTask:
             raise NonRetryableError(message) from error
 
     def report_progress(self, text: object = None, *, done: float = 0, total: float = 0) -> None:
-        """Shows up to 1 KiB with the attempt, within a second: text, or anything else as JSON.
+        """Reports progress, which appears with the attempt within a second.
 
-        `done` and `total` count the work in any unit. Leases are renewed without this call.
+        `text` is a string or a value to encode as JSON, and is cut to 1 KiB. `done` and `total`
+        count the work in any unit. Leases are renewed whether or not you call this.
         """
         shown = text if isinstance(text, str) else encode_result(text).data.decode(errors="replace")
-        self.progress = cut_text(shown, PROGRESS_BYTES_MAX)
+        self.progress = truncate_text(shown, PROGRESS_BYTES_MAX)
         self._output.set_progress(Progress(done, total, self.progress))
 
     def raise_if_aborted(self) -> None:
@@ -121,7 +122,7 @@ running_tasks: ContextVar[Sequence[WorkerTask]] = ContextVar("schedd_tasks", def
 
 
 def current_task() -> WorkerTask:
-    """The attempt that this code runs in. Raises LookupError outside of one."""
+    """Returns the attempt that the calling code runs in. Raises LookupError outside a handler."""
     task, *others = current_batch()
     if others:
         raise LookupError("a batch has several tasks: call current_batch()")
@@ -129,7 +130,7 @@ def current_task() -> WorkerTask:
 
 
 def current_batch() -> Sequence[WorkerTask]:
-    """The attempts of the batch that this code runs in, in the order of its items."""
+    """Returns the attempts of the running batch, in the order of its items."""
     tasks = running_tasks.get()
     if not tasks:
         raise LookupError("no task is running here: this code was not called by a worker")

@@ -1,4 +1,4 @@
-"""The threads that run plain handlers. They are reused, with what a library keeps per thread."""
+"""Runs blocking handlers in threads. Threads are reused, so thread-local state is kept."""
 
 import asyncio
 import contextlib
@@ -11,7 +11,7 @@ import threading
 from collections.abc import Callable
 from typing import NamedTuple, Optional, TypeVar
 
-from schedd._async.runtime import awaited
+from schedd._async.runtime import await_fully
 from schedd._worker.task import current_batch
 
 T = TypeVar("T")
@@ -19,8 +19,8 @@ T = TypeVar("T")
 logger = logging.getLogger("schedd.worker")
 
 
-class Job(NamedTuple):
-    """Neither function raises."""
+class HandlerCall(NamedTuple):
+    """A handler call for a thread to run. Neither function may raise."""
 
     name: str
     run: Callable[[], None]
@@ -28,45 +28,46 @@ class Job(NamedTuple):
 
 
 class HandlerThreads:
-    """Starts a thread only if none is idle, so there are as many as attempts have run at once.
+    """A pool of daemon threads that starts a new thread whenever none is idle.
 
-    The threads of a ThreadPoolExecutor would keep the process alive beyond the timeout of `stop`.
+    A ThreadPoolExecutor would keep the process alive after `stop` has timed out.
     """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._idle: list[queue.SimpleQueue[Optional[Job]]] = []
+        self._idle: list[queue.SimpleQueue[Optional[HandlerCall]]] = []
         self._is_closed = False
 
-    def start(self, job: Job) -> None:
+    def start(self, call: HandlerCall) -> None:
         with self._lock:
             inbox = self._idle.pop() if self._idle else None
         if inbox is None:
             inbox = queue.SimpleQueue()
             threading.Thread(target=self._work, args=(inbox,), daemon=True).start()
-        inbox.put(job)
+        inbox.put(call)
 
     def close(self) -> None:
-        """Each thread ends as soon as it is idle."""
+        """Makes each thread exit as soon as it is idle."""
         with self._lock:
             self._is_closed = True
             while self._idle:
                 self._idle.pop().put(None)
 
-    def _work(self, inbox: "queue.SimpleQueue[Optional[Job]]") -> None:
-        for job in iter(inbox.get, None):
-            threading.current_thread().name = job.name
+    def _work(self, inbox: "queue.SimpleQueue[Optional[HandlerCall]]") -> None:
+        for call in iter(inbox.get, None):
+            threading.current_thread().name = call.name
             _release_django_connections()
-            job.run()
+            call.run()
             _release_django_connections()
-            # Before the end is known, or the next attempt would find no idle thread.
+            # The thread becomes idle before it calls `on_end`. Otherwise the next attempt would
+            # find no idle thread and start another.
             with self._lock:
                 if self._is_closed:
                     inbox.put(None)
                 else:
                     self._idle.append(inbox)
-            job.on_end()
-            del job  # An idle thread must not keep a payload or a result alive.
+            call.on_end()
+            del call  # An idle thread must not keep a payload or a result alive.
         _release_django_connections(even_fresh=True)
 
 
@@ -75,17 +76,21 @@ async def call_handler(
 ) -> object:
     """Calls the handler of the running tasks: a coroutine on this loop, a function in a thread."""
     is_coroutine = inspect.iscoroutinefunction(handler)
-    returned = handler(argument) if is_coroutine else await _in_thread(handler, argument, threads)
-    # A lambda or a decorator can hide a coroutine function.
+    returned = (
+        handler(argument) if is_coroutine else await _run_in_thread(handler, argument, threads)
+    )
+    # A lambda or a decorator can make a coroutine function look like a plain one. Do not start its
+    # coroutine if the attempt has been aborted in the meantime.
     if inspect.iscoroutine(returned) and _is_aborted():
         returned.close()
         current_batch()[0].raise_if_aborted()
     was_cancelled = False
     if inspect.isawaitable(returned):
-        returned = await awaited(returned)
+        returned = await await_fully(returned)
         was_cancelled = _is_aborted()
-    # A coroutine that survives its cancellation has seen the signal. And one task's signal may have
-    # made the handler return early for its whole batch (CLIENT-25).
+    # A coroutine that catches its cancellation has seen the stop signal. In a batch, one task's
+    # signal may have made the handler return early for all tasks. In both cases the return value
+    # does not prove that the work was done (CLIENT-25).
     if was_cancelled or any(task._stop.was_read for task in current_batch()):
         for task in current_batch():
             task._stop.was_read = True
@@ -96,13 +101,13 @@ def _is_aborted() -> bool:
     return all(task._stop.cause is not None for task in current_batch())
 
 
-async def _in_thread(
+async def _run_in_thread(
     handler: Callable[[T], object], argument: T, threads: HandlerThreads
 ) -> object:
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[None] = loop.create_future()
     context = contextvars.copy_context()
-    # The error travels as a value, since a future cannot carry a StopIteration.
+    # The error is passed in a variable, because a future cannot hold a StopIteration.
     returned: object = None
     failure: Optional[BaseException] = None
 
@@ -118,7 +123,7 @@ async def _in_thread(
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(ended.set_result, None)
 
-    threads.start(Job(f"schedd-{current_batch()[0].task_id}", run, on_end))
+    threads.start(HandlerCall(f"schedd-{current_batch()[0].task_id}", run, on_end))
     try:
         await asyncio.shield(ended)
     except asyncio.CancelledError:
@@ -132,7 +137,10 @@ async def _in_thread(
 
 
 def _release_django_connections(*, even_fresh: bool = False) -> None:
-    """What Django does around a request. Otherwise its pool runs dry, and a broken one stays."""
+    """Closes old database connections, as Django does before and after each request.
+
+    Otherwise its pool would run out, and a broken connection would never be replaced.
+    """
     conf, db = sys.modules.get("django.conf"), sys.modules.get("django.db")
     try:
         if conf is None or db is None or not conf.settings.configured:

@@ -1,4 +1,4 @@
-"""For FastAPI and Starlette: a worker in the lifespan, and a receiver as a route."""
+"""The integration for FastAPI and Starlette: a lifespan for workers, and a route for receivers."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ __all__ = ["endpoint", "lifespan"]
 def lifespan(
     app: App, *, declare: bool = True, **options: Unpack[WorkerOptions]
 ) -> Callable[[object], AbstractAsyncContextManager[None]]:
-    """For `FastAPI(lifespan=lifespan(app))`: runs the jobs in the web server's process."""
+    """Runs the jobs in the web server's process. Use it as `FastAPI(lifespan=lifespan(app))`."""
 
     @asynccontextmanager
     async def work(_: object) -> AsyncIterator[None]:
@@ -35,14 +35,14 @@ def lifespan(
 def endpoint(
     receiver: Union[AsyncReceiver[Any], Receiver[Any]],
 ) -> Callable[[Request], Awaitable[Response]]:
-    """For `app.add_api_route(path, endpoint(receiver), methods=["POST"])`.
+    """Builds a route, as in `app.add_api_route(path, endpoint(receiver), methods=["POST"])`.
 
-    A blocking receiver runs in the framework's threads.
+    A blocking receiver runs in the framework's thread pool.
     """
 
     async def receive_task(request: Request) -> Response:
         try:
-            body = await _body_of(request, receiver.max_body_bytes)
+            body = await _read_body(request, receiver.max_body_bytes)
         except ClientDisconnect:
             return Response("the body ended early", 400)
         if isinstance(receiver, AsyncReceiver):
@@ -54,7 +54,7 @@ def endpoint(
     return receive_task
 
 
-async def _body_of(request: Request, bytes_max: int) -> bytes:
+async def _read_body(request: Request, bytes_max: int) -> bytes:
     """Stops reading once the body is too long, which the receiver then refuses."""
     body = bytearray()
     async for chunk in request.stream():

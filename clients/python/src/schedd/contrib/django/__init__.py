@@ -1,4 +1,4 @@
-"""For Django: `app`, which the setting SCHEDD configures, and a receiver as a view."""
+"""The Django integration: `app`, configured by the setting SCHEDD, and a view for receivers."""
 
 from typing import TYPE_CHECKING
 
@@ -6,7 +6,7 @@ from schedd import App
 from schedd.contrib.django._app import configured_app
 from schedd.contrib.django._receiver import DjangoStore, view
 
-# Without `app`, which `import *` would need the setting for.
+# `app` is omitted, because `import *` would otherwise require the setting SCHEDD.
 __all__ = ["DjangoStore", "view"]
 
 if TYPE_CHECKING:
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> App:
-        """A project that only has receivers needs no setting."""
+        """Creates `app` on first use, so that a project with only receivers needs no setting."""
         if name != "app":
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return configured_app()

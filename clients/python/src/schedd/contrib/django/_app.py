@@ -1,4 +1,4 @@
-"""The application of a Django project: it finds its jobs, and keeps to the ORM's transactions."""
+"""The application of a Django project. It discovers jobs, and follows the ORM's transactions."""
 
 import functools
 import warnings
@@ -15,8 +15,8 @@ from django.utils.module_loading import autodiscover_modules
 
 from schedd import App, QueueFields, SchedulerError
 from schedd._errors import invalid_argument
-from schedd._jobs.calls import Shipment
-from schedd._outbox_rows import row_of
+from schedd._jobs.calls import Submission
+from schedd._outbox_rows import build_row
 from schedd._settings import ApiKey, Tls
 from schedd._wire import check_names
 from schedd._worker.task import running_tasks
@@ -40,9 +40,9 @@ class Setting(TypedDict, total=False):
     TLS: Tls
     TIMEOUT: timedelta
     DATABASE: str
-    """The alias whose transactions `enqueue` and `once` keep to."""
+    """The alias of the database whose transactions `enqueue` and `once` use."""
     OUTBOX: bool
-    """In a transaction, `enqueue` writes to the outbox instead of waiting for the commit."""
+    """If true, `enqueue` in a transaction writes to the outbox instead of awaiting the commit."""
 
 
 class DjangoApp(App):
@@ -55,33 +55,37 @@ class DjangoApp(App):
 
     def _discover(self) -> None:
         autodiscover_modules("jobs", "tasks")
-        # Each backend of `django.tasks` that is ours adds a job when it is made.
+        # Instantiate the backends of `django.tasks`, because each ScheddBackend registers a job.
         if django.VERSION >= (6,):
             from django.tasks import task_backends
 
             task_backends.all()
 
     def _join_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+        self, write: Callable[[], object], submission: Optional[Submission] = None
     ) -> bool:
         connection = connections[self._database]
         if connection.connection is None or connection.autocommit:
             return False
-        if shipment is not None and shipment.request_id is not None:
+        if submission is not None and submission.request_id is not None:
             raise invalid_argument("request_id", "cannot be kept in a transaction: give a task_id")
-        if shipment is not None and shipment.is_group and self._has_outbox:
+        if submission is not None and submission.is_group and self._has_outbox:
             raise invalid_argument("group", "cannot go by the outbox: enqueue a job that starts it")
-        # No relay runs in a test.
-        if shipment is not None and self._has_outbox and self._test_id is None:
+        # Tests bypass the outbox, because no relay runs there to forward its rows.
+        if submission is not None and self._has_outbox and self._test_id is None:
             namespace = self.client._calls.settings.namespace
-            task_ids = enqueue_tasks(connection, shipment.tasks, namespace=namespace)
-            for receipt, task_id in zip(shipment.receipts, task_ids):
+            task_ids = enqueue_tasks(connection, submission.tasks, namespace=namespace)
+            for receipt, task_id in zip(submission.receipts, task_ids):
                 receipt.task_id, receipt.stage = task_id, "in outbox"
             return True
-        if shipment is not None:
-            # The usual mistakes are refused now, while the transaction can still roll back.
-            for fields, receipt in zip(shipment.tasks, shipment.receipts):
-                receipt.task_id, receipt.stage = row_of(fields, None, "")["taskId"], "uncommitted"
+        if submission is not None:
+            # Validate the tasks and choose their ids now, while the transaction can still roll
+            # back.
+            for fields, receipt in zip(submission.tasks, submission.receipts):
+                receipt.task_id, receipt.stage = (
+                    build_row(fields, None, "")["taskId"],
+                    "uncommitted",
+                )
                 fields["task_id"] = receipt.task_id or None
         if self._test_id is None and any(task.transaction for task in running_tasks.get() or ()):
             warnings.warn(ONCE_WARNING, RuntimeWarning, stacklevel=1)
@@ -89,13 +93,13 @@ class DjangoApp(App):
         return True
 
     async def _ajoin_transaction(
-        self, write: Callable[[], object], shipment: Optional[Shipment] = None
+        self, write: Callable[[], object], submission: Optional[Submission] = None
     ) -> bool:
-        # Blocking code that has called this coroutine may be in one.
-        return await sync_to_async(self._join_transaction)(write, shipment)
+        # This coroutine may have been called by blocking code that is in a transaction.
+        return await sync_to_async(self._join_transaction)(write, submission)
 
     async def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Any:
-        """As for an async view, the ORM gets a thread and connections for this attempt alone."""
+        """Gives the attempt its own ORM thread and connections, like an async view."""
         async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
             try:
                 return await run()

@@ -1,4 +1,4 @@
-"""A receiver as a view of Django, and a store in Django's own database."""
+"""A Django view for webhook receivers, and a deduplication store in Django's own database."""
 
 from collections.abc import Callable
 from datetime import timedelta
@@ -10,13 +10,22 @@ from django.db import DEFAULT_DB_ALIAS, connections, transaction
 from django.http import HttpRequest, HttpResponse
 from django.views.decorators.csrf import csrf_exempt
 
-from schedd._receiver.claims import KEEP, TABLE, Statements, postgres_statements, sqlite_statements
+from schedd._receiver.claims import (
+    KEEP,
+    TABLE,
+    Statements,
+    build_postgres_statements,
+    build_sqlite_statements,
+)
 from schedd._sync.stores import claim_and_work
 from schedd.receiver import Done, Receiver, Result
 
 
 def view(receiver: Receiver[Any]) -> Callable[[HttpRequest], HttpResponse]:
-    """For `path("hooks/charge", view(receiver))`. The signature stands in for CSRF and login."""
+    """Builds a view, as in `path("hooks/charge", view(receiver))`.
+
+    The view is exempt from CSRF and login checks, because it verifies the webhook's signature.
+    """
     if not isinstance(receiver, Receiver):
         raise TypeError("view takes a blocking Receiver, since Django's transactions block")
 
@@ -25,9 +34,10 @@ def view(receiver: Receiver[Any]) -> Callable[[HttpRequest], HttpResponse]:
         status, headers, body = receiver.respond(request.headers, request.body)
         return HttpResponse(body, status=status, headers=headers)
 
-    # What `login_not_required` does, which came only with Django 5.1.
+    # This does the same as `login_not_required`, which needs Django 5.1.
     vars(receive_task)["login_required"] = False
-    # Under ATOMIC_REQUESTS, a failed commit would come after the task was recorded as done.
+    # Opt out of ATOMIC_REQUESTS. Its commit comes after the view, and could fail when the task has
+    # already been recorded as done.
     for alias in settings.DATABASES:
         transaction.non_atomic_requests(alias)(receive_task)
     exempt: Callable[[HttpRequest], HttpResponse] = csrf_exempt(receive_task)
@@ -45,12 +55,12 @@ class DjangoStore:
     ) -> None:
         self._using = using
         self._by_vendor = {
-            "postgresql": postgres_statements(table, keep),
-            "sqlite": sqlite_statements(table, keep),
+            "postgresql": build_postgres_statements(table, keep),
+            "sqlite": build_sqlite_statements(table, keep),
         }
 
     def create_table(self, *_: object) -> None:
-        """Makes the table unless it is there. In a migration: `RunPython(store.create_table)`."""
+        """Creates the table if needed. In a migration, use `RunPython(store.create_table)`."""
         with transaction.atomic(self._using), connections[self._using].cursor() as cursor:
             for statement in self._statements().schema:
                 cursor.execute(statement)

@@ -1,4 +1,4 @@
-"""What `"schedd.contrib.django"` in INSTALLED_APPS stands for."""
+"""The AppConfig that Django loads for `"schedd.contrib.django"` in INSTALLED_APPS."""
 
 from django.apps import AppConfig
 
@@ -10,5 +10,5 @@ class ScheddConfig(AppConfig):
     label = "schedd"
 
     def ready(self) -> None:
-        # A wrong setting shows at the start, not at the first job.
+        # Read the setting now, so that a mistake fails at startup instead of at the first job.
         configured_app()

@@ -1,4 +1,4 @@
-"""A backend for `django.tasks`, of Django 6. All its tasks are calls of one job."""
+"""A backend for Django 6's `django.tasks`. It runs all Django tasks through a single job."""
 
 import math
 import re
@@ -28,12 +28,12 @@ from schedd.contrib.django._app import configured_app
 
 __all__ = ["ScheddBackend"]
 
-# Django makes a backend for each thread.
+# Django creates a backend for each thread, and only the first may register the job.
 _adding_job = threading.Lock()
 
 
 class ScheddBackend(BaseTaskBackend):
-    """Its OPTIONS are those of a job. As in Django's own backends, a task has one attempt."""
+    """Takes a job's options as its OPTIONS. As in Django, tasks are not retried by default."""
 
     supports_defer = True
     supports_async_task = True
@@ -53,20 +53,21 @@ class ScheddBackend(BaseTaskBackend):
 
     def validate_task(self, task: Task) -> None:
         super().validate_task(task)
-        # Without QUEUES any name is valid, and the worker learns them from the tasks it imports.
+        # If QUEUES is empty, any queue name is valid, so the worker learns its queues from the
+        # tasks that it imports.
         if task.queue_name != "default":
             self._app._queues.setdefault(task.queue_name, {})
 
     def enqueue(self, task: Task, args: Any, kwargs: Any) -> TaskResult:
         self.validate_task(task)
-        job = self._job.using(queue=task.queue_name, priority=_priority_of(task.priority))
+        job = self._job.using(queue=task.queue_name, priority=_convert_priority(task.priority))
         if task.run_after is not None:
-            # Without USE_TZ it is naive, and in the process's zone.
+            # If USE_TZ is off, `run_after` is naive and means the process's time zone.
             job = job.using(at=task.run_after.astimezone())
         args, kwargs = normalize_json(args), normalize_json(kwargs)
         handle = job.enqueue(task.module_path, args, kwargs, task.priority)
         record = models.Task(task_id=handle.id, create_time=timezone.now())
-        result = self._result_of(task, (args, kwargs), record, [])
+        result = self._build_result(task, (args, kwargs), record, [])
         task_enqueued.send(type(self), task_result=result)
         return result
 
@@ -82,19 +83,20 @@ class ScheddBackend(BaseTaskBackend):
         if record.target != models.Target(worker=models.WorkerTarget(self._job.name)):
             raise TaskResultDoesNotExist(result_id)
         call = record.decoded()
-        task = self._task_of(call["task"], call["priority"], record)
-        result = self._result_of(task, (call["args"], call["kwargs"]), record, attempts)
+        task = self._import_task(call["task"], call["priority"], record)
+        result = self._build_result(task, (call["args"], call["kwargs"]), record, attempts)
         if record.result is not None:
-            _change(result, _return_value=self._job.handle(result_id).result())
+            _set_fields(result, _return_value=self._job.handle(result_id).result())
         return result
 
     def _run(self, task: str, args: list[Any], kwargs: dict[str, Any], priority: int) -> Any:
         attempt = current_task()
-        own = self._task_of(task, priority, attempt.record)
-        result = self._result_of(own, (args, kwargs), attempt.record, [])
-        # Django counts the attempts by their workers, and the earlier ones are not known here.
+        own = self._import_task(task, priority, attempt.record)
+        result = self._build_result(own, (args, kwargs), attempt.record, [])
+        # Django derives the attempt number from `worker_ids`. The earlier workers are not known
+        # here, so they get placeholders.
         result.worker_ids[:0] = [""] * (attempt.attempt_number - len(result.worker_ids))
-        _change(result, status=TaskResultStatus.RUNNING)
+        _set_fields(result, status=TaskResultStatus.RUNNING)
         task_started.send(type(self), task_result=result)
         context = [TaskContext(task_result=result)] if own.takes_context else []
         try:
@@ -110,17 +112,18 @@ class ScheddBackend(BaseTaskBackend):
         return value
 
     def _finish(self, result: TaskResult, status: str, value: object) -> None:
-        _change(result, status=status, finished_at=timezone.now(), _return_value=value)
+        _set_fields(result, status=status, finished_at=timezone.now(), _return_value=value)
         task_finished.send(type(self), task_result=result)
 
-    def _task_of(self, path: str, priority: int, record: models.Task) -> Task:
-        # An ImportError is retried, if at all: the code may be on its way to this worker.
+    def _import_task(self, path: str, priority: int, record: models.Task) -> Task:
+        # An ImportError is an ordinary, retryable failure, because a deploy may bring the code
+        # soon.
         task = import_string(path)
         if not isinstance(task, Task):
-            raise InvalidPayload(f"{path} is no task of django.tasks")
+            raise InvalidPayload(f"{path} is not a task of django.tasks")
         return task.using(priority=priority, queue_name=record.queue, backend=self.alias)
 
-    def _result_of(
+    def _build_result(
         self,
         task: Task,
         arguments: tuple[Any, Any],
@@ -132,7 +135,7 @@ class ScheddBackend(BaseTaskBackend):
         return TaskResult(
             task=task,
             id=record.task_id,
-            status=_status_of(record),
+            status=_convert_status(record),
             enqueued_at=record.create_time,
             started_at=record.start_time,
             last_attempted_at=record.last_start_time,
@@ -140,24 +143,24 @@ class ScheddBackend(BaseTaskBackend):
             args=arguments[0],
             kwargs=arguments[1],
             backend=self.alias,
-            errors=[_error_of(one.error) for one in ended if one.error is not None],
+            errors=[_convert_error(one.error) for one in ended if one.error is not None],
             worker_ids=[one.removeprefix("worker/") for one in executors],
         )
 
 
-def _priority_of(priority: int) -> int:
-    """Django's -100 to 100 as 0 to 9. Its default, 0, is 4, with the others on their side of it."""
+def _convert_priority(priority: int) -> int:
+    """Maps Django's priorities, -100 to 100, to 0 to 9. Only Django's default, 0, becomes 4."""
     return 4 + (math.ceil(priority / 20) if priority > 0 else math.floor(priority / 25))
 
 
-def _status_of(record: models.Task) -> Any:
+def _convert_status(record: models.Task) -> Any:
     if record.end_time is None:
         return TaskResultStatus.RUNNING if record.in_flight_attempt else TaskResultStatus.READY
     return TaskResultStatus.SUCCESSFUL if record.state == "COMPLETED" else TaskResultStatus.FAILED
 
 
-def _error_of(error: models.AttemptError) -> TaskError:
-    """The class's module is only in the traceback's last lines. A timeout has no traceback."""
+def _convert_error(error: models.AttemptError) -> TaskError:
+    """Converts an error. Its class's module is read from the traceback, if there is one."""
     name = re.escape(error.error_type)
     paths = re.findall(rf"^((?:\w+\.)*{name})(?::|$)", error.stack, re.MULTILINE) if name else []
     path = paths[-1] if paths else "Exception"
@@ -165,7 +168,7 @@ def _error_of(error: models.AttemptError) -> TaskError:
     return TaskError(exception_class_path=path, traceback=error.stack or error.message)
 
 
-def _change(result: TaskResult, **fields: object) -> None:
-    """It is frozen for its readers; Django's own backends change it in this way."""
+def _set_fields(result: TaskResult, **fields: object) -> None:
+    """Sets fields of a frozen TaskResult, as Django's own backends do."""
     for name, value in fields.items():
         object.__setattr__(result, name, value)

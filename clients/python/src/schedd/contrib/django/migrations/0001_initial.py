@@ -1,4 +1,4 @@
-"""Makes both tables, so that `once` and the outbox can be turned on without a further step."""
+"""Creates the tables for `once` and the outbox, so that both can be enabled at any time."""
 
 from typing import Any
 
@@ -19,5 +19,5 @@ def create_tables(_: object, editor: Any) -> None:
 
 class Migration(migrations.Migration):
     initial = True
-    # Going back leaves the tables, since the outbox may hold tasks that nobody else has.
+    # Reverting keeps the tables, because the outbox may hold the only copy of some tasks.
     operations = [migrations.RunPython(create_tables, migrations.RunPython.noop)]

@@ -25,7 +25,7 @@ class Command(BaseCommand):
             return
         app = configured_app()
         app._discover()
-        # This thread only waits from here on, and must not keep a connection of a pool.
+        # The main thread only waits from here on, so it returns its connections to the pool.
         connections.close_all()
         try:
             work(app, options)

@@ -1,4 +1,4 @@
-// What a handler says while it runs: its log and its progress, kept until a node has them.
+// This file buffers a running handler's log and progress until a node has confirmed them.
 
 package schedd
 
@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 )
 
-// The server keeps no more than this of an attempt's log.
+// These are the server's limits for an attempt's log.
 const (
 	logLinesMax  = 200
 	logCharsMax  = 16_384
@@ -23,7 +23,7 @@ const (
 
 // Progress says how far an attempt has come.
 type Progress struct {
-	// Done and Total are in any unit. A Total of 0 is not known.
+	// Done and Total count the work in any unit. A Total of 0 means that the total is unknown.
 	Done, Total float64
 	// Message is cut at 1 KiB.
 	Message string
@@ -31,17 +31,17 @@ type Progress struct {
 
 // ReportProgress shows progress with the task, within about a second. It never blocks.
 func (j *Job) ReportProgress(progress Progress) {
-	j.notes.change(func(n *notes) {
-		n.Done, n.Total = countOf(progress.Done), countOf(progress.Total)
-		n.Progress = clip(progress.Message, progressBytesMax)
+	j.output.change(func(n *output) {
+		n.Done, n.Total = sanitizeCount(progress.Done), sanitizeCount(progress.Total)
+		n.Progress = truncate(progress.Message, progressBytesMax)
 	})
 }
 
 // SetProgress is [Job.ReportProgress] with only a message.
 func (j *Job) SetProgress(text string) { j.ReportProgress(Progress{Message: text}) }
 
-// countOf keeps out what JSON cannot hold, such as the result of 0.0/0.0.
-func countOf(count float64) float64 {
+// sanitizeCount replaces NaN, infinities and negative counts by 0. JSON cannot represent the first two.
+func sanitizeCount(count float64) float64 {
 	if count > 0 && !math.IsInf(count, 0) {
 		return count
 	}
@@ -53,7 +53,7 @@ func countOf(count float64) float64 {
 func (j *Job) Log() *slog.Logger {
 	process := j.processLogger().With("task", j.Task.ID, "attempt", j.Attempt).Handler()
 	text := &sharedText{}
-	return slog.New(logHandler{j.notes, process, slog.NewTextHandler(text, nil), text})
+	return slog.New(logHandler{j.output, process, slog.NewTextHandler(text, nil), text})
 }
 
 func (j *Job) processLogger() *slog.Logger {
@@ -63,29 +63,29 @@ func (j *Job) processLogger() *slog.Logger {
 	return j.worker.config.logger()
 }
 
-// attemptProgress is the message AttemptProgress.
+// attemptProgress is the API's message AttemptProgress.
 type attemptProgress struct {
 	Progress    string
 	Done, Total float64
 	Log         []LogLine
 }
 
-// notes holds the latest progress, and the newest lines that no node has confirmed.
-type notes struct {
+// output holds the latest progress, and the newest lines that no node has confirmed.
+type output struct {
 	mutex sync.Mutex
 	attemptProgress
 	chars              int
-	current, confirmed notesVersion
+	current, confirmed outputVersion
 	// changed holds a token when there is something new to send.
 	changed chan struct{}
 }
 
-// notesVersion counts all changes, and those that were lines.
-type notesVersion struct{ changes, lines int }
+// outputVersion identifies a state of the output by its number of changes and of log lines.
+type outputVersion struct{ changes, lines int }
 
-func newNotes() *notes { return &notes{changed: make(chan struct{}, 1)} }
+func newOutput() *output { return &output{changed: make(chan struct{}, 1)} }
 
-func (n *notes) change(edit func(*notes)) {
+func (n *output) change(edit func(*output)) {
 	if n == nil {
 		return
 	}
@@ -99,11 +99,11 @@ func (n *notes) change(edit func(*notes)) {
 	}
 }
 
-func (n *notes) add(line LogLine) {
+func (n *output) add(line LogLine) {
 	if utf8.RuneCountInString(line.Message) > lineCharsMax {
-		line.Message = string([]rune(clip(line.Message, utf8.UTFMax*lineCharsMax))[:lineCharsMax])
+		line.Message = string([]rune(truncate(line.Message, utf8.UTFMax*lineCharsMax))[:lineCharsMax])
 	}
-	n.change(func(n *notes) {
+	n.change(func(n *output) {
 		n.current.lines++
 		line.LineNumber = n.current.lines
 		n.Log = append(n.Log, line)
@@ -114,13 +114,14 @@ func (n *notes) add(line LogLine) {
 	})
 }
 
-func (n *notes) dropOldest() {
+func (n *output) dropOldest() {
 	n.chars -= utf8.RuneCountInString(n.Log[0].Message)
 	n.Log = n.Log[1:]
 }
 
-// unsent returns nil if a node has all. A line that is sent twice is kept once, by its number.
-func (n *notes) unsent() (*attemptProgress, notesVersion) {
+// unsent returns the output that no node has confirmed, or nil. Sending a line twice is harmless,
+// because the server deduplicates lines by their number.
+func (n *output) unsent() (*attemptProgress, outputVersion) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	if n.current == n.confirmed {
@@ -129,7 +130,7 @@ func (n *notes) unsent() (*attemptProgress, notesVersion) {
 	return &attemptProgress{n.Progress, n.Done, n.Total, slices.Clone(n.Log)}, n.current
 }
 
-func (n *notes) confirm(sent notesVersion) {
+func (n *output) confirm(sent outputVersion) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	n.confirmed = sent
@@ -138,11 +139,13 @@ func (n *notes) confirm(sent notesVersion) {
 	}
 }
 
-// logHandler writes records to an attempt's notes, as "message key=value", and to the process's log.
+// logHandler writes records to an attempt's output, as "message key=value", and to the process's
+// log.
 type logHandler struct {
-	notes   *notes
+	output  *output
 	process slog.Handler
-	// fields writes to text, and so does the quoting and the groups.
+	// fields is a slog.TextHandler that writes to text. It takes care of quoting and attribute
+	// groups.
 	fields slog.Handler
 	text   *sharedText
 }
@@ -155,23 +158,23 @@ type sharedText struct {
 func (h logHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 func (h logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return logHandler{h.notes, h.process.WithAttrs(slices.Clone(attrs)), h.fields.WithAttrs(attrs), h.text}
+	return logHandler{h.output, h.process.WithAttrs(slices.Clone(attrs)), h.fields.WithAttrs(attrs), h.text}
 }
 
 func (h logHandler) WithGroup(name string) slog.Handler {
-	return logHandler{h.notes, h.process.WithGroup(name), h.fields.WithGroup(name), h.text}
+	return logHandler{h.output, h.process.WithGroup(name), h.fields.WithGroup(name), h.text}
 }
 
 func (h logHandler) Handle(ctx context.Context, record slog.Record) error {
-	message := record.Message + h.fieldsOf(ctx, record)
-	h.notes.add(LogLine{Time: record.Time, Level: levelOf(record.Level), Message: message})
+	message := record.Message + h.formatFields(ctx, record)
+	h.output.add(LogLine{Time: record.Time, Level: toLogLevel(record.Level), Message: message})
 	if !h.process.Enabled(ctx, record.Level) {
 		return nil
 	}
 	return h.process.Handle(ctx, record)
 }
 
-func (h logHandler) fieldsOf(ctx context.Context, record slog.Record) string {
+func (h logHandler) formatFields(ctx context.Context, record slog.Record) string {
 	h.text.Lock()
 	defer h.text.Unlock()
 	h.text.Reset()
@@ -180,7 +183,7 @@ func (h logHandler) fieldsOf(ctx context.Context, record slog.Record) string {
 	return strings.TrimPrefix(strings.TrimSuffix(h.text.String(), "\n"), `level=INFO msg=""`)
 }
 
-func levelOf(level slog.Level) LogLevel {
+func toLogLevel(level slog.Level) LogLevel {
 	switch {
 	case level >= slog.LevelError:
 		return LogLevelError
