@@ -6,11 +6,19 @@ import { errorTable } from '#engine/kernel/errors'
 import { committedTextOf, textOf } from './generated-page.ts'
 import { commandsPage } from './list-commands.ts'
 import { errorMeanings, errorsPage } from './list-errors.ts'
+import { jobOptionsPage } from './list-job-options.ts'
 import { layoutsPage } from './list-layouts.ts'
 import { limitsPage } from './list-limits.ts'
 import { methodsPage } from './list-methods.ts'
 
-for (const page of [errorsPage, limitsPage, commandsPage, methodsPage, layoutsPage]) {
+for (const page of [
+  errorsPage,
+  limitsPage,
+  commandsPage,
+  methodsPage,
+  layoutsPage,
+  jobOptionsPage,
+]) {
   test(`${page.path} is up to date`, () => {
     assert.equal(committedTextOf(page), textOf(page), `run: node scripts/pages/${page.generator}`)
   })
