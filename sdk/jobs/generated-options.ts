@@ -17,60 +17,64 @@ import * as codecs from './option-codecs.ts'
 /** How a job is retried: after the waits listed in `after`, or with a growing backoff. */
 export interface JobRetry {
   /**
-   * Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but `maxAge`. 1: no
-   * retry. At most 1000. -1: no limit; `maxAge` then has to be set.
+   * The total number of attempts, including the first, so 1 means no retry. At most 1000. With 0
+   * the value is inherited, and by default only `maxAge` limits the attempts. -1 means no limit,
+   * and requires `maxAge`.
    */
   readonly attempts?: RetryInput['maxAttempts'] | undefined
   /**
-   * No retry is planned for later than this after the due time; or after the first attempt, if that
-   * was held back for more than a tenth of it; or after the time that a worker or a receiver
-   * postponed the task to. Unset: inherited; by default no limit where `attempts` is set, otherwise
-   * 3 days, or for a run of a schedule that holds up later ones until the next one is due, but at
-   * least 10 minutes. 1 second to 366 days.
+   * How long the task is retried, from 1 second to 366 days. It counts from the due time, with two
+   * exceptions. If the first attempt was delayed by more than a tenth of this age, it counts from
+   * that attempt. If a worker or receiver postponed the task, it counts from the new time. If
+   * unset, it is inherited. The default is no limit if `attempts` is set, and otherwise 3 days. A
+   * schedule's run that holds up later runs is instead retried until the next one is due, but for
+   * at least 10 minutes.
    */
   readonly maxAge?: Duration | undefined
   /**
-   * Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours.
+   * The wait before the second attempt. If unset, it is inherited, and is by default 1 second. The
+   * range is 100 ms to 24 hours.
    */
   readonly minBackoff?: Duration | undefined
   /**
-   * Upper bound of the wait. Unset: inherited, by default 10 minutes, or 1 hour where `attempts` is
-   * set. `minBackoff` to 7 days.
+   * The longest wait between attempts, from `minBackoff` to 7 days. If unset, it is inherited, and
+   * is by default 10 minutes, or 1 hour if `attempts` is set.
    */
   readonly maxBackoff?: Duration | undefined
   /**
-   * Each wait is the one before times this. 0: inherited, by default 2. 1.0 to 10.0; 1.0 is a
-   * constant wait. Kept in hundredths.
+   * The factor by which each wait grows, from 1.0 (a constant wait) to 10.0. It is stored with two
+   * decimal places. If 0, it is inherited, and is by default 2.
    */
   readonly backoffMultiplier?: RetryInput['backoffMultiplier'] | undefined
   /**
-   * Part of the wait that is random: 0.2 means 80 % to 100 % of it. Unset: inherited, by default
-   * 0.2. 0 to 1, kept in hundredths.
+   * The fraction of each wait that is random, from 0 to 1. With 0.2, the task waits 80 % to 100 %
+   * of the computed time. It is stored with two decimal places. If unset, it is inherited, and is
+   * by default 0.2.
    */
   readonly jitter?: RetryInput['jitter'] | undefined
-  /** Ignores `Retry-After` and `task-snooze-until` in the response. Default false. */
+  /** If true, ignores `Retry-After` and `task-snooze-until` in the response. */
   readonly ignoreRetryAfter?: RetryInput['ignoreRetryAfter'] | undefined
   /**
-   * Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At most
-   * 7 days. Where it is set it also bounds for how long a response may postpone the task
-   * (`task-snooze-until`). Like the option before, it guards against receivers, which may be
-   * somebody else's: a worker's own `retryAfter` is always obeyed.
+   * The longest wait that a response may ask for, at most 7 days. If unset, it is inherited, and is
+   * by default 1 hour. If set, it also limits how long a response may postpone the task with
+   * `task-snooze-until`. Like `ignoreRetryAfter`, it protects against receivers that you do not
+   * control. A worker's own `retryAfter` is always obeyed.
    */
   readonly maxRetryAfter?: Duration | undefined
   /**
-   * Looked at in order, before the default rules; the first that matches decides. At most 32.
-   * Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and
-   * 451 FAIL, since the same request would be refused again; all else RETRY, of these 429, 502, 503
-   * and 504 also THROTTLE.
+   * Up to 32 rules that are tried in order before the default rules. The first match decides. By
+   * default, 2xx succeeds and 410 is DISABLE_TARGET. 400, 406, 411 to 417, 422, 426, 428, 431 and
+   * 451 are FAIL, since the same request would be refused again. 429, 502, 503 and 504 are
+   * THROTTLE, and everything else is RETRY.
    */
   readonly rules?: RetryInput['rules'] | undefined
   /**
-   * The wait before each retry, instead of a backoff that grows: at most 32, each 100 ms to 366
-   * days. Unless they are set beside it, `attempts` is one more than the waits, and there is no
-   * `maxAge` and no `jitter`. With more attempts the last wait repeats. Not with `minBackoff`,
-   * `maxBackoff` or `backoffMultiplier`. An update that sets the waits unsets those of these six
-   * that it does not name; one that sets a backoff removes the waits. Empty: inherited, unless a
-   * backoff is set.
+   * An explicit wait before each retry, instead of a growing backoff: at most 32 waits, each 100 ms
+   * to 366 days. Unless the same policy sets them, `attempts` is the number of waits plus one, and
+   * there is no `maxAge` and no `jitter`. If there are more attempts, the last wait repeats. It
+   * cannot be combined with `minBackoff`, `maxBackoff` or `backoffMultiplier`. An update that sets
+   * the waits clears each of these six fields that it does not name, and an update that sets a
+   * backoff removes the waits. If empty, the waits are inherited, unless a backoff is set.
    */
   readonly after?: readonly Duration[] | undefined
 }
@@ -90,17 +94,23 @@ export const retryOptions: codecs.OptionTable<JobRetry, RetryInput> = {
 
 /** Which missed runs of a schedule are made up for. */
 export interface JobCatchup {
-  /** Which of them run. Default ONCE. */
+  /** Which of the missed occurrences run. The default is ONCE. */
   readonly mode?: 'skip' | 'once' | 'all' | undefined
   /**
-   * Missed longer ago than this: SKIPPED. Unset: 1 day, or until the next time where that is
-   * longer, so that a monthly run survives an outage of two days; 1 day itself means the same. 10
-   * seconds to 366 days.
+   * Occurrences that were missed longer ago than this are SKIPPED. It can be 10 seconds to 366
+   * days. If it is unset or exactly 1 day, the window is 1 day or the time until the next
+   * occurrence, whichever is longer. A monthly run thus survives an outage of two days.
    */
   readonly window?: Duration | undefined
-  /** With ALL: at most this many, the newest. 0: 100. At most 10,000. */
+  /**
+   * With the mode ALL, the maximum number of missed occurrences that run. The newest are chosen.
+   * The default is 100. At most 10,000.
+   */
   readonly maxRuns?: Catchup['maxRuns'] | undefined
-  /** Later than this is missed; up to it is only late. Unset: 60 seconds. 1 second to 1 hour. */
+  /**
+   * An occurrence that is later than this counts as missed. Otherwise it simply runs late. The
+   * default is 60 seconds. The range is 1 second to 1 hour.
+   */
   readonly grace?: Duration | undefined
 }
 
@@ -119,15 +129,15 @@ export interface TaskOptions {
    */
   readonly queue?: TaskInput['queue'] | undefined
   /**
-   * 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-   * slowly, so that nothing starves.
+   * The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+   * urgent. It rises slowly while the task waits, so that no task starves.
    */
   readonly priority?: TaskInput['priority'] | undefined
   /** Labels for filtering. The labels of a call are added to the job's. */
   readonly labels?: TaskInput['labels'] | undefined
   /**
-   * Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-   * values at most 4096, 16 KiB in all. Not in BASIC.
+   * Data that is stored with the task and given to workers, but is not searchable. At most 64; keys
+   * at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
    */
   readonly metadata?: TaskInput['metadata'] | undefined
   /** How failed attempts are retried. The queue's policy supplies whatever is not set. */
@@ -138,11 +148,14 @@ export interface TaskOptions {
   readonly timeout?: Duration | undefined
   /** If true, an attempt whose outcome is unknown, as after a crash, is not repeated. */
   readonly atMostOnce?: boolean | undefined
-  /** At most 8. */
+  /** Up to 8 messages to send about the task's outcome. */
   readonly callbacks?: TaskInput['callbacks'] | undefined
   /** Jobs with the same key share the key limit of their queue. */
   readonly concurrencyKey?: TaskInput['concurrencyKey'] | undefined
-  /** Unset: the concurrency key is also the fairness key, with weight 1. */
+  /**
+   * The key and weight by which the task shares its queue's capacity with others. Unset means the
+   * concurrency key is also the fairness key, with weight 1.
+   */
   readonly fairness?: TaskInput['fairness'] | undefined
 }
 
@@ -169,24 +182,27 @@ export interface CallOnlyOptions {
   /** How long from now the job is due. Give either a delay or a time. */
   readonly in?: Duration | undefined
   /**
-   * Unset: `taskId` alone makes the task unique. The key stays that of the queue the task was
-   * created in.
+   * Prevents a second task with the same key. If unset, only `taskId` makes the task unique. The
+   * key stays in the queue in which the task was created, even if the task moves.
    */
   readonly dedupe?: TaskInput['dedupe'] | undefined
   /**
-   * Unset: the queue's. The offset in the window is chosen on create; `nextAttemptTime` shows it.
+   * Delays the task by an offset within a window. The default is the queue's jitter. The offset is
+   * chosen on creation, and `nextAttemptTime` includes it.
    */
   readonly jitter?: TaskInput['jitter'] | undefined
   /**
-   * How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-   * that is repeated after a lost response has to find the record of the first.
+   * How long the task is kept after it has finished, from 1 minute to 366 days. The default is the
+   * queue's retention. The minimum ensures that a request which is retried after a lost response
+   * still finds the task.
    */
   readonly retention?: Duration | undefined
   /**
-   * Tasks with the same ordering key in a queue run one after the other, in the order of `at`, then
-   * of creation; one that retries holds up the rest, one that has ended does not. At most 128
-   * bytes. Empty: no order. With an ordering key `taskId` has to be empty (the server's id then
-   * routes to the key's shard), there is no jitter, and the queue can not be changed.
+   * An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at a
+   * time, in the order of `at` and then of creation. A task that is being retried holds up the
+   * later ones until it has ended. With an ordering key there is no jitter, and the queue cannot be
+   * changed. `taskId` must be empty, because the server chooses an id that belongs to the key's
+   * shard.
    */
   readonly orderingKey?: TaskInput['orderingKey'] | undefined
   /** What its attempts continue. Default: OpenTelemetry's active span. */
@@ -215,18 +231,24 @@ export interface ScheduleOptions {
   readonly every?: Duration | undefined
   /** An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR". */
   readonly rrule?: string | undefined
-  /** First possible time. Unset: the creation. */
+  /** The earliest possible time. The default is the time of creation. */
   readonly startTime?: ScheduleSettings['startTime'] | undefined
-  /** Last possible time, included. Unset: no end. */
+  /** Last possible time, included. Unset means no end. */
   readonly endTime?: ScheduleSettings['endTime'] | undefined
   /**
-   * IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-   * known is refused.
+   * The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+   * default is `UTC`. An unknown name is refused.
    */
   readonly timeZone?: ScheduleSettings['timeZone'] | undefined
-  /** For local times that do not exist. Default SHIFT_FORWARD. */
+  /**
+   * What happens to a local time that does not exist because the clocks go forward. The default is
+   * SHIFT_FORWARD.
+   */
   readonly dstGapPolicy?: 'shift-forward' | 'skip' | undefined
-  /** For local times that exist twice. Default FIRST. */
+  /**
+   * What happens to a local time that occurs twice because the clocks go back. The default is
+   * FIRST.
+   */
   readonly dstOverlapPolicy?: 'first' | 'last' | 'both' | undefined
   /** What happens if the previous run has not ended. By default the new run is skipped. */
   readonly overlap?:
@@ -237,9 +259,15 @@ export interface ScheduleOptions {
     | 'terminate-other'
     | 'allow-all'
     | undefined
-  /** Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000. */
+  /**
+   * How many runs may be unfinished at the same time before the overlap policy applies. The default
+   * is 1. At most 1000.
+   */
   readonly maxConcurrentRuns?: ScheduleSettings['maxConcurrentRuns'] | undefined
-  /** Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000. */
+  /**
+   * The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+   * 10,000.
+   */
   readonly bufferLimit?: ScheduleSettings['bufferLimit'] | undefined
   /** What happens to runs that were missed while the cluster was down. */
   readonly catchup?: JobCatchup['mode'] | JobCatchup | undefined

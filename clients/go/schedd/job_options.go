@@ -9,13 +9,13 @@ type JobOptions struct {
 	// The queue of the task, by default "default". If only a call names a queue, add it to the
 	// application's queues, so that its workers poll it.
 	Queue string
-	// 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-	// slowly, so that nothing starves.
+	// The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+	// urgent. It rises slowly while the task waits, so that no task starves.
 	Priority int
 	// Labels for filtering. The labels of a call are added to the job's.
 	Labels map[string]string
-	// Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-	// values at most 4096, 16 KiB in all. Not in BASIC.
+	// Data that is stored with the task and given to workers, but is not searchable. At most 64;
+	// keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
 	Metadata map[string]string
 	// How failed attempts are retried. The queue's policy supplies whatever is not set.
 	Retry RetryPolicy
@@ -25,12 +25,13 @@ type JobOptions struct {
 	Timeout time.Duration
 	// If true, an attempt whose outcome is unknown, as after a crash, is not repeated.
 	AtMostOnce bool
-	// At most 8.
+	// Up to 8 messages to send about the task's outcome.
 	Callbacks []Callback
 	// Jobs with the same key share the key limit of their queue. Use [Definition.KeyedBy] to
 	// compute the key from the input.
 	ConcurrencyKey string
-	// Unset: the concurrency key is also the fairness key, with weight 1.
+	// The key and weight by which the task shares its queue's capacity with others. Unset means the
+	// concurrency key is also the fairness key, with weight 1.
 	Fairness Fairness
 	// HasFailureHandler makes producers request a call of the [Definition.OnFailure] handler.
 	HasFailureHandler bool
@@ -47,13 +48,13 @@ type EnqueueOptions struct {
 	At time.Time
 	// How long from now the job is due. Give either a delay or a time.
 	In time.Duration
-	// 0 to 9; 9 IS THE MOST URGENT. Default 0. Among READY tasks of a queue; waiting raises it
-	// slowly, so that nothing starves.
+	// The priority among the READY tasks of a queue, from 0 (the default) to 9, which is the most
+	// urgent. It rises slowly while the task waits, so that no task starves.
 	Priority int
 	// Labels for filtering. The labels of a call are added to the job's.
 	Labels map[string]string
-	// Kept with the task, given to workers, not searchable. At most 64; keys at most 63 characters,
-	// values at most 4096, 16 KiB in all. Not in BASIC.
+	// Data that is stored with the task and given to workers, but is not searchable. At most 64;
+	// keys at most 63 characters, values at most 4096, 16 KiB in all. The BASIC view omits this.
 	Metadata map[string]string
 	// How failed attempts are retried. The queue's policy supplies whatever is not set.
 	Retry RetryPolicy
@@ -63,28 +64,31 @@ type EnqueueOptions struct {
 	Timeout time.Duration
 	// If true, an attempt whose outcome is unknown, as after a crash, is not repeated.
 	AtMostOnce bool
-	// Unset: ID alone makes the task unique. The key stays that of the queue the task was created
-	// in.
+	// Prevents a second task with the same key. If unset, only ID makes the task unique. The key
+	// stays in the queue in which the task was created, even if the task moves.
 	Dedupe Dedupe
-	// Unset: the queue's. The offset in the window is chosen on create; NextAttemptTime shows it.
+	// Delays the task by an offset within a window. The default is the queue's jitter. The offset
+	// is chosen on creation, and NextAttemptTime includes it.
 	Jitter Jitter
-	// How long the record stays after its end. Unset: the queue's. 1 minute to 366 days: a request
-	// that is repeated after a lost response has to find the record of the first.
+	// How long the task is kept after it has finished, from 1 minute to 366 days. The default is
+	// the queue's retention. The minimum ensures that a request which is retried after a lost
+	// response still finds the task.
 	Retention time.Duration
-	// At most 8.
+	// Up to 8 messages to send about the task's outcome.
 	Callbacks []Callback
-	// Tasks with the same ordering key in a queue run one after the other, in the order of
-	// ScheduleTime, then of creation; one that retries holds up the rest, one that has ended does
-	// not. At most 128 bytes. Empty: no order. With an ordering key ID has to be empty (the
-	// server's id then routes to the key's shard), there is no jitter, and the queue can not be
-	// changed.
+	// An optional key of at most 128 bytes. Tasks with the same ordering key in a queue run one at
+	// a time, in the order of ScheduleTime and then of creation. A task that is being retried holds
+	// up the later ones until it has ended. With an ordering key there is no jitter, and the queue
+	// cannot be changed. ID must be empty, because the server chooses an id that belongs to the
+	// key's shard.
 	OrderingKey string
 	// Jobs with the same key share the key limit of their queue. Use [Definition.KeyedBy] to
 	// compute the key from the input.
 	ConcurrencyKey string
-	// Unset: the concurrency key is also the fairness key, with weight 1.
+	// The key and weight by which the task shares its queue's capacity with others. Unset means the
+	// concurrency key is also the fairness key, with weight 1.
 	Fairness Fairness
-	// Kept and sent with every attempt.
+	// The caller's trace context, which is sent with every attempt.
 	TraceContext TraceContext
 	// What happens if the id is taken. By default the call fails.
 	IfExists IfExists
@@ -100,22 +104,26 @@ type When struct {
 	Every time.Duration
 	// An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR".
 	RRule string
-	// First possible time. Unset: the creation.
+	// The earliest possible time. The default is the time of creation.
 	StartTime time.Time
-	// Last possible time, included. Unset: no end.
+	// Last possible time, included. Unset means no end.
 	EndTime time.Time
-	// IANA name for cron, rules, calendars and intervals of whole days. Empty: `UTC`. What is not
-	// known is refused.
+	// The IANA time zone for cron expressions, rules, calendars and intervals of whole days. The
+	// default is `UTC`. An unknown name is refused.
 	TimeZone string
-	// For local times that do not exist. Default SHIFT_FORWARD.
+	// What happens to a local time that does not exist because the clocks go forward. The default
+	// is SHIFT_FORWARD.
 	DSTGapPolicy DSTGapPolicy
-	// For local times that exist twice. Default FIRST.
+	// What happens to a local time that occurs twice because the clocks go back. The default is
+	// FIRST.
 	DSTOverlapPolicy DSTOverlapPolicy
 	// What happens if the previous run has not ended. By default the new run is skipped.
 	Overlap OverlapPolicy
-	// Runs at the same time; the overlap policy holds from this many on. 0: 1. At most 1000.
+	// How many runs may be unfinished at the same time before the overlap policy applies. The
+	// default is 1. At most 1000.
 	MaxConcurrentRuns int
-	// Occurrences that BUFFER_ALL keeps waiting. 0: 1000. At most 10,000.
+	// The maximum number of occurrences that BUFFER_ALL keeps waiting. The default is 1000. At most
+	// 10,000.
 	BufferLimit int
 	// What happens to runs that were missed while the cluster was down.
 	Catchup CatchupPolicy
