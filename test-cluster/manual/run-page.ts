@@ -1,5 +1,6 @@
-// Runs the examples of one page in namespaces of their own.
-// Owns: what has to be fetched or started outside them.  Does not: know the steps (page-main.ts).
+// Runs the examples of one page of the manual in new Linux namespaces, without network access. This
+// file first fetches the tools and starts the servers that the page needs, and then starts
+// page-main.ts inside the namespaces.
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
@@ -20,7 +21,10 @@ export interface PageResult {
   readonly transcript: string
 }
 
-/** Undefined: the test is skipped and has to return. Pages of one `scratch` share a code cache. */
+/**
+ * Skips the test and returns undefined if a tool is missing. Pages with the same `scratch` folder
+ * share a compile cache.
+ */
 export async function runPage(
   t: TestContext,
   path: string,
@@ -34,19 +38,20 @@ export async function runPage(
   const { PATH, HOME } = process.env
   const env: NodeJS.ProcessEnv = { PATH, HOME, TMPDIR: folder, ...pythonEnv }
   env['NODE_COMPILE_CACHE'] = join(scratch, 'compiled')
-  // In there, every user is root and has no network: it finds what is fetched here.
+  // Inside the namespaces the user is root and offline, so point it to the tools fetched here.
   env['SCHEDD_TOOL_CACHE'] = cacheFolder()
   if ((await orSkip(t, ipProgram())) === undefined) return undefined
   if (needs.includes('redis') && (await orSkip(t, redisProgram())) === undefined) return undefined
   if (needs.includes('python')) {
     const python = await pythonFor(t, 'recent')
     if (python === undefined) return undefined
-    // Only the interpreter: the other programs in its folder would hide the system's.
+    // Link only the interpreter, because the other programs in its folder would hide the system's.
     symlinkSync(python, join(folder, 'python3'))
     env['PATH'] = `${folder}:${PATH}`
   }
   if (needs.includes('postgres')) {
-    // It refuses to run as root, which every user is in a user namespace. Its socket is a file.
+    // PostgreSQL refuses to run as root, so it runs outside the user namespace. The examples reach
+    // it through its Unix socket.
     const server = await serverFor(t, startPostgres)
     if (server === undefined) return undefined
     Object.assign(env, {

@@ -1,6 +1,6 @@
-// The machine that a page's examples see: loopback as its only network, one writable folder, and a
-// receiver that answers for every host name on the page. It is called inside new namespaces.
-// Owns: mounts, names and the receiver.  Does not: start schedd (page-main.ts).
+// Sets up the sandbox in which the manual's examples run. It has loopback as its only network, one
+// writable folder, and an HTTP server that responds for every host name on the page. page-main.ts
+// calls this code inside new Linux namespaces.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -15,7 +15,7 @@ import { ipProgram } from '../chaos/programs.ts'
 /** The port of the receiver that `npm start` runs. */
 const demoPort = 7490
 
-/** Nodes at private addresses stand for the page's own cluster. */
+/** Replaces the private node addresses in examples with that of the page's own cluster. */
 export const onLoopback = (text: string): string =>
   text.replaceAll(/\b10\.\d+\.\d+\.\d+(?=:740[02]\b)/g, '127.0.0.1')
 
@@ -24,7 +24,10 @@ export function hostNamesIn(text: string): string[] {
   return [...new Set(['localhost', 'example.com', ...(names ?? [])])]
 }
 
-/** `writable` stays so. An example that installs or deletes something fails, and harms nothing. */
+/**
+ * Makes the root file system read-only except for `writable`, so that an example that installs or
+ * deletes something fails harmlessly. Also resolves `hosts` to loopback.
+ */
 export async function isolate(writable: string, folder: string, hosts: string[]): Promise<void> {
   const isInside = process.pid === 1 && Object.keys(networkInterfaces()).length === 0
   assert.ok(isInside, 'examples run only in namespaces of their own')
@@ -35,14 +38,15 @@ export async function isolate(writable: string, folder: string, hosts: string[])
   mount('--bind', join(folder, 'hosts'), '/etc/hosts')
   mount('--bind', '/dev/null', '/etc/resolv.conf')
   mount('--bind', writable, writable)
-  // The sockets of the machine's services, such as systemd's, are no business of an example.
+  // Hide the sockets of system services, such as systemd, from the examples.
   mount('-t', 'tmpfs', 'tmpfs', '/run')
   mount('-o', 'remount,bind,ro', '/')
 }
 
 /**
- * Answers 200, or the status in a path such as `/status/410`, and logs each request as a line of
- * JSON. Returns the variables that make programs trust it and that name the log.
+ * Starts servers that respond with 200, or with the status in a path such as `/status/410`, and log
+ * each request as a line of JSON. Returns the environment variables that name the log and make
+ * programs trust the servers' certificate.
  */
 export async function startExampleHosts(
   folder: string,

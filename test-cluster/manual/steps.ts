@@ -1,5 +1,5 @@
-// Runs the steps of one page in order, as a reader at one terminal would.
-// Owns: the reader's folder and shell variables.  Does not: start servers (page-main.ts).
+// Runs the examples of one page of the manual in order, as a reader at one terminal would. Files
+// and shell variables carry over from one step to the next.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -16,7 +16,9 @@ type Program = Extract<Step, { readonly exitCode: number }>
 
 const stepMsMax = 120_000
 
-/** Examples leave out the client that every one of them would begin with. */
+/**
+ * A wrapper for TypeScript examples. It creates the client, which the examples omit for brevity.
+ */
 const typeScriptHost = `import { writeFileSync } from 'node:fs'
 import { SchedulerClient } from '@schedd/client'
 const [file, readyFile] = process.argv.slice(2)
@@ -76,7 +78,7 @@ export class Reader {
     else await this.expect(step.code)
   }
 
-  /** What the last program has printed so far. */
+  /** Returns what the last program has printed so far. */
   output(): string {
     return this.outputFile === '' ? '' : readFileSync(this.outputFile, 'utf8')
   }
@@ -107,7 +109,8 @@ export class Reader {
   }
 
   private start(step: Program, command: string): ChildProcess {
-    // A file, because a server that the step leaves running would hold a pipe open.
+    // Write the output to a file, because a server that the step leaves running would hold a pipe
+    // open.
     this.outputFile = join(this.folder, `${step.line}.out`)
     const output = openSync(this.outputFile, 'w')
     const script = `. ${join(this.folder, 'variables')}\nset -ae -o pipefail\n${command}`

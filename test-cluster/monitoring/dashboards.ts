@@ -22,11 +22,11 @@ interface Variable {
 export interface DashboardQuery {
   readonly title: string
   readonly expr: string
-  /** Those that the legend or the variable shows. */
+  /** The labels that the legend or the variable displays. */
   readonly labels: readonly string[]
 }
 
-/** With this cluster chosen, and "All" for every other variable. */
+/** Returns all queries, with `job` selected as the cluster and "All" for every other variable. */
 export function dashboardQueries(job: string): DashboardQuery[] {
   const folder = join(shipped, 'dashboards')
   return readdirSync(folder).flatMap((file) => {

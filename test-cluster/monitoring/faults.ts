@@ -5,7 +5,9 @@ import { join } from 'node:path'
 import type { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 
-/** For nodes whose clock can be wrong, and whose disk is slow while `slow-disk` exists. */
+/**
+ * Node.js flags that let a test shift a node's clock, and slow its disk with a `slow-disk` file.
+ */
 export const faultHooks: readonly string[] = [
   '../released/clock-hook.ts',
   '../faults/slow-disk-hook.ts',
@@ -13,7 +15,7 @@ export const faultHooks: readonly string[] = [
   .map((path) => pathToFileURL(join(import.meta.dirname, path)).href)
   .flatMap((url) => ['--import', url])
 
-/** The nodes that `start` spawns have clocks that are ahead. */
+/** Runs `start` so that the clocks of the nodes that it spawns are `ms` ahead. */
 export async function withClockAhead(ms: number, start: () => Promise<void>): Promise<void> {
   process.env['SCHEDD_TEST_CLOCK_AHEAD_MS'] = String(ms)
   try {
@@ -23,7 +25,7 @@ export async function withClockAhead(ms: number, start: () => Promise<void>): Pr
   }
 }
 
-/** To the next of three nodes. A transfer that misses its deadline is repeated. */
+/** Moves a shard's leadership to the next of three nodes, and retries if the transfer times out. */
 export async function moveLeader(client: SchedulerClient, shardId: number): Promise<void> {
   await eventually(`shard ${shardId} has another leader`, async () => {
     const { shard } = await client.call('GetShard', { shardId })

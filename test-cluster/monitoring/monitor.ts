@@ -71,7 +71,9 @@ export class Monitor {
     this.#server = server
   }
 
-  /** Without targets. Undefined: there is no Prometheus to be had, and the test is skipped. */
+  /**
+   * Starts Prometheus with no targets. Skips the test and returns undefined if it is unavailable.
+   */
   static async start(t: TestContext): Promise<Monitor | undefined> {
     const quick = groups.map((group) => ({ ...group, rules: group.rules.map(hastened) }))
     const files = { 'prometheus.yaml': configOf([]), 'alerts.yaml': { groups: quick } }

@@ -8,7 +8,7 @@ export async function scrape(admin: string): Promise<string> {
   return await answer.text()
 }
 
-/** By name with labels, as printed. */
+/** Parses a metrics page into a map from each series (its name and labels) to its value. */
 export function samplesOf(page: string): Map<string, number> {
   const lines = [...page.matchAll(/^(\w\S*) (\S+)$/gm)]
   return new Map(lines.map(([, series = '', value]) => [series, Number(value)]))
@@ -25,7 +25,7 @@ export function familiesOf(page: string): Family[] {
   return heads.map(([, name = '', help = '', type = '']) => ({ name, help, type }))
 }
 
-/** Each series summed over the nodes that run. */
+/** Returns the sum of each series over all running nodes. */
 export async function clusterSamples(cluster: ProcessCluster): Promise<Map<string, number>> {
   const sums = new Map<string, number>()
   for (const { id, admin } of cluster.nodes) {

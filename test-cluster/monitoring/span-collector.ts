@@ -30,7 +30,7 @@ interface WireExport {
 }
 
 export interface CollectedSpan extends Omit<WireSpan, 'attributes'> {
-  /** Its own and those of its resource. */
+  /** The attributes of the span and of its resource. */
   readonly attributes: Readonly<Record<string, unknown>>
   readonly isError: boolean
   readonly traceparent: string
@@ -39,7 +39,7 @@ export interface CollectedSpan extends Omit<WireSpan, 'attributes'> {
 export class SpanCollector {
   readonly spans: CollectedSpan[] = []
   readonly requests: { readonly headers: IncomingHttpHeaders; readonly body: string }[] = []
-  /** A status to answer with; 0: requests get no answer. */
+  /** The HTTP status of the responses. With 0, requests get no response. */
   status = 200
   url = ''
 
@@ -60,7 +60,9 @@ export class SpanCollector {
     return collector
   }
 
-  /** The spans of a task in the order of their export, once one shows it in this state. */
+  /**
+   * Waits until a span shows the task in `state`, then returns the task's spans in export order.
+   */
   of(taskId: string, state: string): Promise<CollectedSpan[]> {
     return eventually(`the spans of ${taskId}`, async () => {
       const own = this.spans.filter(({ attributes }) => attributes['schedd.task.id'] === taskId)

@@ -1,5 +1,4 @@
-// The bank of mutants.
-// Owns: looking one up, and dividing them into parts.
+// Lists all mutants. A mutant is a deliberate bug that some test must detect.
 
 import { hash } from 'node:crypto'
 import { apiMutants } from './api-mutants.ts'
@@ -73,7 +72,10 @@ export function findMutant(id: string): Mutant {
   return found
 }
 
-/** `k/n`: every n-th, from the k-th. In the order of a hash, which spreads the costly subjects. */
+/**
+ * Returns every nth mutant, starting at the kth, for a `part` of the form `k/n`. Sorting by a hash
+ * of the id spreads the slow mutants over the parts.
+ */
 export function mutantsOfPart(part: string): readonly Mutant[] {
   const [k = 0, n = 0] = /^(\d+)\/(\d+)$/.exec(part)?.slice(1).map(Number) ?? []
   if (k < 1 || k > n) throw new Error(`PART is "${part}": give k/n with k from 1 to n, as in 3/16`)

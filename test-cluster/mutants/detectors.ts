@@ -1,6 +1,5 @@
-// What looks for a mutant, the cheapest first.
-// Owns: which detectors are tried for which file, in which order, and their command lines.
-// Does not: run them (run.ts).
+// Chooses the detectors for a mutant (a deliberate bug), cheapest first, and builds their command
+// lines. A detector is a test, a simulation run or a model-checker run that may notice the bug.
 
 import { existsSync, globSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -10,18 +9,24 @@ export const root: string = join(import.meta.dirname, '..', '..')
 export interface Detector {
   /** A test file, `simulation` (of whole clusters) or `exploration` (of Raft's states). */
   readonly whole: string
-  /** Only this test, this seed (`seed 7`) or this scope. */
+  /** Restricts the detector to one test, one seed (`seed 7`) or one scope. */
   readonly part?: string | undefined
 }
 
 /**
- * How far to search: what is on record, and the whole of which it is a part; the tests of the
- * mutant's folder too; all that runs in one process; real processes too.
+ * How widely to search. Each level includes the previous ones.
+ * - `record` tries the detector that noticed the mutant last time, and then its whole file.
+ * - `folder` adds the tests in the mutant's folder.
+ * - `quick` adds everything that runs in one process.
+ * - `far` adds the tests with real node processes.
  */
 export const reaches = ['record', 'folder', 'quick', 'far'] as const
 export type Reach = (typeof reaches)[number]
 
-/** A seed means another run once the plans change. Then so many are searched, from 1. */
+/**
+ * The number of seeds to search when the recorded seed no longer finds the bug. Any change to the
+ * simulation's plans changes what a seed does.
+ */
 const seedCount = 120
 
 /** Paths of mutated files, and the test files to try for them, in this order. */
@@ -54,7 +59,9 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
   { of: /^engine\/schedule\//, tests: ['engine/schedule/*.test.ts'] },
 ]
 
-/** Whatever the file: the tests of its folder, then of the shell around it. */
+/**
+ * These tests of the surrounding layers are tried for every file, after those of its own folder.
+ */
 const later: readonly string[] = [
   'engine/shard/*.test.ts',
   'engine/scheduler/**/*.test.ts',
@@ -64,7 +71,7 @@ const later: readonly string[] = [
 
 const scopes = ['members', 'terms', 'entries', 'crash', 'real flow', 'writes in flight', 'pre-vote']
 
-/** Real processes: the last resort, and the only one for what a test at one client can not see. */
+/** Tests with real processes are the last resort, but some bugs show up nowhere else. */
 const clusterTests: readonly string[] = [
   'test-cluster/faults/process-pause.cluster.ts',
   'test-cluster/faults/power.cluster.ts',
@@ -72,7 +79,7 @@ const clusterTests: readonly string[] = [
   'test-cluster/{faults,membership,delivery,tasks,queues,schedules}/*.cluster.ts',
 ]
 
-/** In the order in which they are tried. `known` is the name of the one on record. */
+/** Returns the detectors in the order to try. `known` names the one recorded in noticed-by.json. */
 export function detectorsFor(file: string, reach: Reach, known?: string): readonly Detector[] {
   const own = order.filter(({ of }) => of.test(file)).flatMap(({ tests }) => tests)
   const related = testFiles([...own, `${dirname(file)}/*.test.ts`])
@@ -106,7 +113,7 @@ export function isKnown(name: string): boolean {
   return whole === 'simulation' || whole === 'exploration' || existsSync(resolve(root, whole))
 }
 
-/** For Node, from the root of the project. */
+/** Builds the Node.js arguments that run a detector from the project's root. */
 export function argumentsOf({ whole, part }: Detector, testMsMax: number): readonly string[] {
   if (whole === 'exploration') return ['test-cluster/explore/main.ts', part ?? '--share']
   if (whole === 'simulation') {

@@ -1,9 +1,11 @@
-// Plants one bug into the process that loads this file first: `node --import .../hook.ts`, with the
-// mutant as JSON in MUTANT. It notes in the file MUTANT_LOG that the bug was loaded, and what the
-// process died of, since a test need not show what its child processes print.
-// Owns: changing the text of one file as it is loaded.  Does not: touch that file on disk.
-//   MUTANT-1. There is no switch in the code itself: a bug lives only in a process that asked for
-//       it.
+// Injects a mutant (a deliberate bug) into a process that is started with `node --import
+// .../hook.ts`. The variable MUTANT holds the mutant as JSON. The hook changes one file's source as
+// it is loaded, and never on disk.
+//
+// The file MUTANT_LOG records that the bug was loaded, and any uncaught exception, because a test
+// may hide the output of its child processes.
+//   MUTANT-1. Production code has no switch for bugs. A bug exists only in a process that loads
+//       this hook.
 
 import { appendFileSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'

@@ -1,11 +1,12 @@
-// `npm run mutants [-- <id, rule or part of a path> ...]`: plants one bug after the other and says
-// what noticed it. What is on record is tried first, then everything else, the cheapest first.
-//   --reach <word>   how far to search: record, folder, quick (no real processes) or far
-//   --by <detector>  tries this one in place of the record: a test file, or `simulation`
-//   --seconds <n>    the time limit of one detector
-//   --jobs <n>       trials at the same time, 1 if not said
-//   --write          records in noticed-by.json which test or seed noticed each
-// Ends with 1 if a bug is not noticed.
+// `npm run mutants [-- <id, rule or part of a path> ...]` injects one deliberate bug at a time and
+// prints which detector (a test or a simulation seed) noticed it. It tries the recorded detector
+// first, and then the others, cheapest first.
+//   --reach <word>   How widely to search: record, folder, quick (no real processes) or far.
+//   --by <detector>  A test file, or `simulation`, to try instead of the recorded detector.
+//   --seconds <n>    The time limit for one detector.
+//   --jobs <n>       The number of mutants to test concurrently. The default is 1.
+//   --write          Records each mutant's detector in noticed-by.json.
+// The exit code is 1 if a bug is not noticed.
 
 import { parseArgs } from 'node:util'
 import { mutants } from './bank.ts'
@@ -50,7 +51,7 @@ async function main(): Promise<boolean> {
       const verdict = await trials.of(mutant, detectors)
       console.log(`${mutant.id.padEnd(36)} ${since(startedAt)}  ${describeVerdict(verdict)}`)
       if (verdict.type !== 'noticed') missed.push(`${mutant.id}: ${verdict.type}`)
-      // At once, so that a pass that is cut short is not lost.
+      // Record each result immediately, so that an interrupted run keeps its progress.
       else if (values.write) record(mutant.id, verdict.by)
     }
   }

@@ -1,17 +1,17 @@
-// A mutant: one rule broken at one place, which some test has to notice.
+// A mutant is a deliberate bug that some test must notice. It breaks one rule by replacing one
+// piece of source text.
 
-/** One rule broken at one place. */
 export interface Mutant {
   readonly id: string
   /**
-   * What it breaks: an invariant at the head of a file, or a class of bugs
-   * that others have had (docs/internals/mutation-tests.md).
+   * The rule that the mutant breaks. This is an invariant from the head of a file, or a class of
+   * bugs known from other systems (docs/internals/mutation-tests.md).
    */
   readonly rule: string
   readonly file: string
-  /** Stands exactly once in the file (MUTANT-2). */
+  /** The text to replace, which must occur exactly once in the file (MUTANT-2). */
   readonly find: string
   readonly replace: string
-  /** What it would mean for a user. */
+  /** What the bug would mean for a user. */
   readonly effect: string
 }

@@ -1,7 +1,7 @@
-// What a detector's run says about a mutant.
-// Owns: telling a failed check from every other way to fail.  Does not: start a process (run.ts).
-//   MUTANT-4. A mutant is noticed only if its file was loaded and a check failed: a test's, a
-//       checker's or an assertion of the product. A hang, a crash or a failure to load is none.
+// Classifies the result of running a detector (a test or simulation) against a mutant (a deliberate
+// bug). It distinguishes a failed check from all other ways in which a run can fail.
+//   MUTANT-4. A mutant counts as noticed only if its file was loaded and a test, a checker or an
+//       assertion in the product failed. A hang, a crash or a failure to load does not count.
 
 import { type Result, resultMark } from './reporter.ts'
 
@@ -12,9 +12,11 @@ export interface Outcome {
     | 'skipped'
     | 'timed out'
     | 'out of memory'
-    /** The mutant is no valid program: it is stale, does not parse, or uses a missing name. */
+    /**
+     * The mutant is not a valid program: it is stale, does not parse, or uses an undefined name.
+     */
     | 'broken'
-    /** An error of the language or the system, which nobody wrote a check for. */
+    /** The run ended with a runtime or system error, rather than a failed check. */
     | 'crashed'
     | 'never loaded'
     /** The detector fails without the mutant too (MUTANT-3). */
@@ -29,13 +31,16 @@ export interface Ended {
   readonly stderr: string
   readonly code: number | null
   readonly isOverdue: boolean
-  /** The lines that the hook noted; undefined in a run without a mutant. */
+  /** The lines that hook.ts logged, or undefined in a run without a mutant. */
   readonly log: readonly string[] | undefined
 }
 
 const saidCharsMax = 160
 
-/** By the text, because checkers and property tests wrap the errors that they catch. */
+/**
+ * Errors that are not failed checks. They are matched by their text, because checkers and property
+ * tests wrap the errors that they catch.
+ */
 const accidents: readonly (readonly [Outcome['type'], RegExp])[] = [
   ['broken', /\b(Reference|Syntax)Error( \[\w+\])?: |\w is not defined|Cannot find module/],
   ['out of memory', /heap out of memory|ERR_WORKER_OUT_OF_MEMORY|allocation failed/],
@@ -62,7 +67,7 @@ export function outcomeOf(ended: Ended): Outcome {
   return isUnloaded && !isOverdue ? { type: 'never loaded', said: outcome.said } : outcome
 }
 
-/** Those of tests, of the simulation and of the explorer, in the lines that are complete. */
+/** Parses the failures of tests, the simulation or the model checker from complete output lines. */
 export function failuresIn(stdout: string): readonly Outcome[] {
   const failed = resultsIn(stdout).filter(({ type }) => type === 'fail')
   if (failed.length > 0) return failed.map(failureOf)
@@ -83,7 +88,7 @@ function failureOf({ test, failureType, text }: Result): Outcome {
   return { ...judge(text), part: test }
 }
 
-/** Of a process that reported no failure. */
+/** Classifies the exit of a process that reported no failure. */
 function endOf({ stderr, code, isOverdue }: Omit<Ended, 'stdout' | 'log'>): Outcome {
   if (isOverdue) return { type: 'timed out', said: 'it did not end' }
   if (code === 0) return { type: 'passed', said: '' }

@@ -1,7 +1,6 @@
-// How a mutant gets into a text.
-// Owns: the rule that its place is found exactly once.
-//   MUTANT-2. A bug whose place is not found exactly once is stale, and everything fails until it
-//       fits.
+// Applies a mutant (a deliberate bug) to the source text of its file.
+//   MUTANT-2. A mutant whose text does not occur exactly once is stale, and using it fails until it
+//       is updated.
 
 import type { Mutant } from './mutant.ts'
 

@@ -1,5 +1,5 @@
-// The record of which detector noticed each mutant.
-// Owns: noticed-by.json, by which the next run tries just that one first.
+// Reads and writes noticed-by.json, which records the test or seed (the detector) that noticed each
+// mutant. The next run tries that detector first.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,12 +7,12 @@ import { mutants } from './bank.ts'
 
 const path = join(import.meta.dirname, 'noticed-by.json')
 
-/** The names of detectors, by the mutant's id. */
+/** Returns a map from each mutant's id to the name of its detector. */
 export function readRecord(): Map<string, string> {
   return new Map(Object.entries(JSON.parse(readFileSync(path, 'utf8')) as Record<string, string>))
 }
 
-/** Also drops the mutants that no longer exist. */
+/** Records a mutant's detector, and drops the entries of mutants that no longer exist. */
 export function record(id: string, detector: string): void {
   const known = readRecord().set(id, detector)
   const ids = mutants.map((mutant) => mutant.id).sort()

@@ -1,12 +1,14 @@
-// A reporter for node:test that prints each result as one line of JSON, as soon as it is known.
-// Owns: the name under which a test can be run alone.  Does not: judge a failure (outcome.ts).
+// A reporter for node:test that prints each result as one line of JSON, as soon as it is known. The
+// mutation tests read these lines in outcome.ts.
 
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
 
 export interface Result {
   readonly type: 'pass' | 'skip' | 'fail'
-  /** With the names of its suites before it. A subtest has the name of its test. */
+  /**
+   * The name that selects the test, prefixed by its suites. A subtest reports its parent's name.
+   */
   readonly test: string
   /** Node's own word for the kind of failure, such as `testTimeoutFailure`. */
   readonly failureType?: string | undefined

@@ -1,5 +1,5 @@
-// Runs one detector, with a mutant or without, until its first failed check.
-// Owns: the process, all that it starts and its temporary files.  Does not: judge (outcome.ts).
+// Runs one detector (a test or simulation), with or without a mutant, until its first failed check.
+// Afterwards it kills the detector's processes and removes their temporary files.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import type { Mutant } from './mutant.ts'
 import { type Ended, failuresIn, type Outcome, outcomeOf } from './outcome.ts'
 
 export interface Limits {
-  /** For one process. One test in it has half of that, so that the tests after it still run. */
+  /** The limit for the process. A single test gets half of it, so that later tests still run. */
   readonly runMsMax: number
   readonly heapMibMax: number
 }
@@ -35,14 +35,15 @@ export async function run(
     ...process.env,
     // Under `node --test` this would make the detector report to a parent that does not listen.
     NODE_TEST_CONTEXT: undefined,
-    // What is on record was noticed with the tests' own seeds, not with those of a commit.
+    // The recorded detectors were found with the tests' default seeds, so ignore CI's per-commit
+    // seed.
     FIRST_SEED: undefined,
     PART: undefined,
     // Processes that a test starts inherit these, and so have the bug as well.
     NODE_OPTIONS: `--max-old-space-size=${limits.heapMibMax} --import ${hook}`,
     MUTANT: mutant === undefined ? undefined : JSON.stringify(mutant),
     MUTANT_LOG: logFile,
-    // A detector that is cut short does not clean up.
+    // A detector that is killed cannot clean up, so its temporary files go into our folder.
     TMPDIR: folder,
   }
   try {
@@ -73,7 +74,7 @@ async function runProcess(
     seen.isOverdue = true
     end()
   }, msMax)
-  // The terminal's Ctrl-C does not reach a process group of its own.
+  // Ctrl-C does not reach the child, because it has its own process group.
   const endBoth = (signal: NodeJS.Signals): void => {
     end()
     process.kill(process.pid, signal)
@@ -94,6 +95,6 @@ function endGroup(pid: number | undefined): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
-    // It is gone already.
+    // The process group has already exited.
   }
 }

@@ -1,6 +1,6 @@
-// Tries a mutant: one detector after the other, until one notices it.
-// Owns: narrowing a failure to one test or seed, and the control run without the bug.
-//   MUTANT-3. A detector that fails without any bug proves nothing, and is named.
+// Runs detectors (tests or simulations) against a mutant until one notices the bug. It narrows the
+// failure down to one test or seed, and confirms it with a control run without the bug.
+//   MUTANT-3. A detector that also fails without the bug proves nothing, and is reported as such.
 
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -11,11 +11,11 @@ import { plant } from './plant.ts'
 import { type Limits, limitsDefault, run } from './run.ts'
 
 export interface Verdict extends Outcome {
-  /** The name of the detector that this is the outcome of. */
+  /** The name of the detector that produced this outcome. */
   readonly by: string
 }
 
-/** If nothing notices a mutant, the verdict is the one that says the most about why. */
+/** If no detector notices a mutant, the most informative outcome becomes the verdict. */
 const mostTellingFirst: readonly Outcome['type'][] = [
   'fails anyway',
   'out of memory',
@@ -28,7 +28,7 @@ const mostTellingFirst: readonly Outcome['type'][] = [
 
 export class Trials {
   readonly #limits: Limits
-  /** The runs without a bug, by the detector's name; each is made once. */
+  /** Caches the control runs by the detector's name. */
   readonly #controls = new Map<string, Promise<Outcome>>()
 
   constructor(limits: Limits = limitsDefault) {
@@ -45,7 +45,7 @@ export class Trials {
     for (const detector of detectors) {
       const verdict = await this.#try(mutant, detector)
       if (verdict.type === 'noticed' || verdict.type === 'broken') return verdict
-      // The one test that is known to notice it cannot run on this machine.
+      // The one test that is known to notice the mutant cannot run on this machine.
       if (verdict.type === 'skipped' && detector.part !== undefined) return verdict
       misses.push(verdict)
     }
@@ -59,7 +59,7 @@ export class Trials {
     const narrow = { ...detector, part: detector.part ?? outcome.part }
     if (outcome.type !== 'noticed') return { ...outcome, by: nameOf(narrow) }
     if (narrow.part !== detector.part) {
-      // Alone, because a test may fail only for what an earlier one that hung has left behind.
+      // Rerun the test alone, because it may have failed only due to an earlier test that hung.
       if ((await this.#control(narrow)).type === 'passed') return this.#try(mutant, narrow)
     }
     // A test that needs the ones before it is judged with its whole file.

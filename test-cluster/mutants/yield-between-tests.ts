@@ -6,10 +6,10 @@ import { beforeEach } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
-// Threads and forks inherit the command line, and are no test files.
+// Threads and forks inherit this import from the command line, but they are not test files.
 if (isMainThread && process.send === undefined) {
   beforeEach(async () => {
-    // Node would write it at the exit, which a detector that is cut short never reaches.
+    // Node writes the cache at exit, which a killed test process never reaches.
     flushCompileCache()
     await setImmediate()
   })

@@ -1,6 +1,6 @@
-// What `npm run build` and `npm run package` make of the sources as they are, for tests. Each part
-// is made once and kept under a hash of the sources. None is in dist/, which any build empties.
-// Owns: when they are made, and how long they are kept.  Does not: know how (scripts/).
+// Gives tests the output of `npm run build` and `npm run package` for the current sources. Each
+// artifact is built once and cached under a hash of the sources. The cache is outside dist/,
+// because every build empties that folder.
 
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -13,9 +13,9 @@ import { madeOnce } from '../servers/made-once.ts'
 
 export const root: string = join(import.meta.dirname, '..', '..')
 
-/** Below the checkout, where the built modules find their dependencies. */
+/** The cache is inside the checkout, so that the built modules find their dependencies. */
 const cache = join(root, 'node_modules', '.cache', 'schedd-builds')
-/** Longer than a test file runs, since one may still use the build of earlier sources. */
+/** Builds are kept for longer than a test file runs, because a test may still use an older one. */
 const unusedMsMax = 20 * 60_000
 
 /** Every other file counts as a source, so that a new one cannot be forgotten. */
@@ -25,22 +25,25 @@ const notSources = [
   /\.((test|cluster)\.ts|log)$/,
 ]
 
-/** For a test that may have to wait for the build first, on a busy machine. */
+/** Options for a test that may first have to wait for the build on a busy machine. */
 export const withBuild = { timeout: 570_000 } as const
 
 type Variables = Readonly<Record<string, string>>
 
-/** The folder that stands for dist/. It has passed the build's smoke tests. */
+/** Returns a folder with the contents of dist/, which have passed the build's smoke tests. */
 export function builtProgram(): Promise<string> {
   return made('dist', (folder) => runScript('build.ts', [], { SCHEDD_DIST: folder }))
 }
 
-/** The tarball of an npm package. Rejects with a `MissingTool`. */
+/** Returns the path of an npm package's tarball. Rejects with `MissingTool` without tar or gzip. */
 export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`): Promise<string> {
   return join(await packed('npm', '--npm'), `${name}-${version}.tgz`)
 }
 
-/** The folder with all packages and the image. `path` has umoci. Rejects with a `MissingTool`. */
+/**
+ * Returns the folder with all packages and the container image. `path` is a PATH that includes
+ * umoci. Rejects with `MissingTool` without tar or gzip.
+ */
 export function allPackages(path: string): Promise<string> {
   return packed('all', '--image', { PATH: path })
 }
@@ -84,7 +87,7 @@ function removeUnused(): void {
   }
 }
 
-/** The lock file is among the sources, and stands for node_modules. */
+/** Hashes all sources. The lock file is one of them, so the hash also covers node_modules. */
 export function sourcesStamp(checkout: string = root): string {
   const hash = createHash('sha256').update(process.version)
   for (const path of sourcesIn(checkout, '').sort()) {

@@ -1,4 +1,4 @@
-// What the tests of the Helm chart begin with: the tools, and three pods with their Secrets.
+// Fixtures for the tests of the Helm chart: the tools, and three local pods with their Secrets.
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ const sources = {
   'docker-compose': { versionMin: '2.20' },
 }
 
-/** Undefined if the test is skipped. */
+/** Returns a function that runs the tool. Skips the test and returns undefined if it is missing. */
 export async function toolFor(
   t: TestContext,
   name: keyof typeof sources,
@@ -36,7 +36,9 @@ export async function toolFor(
 
 export interface LocalPods {
   readonly pods: readonly [Pod, Pod, Pod]
-  /** It reaches the nodes as through `kubectl port-forward`: not at the addresses they announce. */
+  /**
+   * A client that, as with `kubectl port-forward`, uses other addresses than the nodes announce.
+   */
   readonly client: SchedulerClient
 }
 

@@ -1,4 +1,5 @@
-// The applications of docs/guides/frameworks.md beside a real node, and what each must do.
+// Runs the example applications of docs/guides/frameworks.md against a real node, and provides the
+// checks that each must pass.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -64,10 +65,10 @@ async function resultOf(client: SchedulerClient, taskId: string): Promise<string
   return Buffer.from((await client.getTaskResult(taskId)).data).toString()
 }
 
-/** The route takes what a node signed, byte for byte and however large, and nothing else. */
+/** Asserts that the route accepts a large signed webhook and rejects an unsigned one. */
 export async function receivesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
   const webhook = `${url}/hooks/reminder`
-  // Parsing this and writing it again would give other bytes.
+  // Parsing and serializing this payload would change its bytes and break the signature.
   const payload = `{ "order":  8, "note": "${'é'.repeat(100_000)}" }`
   const input = { webhook, payload, contentType: 'application/json', retry: { maxAttempts: 1 } }
   const { taskId } = await client.createTask(input)
@@ -78,7 +79,7 @@ export async function receivesTasks(client: SchedulerClient, { url }: Server): P
   assert.equal(unsigned.status, 401, await unsigned.text())
 }
 
-/** The application creates a task, and receives it. */
+/** Asserts that the application can create a task and then receives it. */
 export async function createsTasks(client: SchedulerClient, { url }: Server): Promise<void> {
   const response = await fetch(`${url}/orders`, { method: 'POST' })
   const { taskId } = (await response.json()) as { readonly taskId: string }

@@ -1,4 +1,4 @@
-// What must hold in an application that has installed the npm packages, however it got them.
+// Checks for an application that has installed our npm packages, from whatever source.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -12,9 +12,9 @@ export interface DevCluster extends Started {
   readonly endpoint: string
 }
 
-/** `npx schedd dev` on Node 20: a node runs, and serves the dashboard and the API's description. */
+/** Starts `npx schedd dev` on Node 20, and checks that it serves the dashboard and openapi.json. */
 export async function startDev(application: Application): Promise<DevCluster> {
-  // A node takes three ports in a row, which this search gives unless one is in use.
+  // A node needs three consecutive ports, which `freePorts` returns unless one of them is in use.
   let ports = await freePorts(3)
   while (ports[2] !== (ports[0] ?? 0) + 2) ports = await freePorts(3)
   const command = ['npx', '--no', 'schedd', 'dev', '--nodes', '1', '--port', `${ports[0]}`]
@@ -32,7 +32,7 @@ export async function startDev(application: Application): Promise<DevCluster> {
   return { ...started, endpoint: /grpc (\S+)/.exec(output)?.[1] ?? '' }
 }
 
-/** The Node that comes with the server is not linked where an application's scripts find it. */
+/** Asserts that the Node bundled with the server does not replace the application's own Node. */
 export async function keepsItsNode(application: Application): Promise<void> {
   assert.match(await application.run(['npm', 'exec', '-c', 'node --version']), /^v20\./)
 }
@@ -89,7 +89,10 @@ const resolutions = {
   node10: { module: 'commonjs', files: ['typed.ts'] },
 }
 
-/** With `skipLibCheck` off, so that our declarations are checked too. Default: our TypeScript. */
+/**
+ * Asserts that an application compiles, by default with our version of TypeScript. `skipLibCheck`
+ * is off, so that our declaration files are checked too.
+ */
 export async function typeChecks(
   application: Application,
   options: { name: string; moduleResolution: keyof typeof resolutions; tsc?: string },

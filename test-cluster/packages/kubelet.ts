@@ -30,9 +30,9 @@ type PodObject = z.infer<typeof podObject>
 
 export interface KubeletOptions {
   readonly kubernetes: Kubernetes
-  /** By ordinal, from 1. */
+  /** The pods in the order of their ordinals, which start at 1. */
   readonly pods: readonly Pod[]
-  /** Called as soon as the controller has deleted a node's pod, before that stops. */
+  /** Called when the controller has deleted a node's pod, before its process is stopped. */
   readonly onDeleted: (ordinal: number) => Promise<void>
 }
 
@@ -49,7 +49,7 @@ export class Kubelet {
 
   constructor(options: KubeletOptions) {
     this.#options = options
-    this.#own(this.#watch())
+    this.#track(this.#watch())
   }
 
   /** Runs `steps`, but fails as soon as a pod does. */
@@ -62,7 +62,7 @@ export class Kubelet {
     }
   }
 
-  #own(work: Promise<void>): void {
+  #track(work: Promise<void>): void {
     this.#work.push(work.catch(this.#failure.reject))
   }
 
@@ -73,14 +73,14 @@ export class Kubelet {
       this.#current = new Map(items.map((item) => [item.metadata.uid, item]))
       for (const item of items.filter(({ metadata }) => !this.#seen.has(metadata.uid))) {
         this.#seen.add(item.metadata.uid)
-        this.#own(this.#run(item))
+        this.#track(this.#run(item))
       }
     }
   }
 
   async #run(object: PodObject): Promise<void> {
     const { name, labels } = object.metadata
-    // A pod without a machine is deleted at once, without a grace period.
+    // Bind the pod to a machine. An unbound pod would be deleted without a grace period.
     const binding = { metadata: { name }, target: { kind: 'Node', name: 'local' } }
     await this.#options.kubernetes.call('POST', `${podsPath}/${name}/binding`, binding)
     const ordinal = labels['apps.kubernetes.io/pod-index']
@@ -111,7 +111,7 @@ export class Kubelet {
     await kubernetes.call('DELETE', `${podsPath}/${name}`, { gracePeriodSeconds: 0 })
   }
 
-  /** With the mounts of the first node, of which a Job has a part, and its own variables. */
+  /** Runs a Job with its own variables in the first node's pod, whose mounts include the Job's. */
   async #runJob({ metadata, spec }: PodObject): Promise<void> {
     const [{ command, env }] = spec.containers
     const variables = env.map(({ name, value = '' }) => `${name}=${value}`)

@@ -1,6 +1,6 @@
-// Runs a pod of a rendered chart as a local process, as far as a kubelet would: mounts, variables,
-// command, probes and the preStop hook.
-// Owns: replacing mount paths by folders, and DNS names by loopback ports.  Does not: isolate.
+// Runs a pod of the rendered Helm chart as a local process, with its mounts, variables, command,
+// probes and preStop hook. Mount paths become folders and DNS names become loopback ports. The
+// process is not isolated.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
@@ -48,10 +48,10 @@ const configMap = z.object({ data: z.record(z.string(), z.string()) })
 
 const bin = join(import.meta.dirname, '..', '..', 'bin')
 const firstPort = 7400
-/** Stands for `0.0.0.0`. It differs from the nodes' address, so calls show that it is used. */
+/** Replaces `0.0.0.0`. It differs from the announced address, so tests can see which is bound. */
 export const listenHost = '127.0.0.2'
 
-/** The objects of one kind in what `helm template` printed. */
+/** Returns the objects of one kind from the output of `helm template`. */
 export function objectsOf(rendered: string, kind: string): unknown[] {
   return parseAllDocuments(rendered)
     .filter((document) => document.get('kind') === kind)
@@ -61,11 +61,11 @@ export function objectsOf(rendered: string, kind: string): unknown[] {
 export interface PodOptions {
   readonly rendered: string
   readonly ordinal: number
-  /** For this pod's volumes. */
+  /** The folder for this pod's volumes. */
   readonly directory: string
-  /** The folder that stands for each Secret. */
+  /** Maps each Secret's name to the folder with its files. */
   readonly secrets: Readonly<Record<string, string>>
-  /** Three for each pod of the set. */
+  /** Three ports for each pod of the StatefulSet. */
   readonly ports: readonly number[]
 }
 
@@ -86,7 +86,7 @@ export class Pod {
     return this.#child !== undefined
   }
 
-  /** As for a new pod: only the volume with the data is kept. */
+  /** Recreates the volumes as for a new pod. Only the data volume keeps its contents. */
   mount(): void {
     const { directory, rendered, secrets } = this.#options
     mkdirSync(directory, { recursive: true })
@@ -99,12 +99,12 @@ export class Pod {
       if (source?.configMap === undefined) continue
       const { data } = configMap.parse(objectsOf(rendered, 'ConfigMap')[0])
       for (const [file, text] of Object.entries(data)) {
-        writeFileSync(join(folder, file), this.#local(text, '127.0.0.1'))
+        writeFileSync(join(folder, file), this.#localize(text, '127.0.0.1'))
       }
     }
   }
 
-  /** Runs the init containers, with the mounts of the node's. Returns what they printed. */
+  /** Runs the init containers with the main container's mounts, and returns their output. */
   async initialize(): Promise<string> {
     let printed = ''
     for (const { command, env } of this.#set.spec.template.spec.initContainers) {
@@ -117,27 +117,27 @@ export class Pod {
     this.#spawn(this.#container)
   }
 
-  /** For an init container that is not to end. */
+  /** Starts the init containers without waiting, for tests in which they must not finish. */
   startInitializing(): void {
     for (const each of this.#set.spec.template.spec.initContainers) this.#spawn(each)
   }
 
   #spawn(of: Pick<z.infer<typeof container>, 'command' | 'env'>): void {
-    const [file = '', ...args] = of.command.map((word) => this.#local(word))
-    // In a group of its own, which ends as a container does.
+    const [file = '', ...args] = of.command.map((word) => this.#localize(word))
+    // A separate process group lets us kill all its processes together, as in a container.
     this.#child = spawn(file, args, { env: this.#environment(of.env), detached: true })
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => (this.output += chunk.toString()))
     }
   }
 
-  /** As `kubectl exec`. */
+  /** Runs a command in the pod, like `kubectl exec`. */
   exec(...words: readonly string[]): Promise<string> {
     return this.#run(words, this.#container.env)
   }
 
   async #run(words: readonly string[], variables: z.infer<typeof env>): Promise<string> {
-    const [file = '', ...args] = words.map((word) => this.#local(word))
+    const [file = '', ...args] = words.map((word) => this.#localize(word))
     return (await promisify(execFile)(file, args, { env: this.#environment(variables) })).stdout
   }
 
@@ -145,7 +145,7 @@ export class Pod {
     return this.exec(...(this.#container.lifecycle?.preStop.exec.command ?? ['true']))
   }
 
-  /** The exit code after SIGTERM. */
+  /** Sends SIGTERM and returns the exit code. */
   async terminate(): Promise<unknown> {
     assert.ok(this.#child)
     const exited = once(this.#child, 'exit')
@@ -161,11 +161,11 @@ export class Pod {
     try {
       if (pid !== undefined) process.kill(-pid, 'SIGKILL')
     } catch {
-      // The group is empty already.
+      // The process group has already exited.
     }
   }
 
-  /** Like the kubelet, it neither verifies the certificate nor sends a key. */
+  /** Runs a probe. Like the kubelet, it neither verifies the certificate nor sends an API key. */
   passes(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
     const { livenessProbe, readinessProbe } = this.#container
     if (probe === 'readinessProbe') {
@@ -196,13 +196,16 @@ export class Pod {
     }
     const variables = declared.map(({ name, value = '' }): [string, string] => [
       name,
-      ofPod[name] ?? this.#local(value.replaceAll('$(POD_NAME)', podName)),
+      ofPod[name] ?? this.#localize(value.replaceAll('$(POD_NAME)', podName)),
     ])
     return { ...Object.fromEntries(variables), PATH: `${bin}:${process.env['PATH']}` }
   }
 
-  /** A name that Kubernetes would not give a pod stays as it is, and so cannot be bound. */
-  #local(text: string, host = listenHost): string {
+  /**
+   * Replaces mount paths and pod addresses with local ones. A DNS name that Kubernetes would not
+   * assign is left unchanged, so that binding to it fails.
+   */
+  #localize(text: string, host = listenHost): string {
     const { metadata, spec } = this.#set
     const names = `${metadata.name}-(\\d+)\\.${spec.serviceName}\\.default\\.svc\\.cluster\\.local`
     const mounts = this.#container.volumeMounts

@@ -1,4 +1,5 @@
-// The cases of a seed.
+// Generates the cases of the pairwise tests from a seed. Every pair of option values occurs in at
+// least one case.
 
 import { createPrng } from '#base/prng'
 import { coveringArray } from './covering-array.ts'

@@ -1,4 +1,5 @@
-// What the application does with an attempt, alike behind a webhook and in a worker.
+// Simulates the user's application in the pairwise tests. It decides how long each attempt takes
+// and how it ends, in the same way for webhooks and workers.
 
 import type { Answer, Callback, Delivery, Ending } from './history.ts'
 import { type Case, timetable } from './options.ts'
@@ -6,7 +7,7 @@ import { type Case, timetable } from './options.ts'
 export interface Work {
   readonly answer: Answer
   readonly seconds: number
-  /** Records how it ended. False: it had ended before. */
+  /** Records how the attempt ended. Returns false if it had already ended. */
   readonly end: (ending: Ending) => boolean
 }
 
@@ -14,11 +15,11 @@ const quick = 0.8
 
 export class Application {
   readonly deliveries: Delivery[] = []
-  /** By their own ids: one that is delivered again counts once. */
+  /** Callbacks are keyed by their own task id, so that a repeated delivery counts once. */
   readonly callbacks = new Map<string, Callback>()
-  /** Being deployed. */
+  /** True while the application is down for a deployment. */
   isAway = false
-  /** What a deploy does to each attempt under way. */
+  /** A deployment calls these functions to interrupt the running attempts. */
   readonly interrupts = new Set<() => void>()
   private readonly c: Case
   private readonly now: () => number
@@ -66,7 +67,7 @@ export class Application {
     const { conduct } = this.c
     if (this.now() >= timetable.resumed) return quick
     if (conduct === 'hangs once' && triesBefore === 0) return 3_600
-    // Longer than a schedule's period.
+    // A slow attempt takes longer than the schedule's period.
     return conduct === 'is slow' ? 14 : quick
   }
 }

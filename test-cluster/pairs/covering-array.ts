@@ -1,17 +1,21 @@
-// A covering array of strength two: few cases in which every two values of different options meet.
-// Greedy, after Cohen et al., "The AETG System" (1997), with fewer candidates.
+// Builds a covering array of strength two: a small set of test cases that contains every pair of
+// values of two different options. The greedy algorithm follows Cohen et al., "The AETG System"
+// (1997), with fewer candidates.
 
 import type { Prng } from '#base/prng'
 
 type Options = Readonly<Record<string, readonly unknown[]>>
 type Choice = readonly [name: string, at: number]
 
-/** The best of so many candidates becomes the next case. */
+/** Each case is the best of this many random candidates. */
 const candidateCount = 4
 
 const keyOf = (a: Choice, b: Choice): string => [a.join(), b.join()].sort().join()
 
-/** Where a value would add no pair the first is taken, so that few options hide each other. */
+/**
+ * An option that can cover no new pair gets its first value, so that options rarely mask each
+ * other.
+ */
 export function coveringArray<Case>(options: Options, prng: Prng): Case[] {
   const choices = Object.entries(options).flatMap(([name, values]) =>
     values.map((_, at): Choice => [name, at]),
@@ -41,7 +45,7 @@ interface Search {
   readonly isOpen: (key: string) => boolean
 }
 
-/** Adds the other options in random order, each with the value that meets most open pairs. */
+/** Adds the other options in random order, each with the value that covers the most new pairs. */
 function completed(pair: readonly Choice[], { options, prng, isOpen }: Search) {
   const row = [...pair]
   const left = Object.entries(options).filter(([name]) => !pair.some(([taken]) => taken === name))

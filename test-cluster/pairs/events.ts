@@ -1,4 +1,5 @@
-// What happens in the middle of a case.
+// Carries out the event in the middle of a pairwise test case, such as an outage, a pause or an
+// update.
 
 import { defined } from '#base/assert'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -18,18 +19,18 @@ interface Scene {
   readonly taskIds: readonly string[]
 }
 
-export async function happen(scene: Scene): Promise<Span> {
-  const { cluster } = scene
-  const end = await begin(scene)
+export async function happen(context: Scene): Promise<Span> {
+  const { cluster } = context
+  const end = await begin(context)
   const from = cluster.now
   if (end === undefined) return { from, until: from }
   await end()
   return { from, until: cluster.now }
 }
 
-/** Gives what ends the event, if it lasts. */
-async function begin(scene: Scene): Promise<(() => Promise<unknown>) | undefined> {
-  const { c, cluster, application } = scene
+/** Starts the event. If it has a duration, returns a function that ends it. */
+async function begin(context: Scene): Promise<(() => Promise<unknown>) | undefined> {
+  const { c, cluster, application } = context
   const later = (act: () => unknown) => () => cluster.until(timetable.eventUntil).then(act)
   const served = (): Promise<unknown> => cluster.call('TaskService/ListTasks', {})
   const leader = defined(cluster.machines.find(leads), 'the shard has a leader')
@@ -42,7 +43,7 @@ async function begin(scene: Scene): Promise<(() => Promise<unknown>) | undefined
       return undefined
     case 'outage':
     case 'failover':
-      scene.receivers.find((one) => one.clock === leader.process?.executorClock)?.die()
+      context.receivers.find((one) => one.clock === leader.process?.executorClock)?.die()
       leader.end('lost power')
       return c.event === 'outage' ? later(startAgain) : served
     case 'restart':
@@ -54,15 +55,15 @@ async function begin(scene: Scene): Promise<(() => Promise<unknown>) | undefined
       await cluster.call('QueueService/PauseQueue', { queueId })
       return later(() => cluster.call('QueueService/ResumeQueue', { queueId }))
     case 'update':
-      await update(scene)
+      await update(context)
       return undefined
     case 'cancel':
-      await cancel(scene)
+      await cancel(context)
       return undefined
     default:
       await cluster.call('ScheduleService/PauseSchedule', { scheduleId })
       return later(async () => {
-        if (c.event.includes('update')) await update(scene)
+        if (c.event.includes('update')) await update(context)
         const catchUp = c.event.includes('catch up')
         await cluster.call('ScheduleService/ResumeSchedule', { scheduleId, catchUp })
       })

@@ -1,4 +1,5 @@
-// For each promise a plain case in which it has something to judge, whatever the seed.
+// A simple test case for each promise of the manual (see promises/). These cases ensure that every
+// promise is exercised, whichever cases the seed generates.
 
 import type { Case } from './options.ts'
 

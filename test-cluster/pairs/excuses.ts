@@ -1,5 +1,5 @@
-// The fields and values of tasks, schedules and queues that no case sets, each with its reason.
-// A field stands for all that lies below it.
+// Lists the fields and enum values of tasks, schedules and queues that the pairwise tests do not
+// cover, each with the reason. Listing a field includes its nested fields.
 
 const inDays = 'It acts in days, and only on which times there are: `npm run fuzz:times` has it.'
 

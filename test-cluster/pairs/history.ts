@@ -1,4 +1,5 @@
-// What a client, the receiver and the worker saw of one case. Times are seconds since its start.
+// A history records what the client, the receiver and the worker observed in one pairwise test
+// case. Times are seconds since the start of the case.
 
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
@@ -10,10 +11,13 @@ export interface Span {
   readonly until: number
 }
 
-/** What a receiver or handler means to do. */
+/** The response that a receiver or handler intends to give. */
 export type Answer = 'success' | 'error' | 'refusal' | 'wait' | 'snooze'
 
-/** How an attempt ended for it. `cut`: by schedd. `interrupted`, `unreachable`: by its deploy. */
+/**
+ * How an attempt ended, as the application saw it. `cut` means that schedd stopped it.
+ * `interrupted` and `unreachable` are caused by a deployment of the application.
+ */
 export type Ending = Answer | 'timeout' | 'cut' | 'interrupted' | 'unreachable' | 'lost'
 
 export interface Delivery {
@@ -27,44 +31,44 @@ export interface Delivery {
 
 export interface Callback {
   readonly event: string
-  /** The id of a task. */
+  /** The id of the task that the callback reports on. */
   readonly about: string
   readonly at: number
 }
 
 export interface Run {
   readonly taskId: string
-  /** The time that was asked for, or the nominal time. */
+  /** The requested time of a task, or the nominal time of a schedule's occurrence. */
   readonly due: number
-  /** The last that was read; undefined: it was acknowledged, but never found. */
+  /** The task as it was last read, or undefined if it was acknowledged but never found. */
   readonly record: MessageOutputs['Task'] | undefined
-  /** Of the record, without the prefixes of their enums. */
+  /** The record's state and reason, without their enum prefixes. */
   readonly state: string
   readonly reason: string
   readonly life: Span
   readonly deliveries: readonly Delivery[]
-  /** It could still be read when the case ended. */
+  /** True if the task could still be read when the case ended. */
   readonly isKept: boolean
 }
 
 export interface History<C extends Case = Case> {
   readonly c: C
-  /** Tasks in the order of their creation, occurrences in that of their times. */
+  /** Tasks are in creation order, and occurrences in time order. */
   readonly runs: readonly Run[]
   readonly deliveries: readonly Delivery[]
   readonly callbacks: readonly Callback[]
   /** How many finished tasks the queue still had at the end, callbacks included. */
   readonly keptCount: number
-  /** From when the event had been acknowledged until it was over. */
+  /** The period from the acknowledgement of the case's event until its end. */
   readonly event: Span
   readonly end: number
-  /** `CODE field`, of the definitions. */
+  /** The warnings about the definitions, each as `CODE field`. */
   readonly warnings: readonly string[]
-  /** By the name of a request: `done`, `existing`, or the code of its refusal. */
+  /** Maps each request's name to `done`, `existing` or its error code. */
   readonly replies: Readonly<Record<string, string>>
-  /** When the queue said that a task is overdue. */
+  /** The times at which the queue reported an overdue task. */
   readonly overdue: readonly number[]
-  /** The state that the operator found the queue in, and the schedule's at the end. */
+  /** The queue's state before the operator resumed it. `scheduleState` is read at the end. */
   readonly queueState: string
   readonly scheduleState: string
 }

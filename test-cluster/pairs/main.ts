@@ -1,4 +1,5 @@
-// Plays one case, and prints what happened and which promises it breaks:
+// Runs one pairwise test case, and prints its timeline and the promises of the manual that it
+// breaks:
 //   npm run pairs -- '{"subject":"schedule","event":"outage","catchup":"ALL"}'
 
 import type { Case } from './options.ts'

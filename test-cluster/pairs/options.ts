@@ -1,6 +1,6 @@
-// The options of tasks, schedules and queues, and the events that meet them. The first value of
-// each leaves the default alone. Numbers are counts or seconds; 0 is unset.
-// Does not: know the API's fields (requests.ts).
+// The dimensions of the pairwise tests: the options of tasks, schedules and queues, and the events
+// that can happen during a case. The first value of each option is its default. Numbers are counts
+// or seconds, and 0 means unset. requests.ts translates a case into API requests.
 
 const common = {
   target: ['webhook', 'worker'],
@@ -54,7 +54,7 @@ export const taskOptions = {
   time: ['schedule_time', 'delay'],
   dedupe: ['none', 'REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'],
   isOrdered: [false, true],
-  /** What favours the last of the tasks that are due together. */
+  /** The mechanism that should let the last of several simultaneous tasks start sooner. */
   favour: ['none', 'priority', 'fairness'],
   priorityAging: [0, 1],
 } as const
@@ -69,7 +69,9 @@ export const scheduleOptions = {
   maxConcurrentRuns: [0, 2],
   bufferLimit: [0, 2],
   catchup: ['ONCE', 'SKIP', 'ALL'],
-  /** The default would let no event of a case miss an occurrence. */
+  /**
+   * The misfire grace. With the product's default, no event is long enough to miss an occurrence.
+   */
   grace: [2, 0],
   window: [0, 20],
   maxCatchupRuns: [0, 2],
@@ -89,27 +91,27 @@ export type Case = TaskCase | ScheduleCase
 /** The timetable of every case, in seconds. */
 export const timetable = {
   created: 5,
-  /** The second request with the dedupe key. */
+  /** The second request with the same dedupe key is sent. */
   duplicated: 15,
   eventFrom: 22,
   eventUntil: 54,
-  /** What keeps failing or refusing recovers. */
+  /** An application that keeps failing or refusing recovers. */
   recovered: 58,
-  /** An operator resumes what has paused by itself, and what is slow becomes quick. */
+  /** An operator resumes anything that paused automatically, and a slow application speeds up. */
   resumed: 90,
-  /** All must have ended. */
+  /** All tasks must have ended by this time. */
   latest: 400,
   tasksDue: [20, 30, 20, 20, 20, 60],
   occurrences: [10, 20, 30, 40, 50, 60, 70],
 } as const
 
-/** What the values that are words stand for, in seconds or as counts. */
+/** The numbers behind the named option values, in seconds or as counts. */
 export const amounts = {
   backoffs: {
     default: { min: 1, max: 600, multiplier: 2, jitter: 0.2 },
     constant: { min: 7, max: 7, multiplier: 1, jitter: 0 },
     steep: { min: 2, max: 9, multiplier: 3, jitter: 0.5 },
-    /** Given as the list of its first two waits, which allows three attempts. */
+    /** This policy is sent as a list of two waits, which allows three attempts. */
     listed: { min: 2, max: 6, multiplier: 3, jitter: 0 },
   },
   ruleBackoff: 6,

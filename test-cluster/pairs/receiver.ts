@@ -1,4 +1,5 @@
-// Carries a node's webhooks to the application in virtual time, in place of HTTP.
+// Replaces a node's HTTP executor in the pairwise tests. It delivers webhooks to the simulated
+// application in virtual time.
 
 import type { Clock } from '#base/clock'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
@@ -77,7 +78,7 @@ export class Receiver implements Executor {
     await pause()
   }
 
-  /** Its node has died, and the connections with it. */
+  /** Marks all running attempts as lost, because the node has died. */
   die(): void {
     for (const finish of this.running) finish('lost')
   }

@@ -1,4 +1,5 @@
-// The definitions that a case stands for, as a client writes them.
+// Translates a pairwise test case (options.ts) into API definitions of a queue, tasks or a
+// schedule.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import { epochMs } from '../sim/machine-clock.ts'
@@ -40,7 +41,7 @@ export function taskOf(c: TaskCase, position: number, due: number, now: number):
   return {
     ...workOf(c),
     ...(c.time === 'delay' ? { delay: span(due - now) } : { scheduleTime: time(due) }),
-    // An ordering key beside a task's own jitter is refused.
+    // The API refuses a task that has both an ordering key and its own jitter.
     jitter: isOnTask && !c.isOrdered ? jitterOf(c) : null,
     retention: span(isOnTask && c.retention === 'age' ? amounts.retainedAge : 0),
     orderingKey: c.isOrdered ? 'line' : '',
@@ -102,7 +103,7 @@ function specOf({ times, exclusion }: ScheduleCase): object {
   }
 }
 
-/** What a task and a template have in common. */
+/** Builds the fields that a task and a schedule's task template have in common. */
 function workOf(c: Case): object {
   const events = ['SUCCESS', 'ATTEMPT_FAILURE', 'DEAD_LETTER', 'CANCELLED', 'MISSED']
   return {
@@ -138,7 +139,7 @@ function policiesOf(c: Case): object {
   }
 }
 
-/** It matches the answer `error`, and the rule FAIL a timeout too. */
+/** Builds a retry rule that matches the answer `error`. A FAIL rule also matches timeouts. */
 function ruleOf({ rule, target }: Case): object {
   return {
     httpStatuses: target === 'webhook' ? [{ first: 500, last: 501 }] : [],

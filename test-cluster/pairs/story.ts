@@ -1,5 +1,5 @@
-// Plays one case on a cluster of its own: defines, lets the event happen, and reads the results.
-// Does not: judge (promises/).
+// Runs one pairwise test case on its own simulated cluster. It creates the tasks or the schedule,
+// triggers the case's event, and collects the history that the checks in promises/ examine.
 
 import { warningsOf } from '#engine/api/request/warnings'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -16,16 +16,16 @@ import { poll } from './worker.ts'
 type Task = MessageOutputs['Task']
 
 const lookEvery = 10
-/** Records stay for a minute or a little longer; some seconds later they must be gone. */
+/** Short retention lasts a little over a minute. After this many seconds, records must be gone. */
 const retentionWait = 85
 
-/** Rejects if a node fails, or if a call is refused that has to succeed. */
+/** Runs a case. Rejects if a node fails, or if a call that must succeed is refused. */
 export async function play(c: Case): Promise<History> {
-  const story = new Story(c)
-  await story.cluster.live(() => story.tell())
-  const [violation] = story.cluster.violations
+  const scenario = new Story(c)
+  await scenario.cluster.live(() => scenario.tell())
+  const [violation] = scenario.cluster.violations
   if (violation !== undefined) throw new Error(violation)
-  return story.history()
+  return scenario.history()
 }
 
 class Story {
@@ -33,7 +33,7 @@ class Story {
   private readonly c: Case
   private readonly application: Application
   private readonly receivers: Receiver[] = []
-  /** Of the acknowledged tasks. */
+  /** The due time of each acknowledged task. */
   private readonly dues = new Map<string, number>()
   private readonly records = new Map<string, Task>()
   private readonly overdue = new Set<number>()
@@ -133,7 +133,7 @@ class Story {
     for (const { time } of events) this.overdue.add(secondsOf(time))
   }
 
-  /** As an operator who finds that something has paused by itself. */
+  /** Acts as an operator who resumes a queue that paused because its dead letters were full. */
   private async resume(): Promise<void> {
     const { c, cluster } = this
     const name = { queueId, view: 'VIEW_BASIC' }

@@ -1,4 +1,5 @@
-// Judges a history by all promises, and writes a case so that it can be run alone.
+// Checks the history of a pairwise test case against all promises of the manual, and formats cases
+// and timelines for failure reports.
 
 import type { History } from './history.ts'
 import { type Case, scheduleOptions, taskOptions } from './options.ts'
@@ -17,7 +18,7 @@ export const promises: readonly ManualPromise[] = [
   ...warningPromises,
 ]
 
-/** The broken promises, each with its first instance. */
+/** Returns a message for the first violation of each broken promise. */
 export function brokenBy(history: History): string[] {
   return promises.flatMap(({ name, cites: [page], judge }) => {
     const broken = [...judge(history)].find(([holds]) => !holds)
@@ -30,7 +31,7 @@ function defaultsOf(subject: unknown): Record<string, unknown> {
   return Object.fromEntries(options.map(([name, [first]]) => [name, first]))
 }
 
-/** As JSON, without the options that are left alone. */
+/** Formats a case as JSON for `npm run pairs`, omitting the options that have their default. */
 export function textOf(c: Case): string {
   const defaults = { ...defaultsOf(c.subject), subject: '' }
   const isChosen = ([name, value]: [string, unknown]): boolean =>

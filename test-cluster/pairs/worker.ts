@@ -1,4 +1,5 @@
-// A worker that polls, renews its leases, and stops when it is told or its time is over.
+// The simulated worker of the pairwise tests. It polls for tasks, renews its leases, and stops an
+// attempt on request or at its deadline.
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
@@ -63,7 +64,7 @@ class Handling {
     const { cluster, report } = this
     let renewed = cluster.now
     for (;;) {
-      // Before the lease can go to another worker.
+      // If renewals fail, give up before the lease can pass to another worker.
       void cluster.until(renewed + 0.9 * leaseTtl).then(() => {
         if (cluster.now >= renewed + 0.89 * leaseTtl) end('lost')
       })

@@ -1,5 +1,5 @@
-// Receivers that do what receivers on the internet do, each in its own way: by path, and by port.
-// Owns: their servers, and how many requests came to each path.  Does not: know schedd.
+// Webhook receivers that misbehave like real servers do. The URL's path selects an HTTP fault, and
+// the port selects a TLS certificate.
 
 import { readFileSync } from 'node:fs'
 import { createServer as createHttpsServer } from 'node:https'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 
 const folder = join(import.meta.dirname, '../testdata')
 
-/** Of all certificates here: a process trusts them by NODE_EXTRA_CA_CERTS. */
+/** The CA certificates of these servers, for use in NODE_EXTRA_CA_CERTS. */
 export const authoritiesPath: string = join(folder, 'authorities.pem')
 
 const ok = 'HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok'
@@ -27,7 +27,7 @@ const ending =
   (socket) =>
     socket.end(text)
 
-/** Again and again, until the other side has had enough. */
+/** Writes `first`, and then repeats `text` until the client closes the connection. */
 const repeating =
   (first: string, text: string, everyMs: number): Conduct =>
   (socket) => {
@@ -38,7 +38,7 @@ const repeating =
     socket.write(first, next)
   }
 
-/** How a path is answered, knowing how many requests came to it before. */
+/** The behaviour for each path. `before` is the number of earlier requests to that path. */
 const conducts: Readonly<Record<string, Conduct>> = {
   '/well': answering(ok),
   '/hangs': () => {},
@@ -74,11 +74,11 @@ const conducts: Readonly<Record<string, Conduct>> = {
 
 export interface FaultyReceivers {
   readonly http: string
-  /** HTTPS by certificate: in order, expired, for another name. */
+  /** The HTTPS URLs, with a valid certificate, an expired one, and one for another host name. */
   readonly secure: string
   readonly expired: string
   readonly otherName: string
-  /** Requests that came to a path. */
+  /** Returns the number of requests to a path. */
   readonly cameTo: (path: string) => number
   readonly close: () => void
 }

@@ -1,21 +1,20 @@
-// Answers of a receiver on one connection: in order, late, broken or never, as told.
-// Owns: what is not yet written, and the timers for it.  Does not: choose the answers
-// (receiver.ts).
-//   TESTRECEIVER-2. Answers leave in the order of their requests, however long each takes.
+// Writes the test receiver's responses on one connection. A test can make a response late,
+// incomplete or missing.
+//   TESTRECEIVER-2. Responses are sent in the order of their requests, however long each takes.
 
 import type { Socket } from 'node:net'
 
-/** What to answer. All is optional: 200 without a body, at once. */
+/** Describes a response. The default is an immediate 200 without a body. */
 export interface Answer {
   readonly status?: number
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
   readonly delayMs?: number
-  /** `all`: nothing is ever answered; `body`: the head, half of the body, then nothing. */
+  /** `all` never responds. `body` stops after the headers and half of the body. */
   readonly hang?: 'all' | 'body'
-  /** The connection is reset: before the answer, or after half of it. */
+  /** Resets the connection before the response (`all`) or after half of the body (`body`). */
   readonly reset?: 'all' | 'body'
-  /** One byte each so many milliseconds: a receiver that is slow on purpose. */
+  /** Sends the response one byte at a time, at this interval. */
   readonly dripMs?: number
 }
 
@@ -30,7 +29,7 @@ export class AnswerLine {
   private readonly socket: Socket
   private readonly timers = new Set<NodeJS.Timeout>()
   private readonly line: Place[] = []
-  /** Default answers not yet written; they stand before the line. */
+  /** The number of unwritten default responses. They precede everything in `line`. */
   private defaults = 0
   private isBusy = false
 
@@ -38,13 +37,13 @@ export class AnswerLine {
     this.socket = socket
   }
 
-  /** The cheap way: written with the others of this turn by `flush`. */
+  /** Queues a default response. This is the fast path: `flush` writes many of them together. */
   putDefault(): void {
     if (this.line.length === 0) this.defaults += 1
     else this.line.push({ answer: {}, isLast: false })
   }
 
-  /** A place in the order, for an answer that is not known yet. */
+  /** Reserves a position for a response that is not known yet. */
   reserve(isLast: boolean): Place {
     const place: Place = { answer: undefined, isLast }
     this.line.push(place)
@@ -76,7 +75,7 @@ export class AnswerLine {
     }
   }
 
-  /** The connection is gone. */
+  /** Stops writing, because the connection has closed. */
   stop(): void {
     for (const timer of this.timers) clearTimeout(timer)
     this.timers.clear()
@@ -134,7 +133,7 @@ function encode(answer: Answer, isLast: boolean): { head: Buffer; body: Buffer }
   const body = Buffer.from(answer.body ?? '')
   const status = answer.status ?? 200
   let head = `HTTP/1.1 ${status} ${status === 200 ? 'OK' : 'As Told'}\r\n`
-  // Neither may have a body (RFC 9110, 6.4.1).
+  // Responses with status 204 or 304 must not have a body (RFC 9110, 6.4.1).
   if (status !== 204 && status !== 304) head += `content-length: ${body.length}\r\n`
   if (isLast) head += 'connection: close\r\n'
   for (const [name, value] of Object.entries(answer.headers ?? {})) head += `${name}: ${value}\r\n`

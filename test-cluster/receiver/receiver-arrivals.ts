@@ -1,5 +1,5 @@
-// What a receiver saw, in columns: a million arrivals are a few dozen megabytes.
-// Owns: arrivals and their statistics.  Does not: speak HTTP (receiver.ts).
+// Stores the webhooks that arrived at the test receiver, and computes their statistics. The data is
+// kept in columns, so a million arrivals take a few dozen megabytes.
 
 export interface Arrival {
   readonly taskId: string
@@ -10,21 +10,21 @@ export interface Arrival {
   readonly wallMs: number
   readonly monotonicMs: number
   readonly bodyBytes: number
-  /** FNV-1a of the body; 0 unless the receiver was asked for it. */
+  /** The FNV-1a hash of the body, or 0 unless the receiver's `hashBodies` is set. */
   readonly bodyHash: number
 }
 
 export interface ReceiverStats {
   readonly count: number
   readonly distinctKeys: number
-  /** Arrivals whose key was there before: retries, and what should not have been. */
+  /** The number of arrivals with an idempotency key seen before, including legitimate retries. */
   readonly duplicates: number
-  /** Of those, the ones with an attempt number that was there before: never right. */
+  /** The number of duplicates that also repeat an attempt number, which is always a bug. */
   readonly repeatedAttempts: number
-  /** Arrivals whose attempt number or token is not higher than the one before with their key. */
+  /** The number of arrivals whose attempt number or token did not increase for their key. */
   readonly notIncreasing: number
   readonly early: number
-  /** How early the earliest was; 0 if none was. */
+  /** The most by which an arrival preceded its scheduled time, or 0 if none was early. */
   readonly earliestMs: number
   readonly dispatchDelayMs: {
     readonly p50: number
@@ -34,7 +34,7 @@ export interface ReceiverStats {
     readonly max: number
     readonly mean: number
   }
-  /** From the first arrival to the last. */
+  /** The time from the first arrival to the last. */
   readonly spanMs: number
   readonly firstWallMs: number
   readonly lastWallMs: number
@@ -72,7 +72,7 @@ export class Arrivals {
   private length = 0
   private readonly keys: string[] = []
   private readonly keyNumbers = new Map<string, number>()
-  /** Only of arrivals whose task id is not their key. */
+  /** Task ids by arrival index, stored only where they differ from the idempotency key. */
   private readonly taskIds = new Map<number, string>()
 
   get count(): number {
@@ -187,7 +187,7 @@ export class Arrivals {
       lastOfKey[key] = i
       if (last === -1) continue
       const attempt = columns.attempt[i] ?? 0
-      // Attempts are kept only for keys that came more than once: few.
+      // To save memory, track attempt numbers only for keys that arrived more than once.
       const attempts = seen.get(key) ?? new Set([columns.attempt[last] ?? 0])
       seen.set(key, attempts)
       if (attempts.has(attempt)) repeatedAttempts += 1

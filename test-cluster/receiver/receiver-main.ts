@@ -1,8 +1,9 @@
-// A receiver as a process of its own, with its own event loop, for benchmarks.
+// Runs the test receiver as a separate process, so that benchmarks do not share its event loop.
 //   node receiver-main.ts [--port 0] [--host 127.0.0.1] [--status 200] [--delay-ms 0]
-// Prints one JSON line with its port when it listens, and one with its statistics on SIGTERM.
-// Control, by requests without a webhook-id: GET /stats, GET /wait?count=1000, POST /clear, and
-// POST /answer with an Answer as JSON, for all requests from then on.
+// It prints a JSON line with its port when it listens, and another with its statistics on SIGTERM.
+//
+// Requests without a webhook-id header control it: GET /stats, GET /wait?count=1000, POST /clear,
+// and POST /answer, whose JSON body is the `Answer` for all later webhooks.
 
 import { parseArgs } from 'node:util'
 import type { ReceivedRequest } from './receiver-request.ts'

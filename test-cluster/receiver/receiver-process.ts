@@ -1,5 +1,4 @@
-// Starts a receiver as a process of its own and asks it for its statistics.
-// Owns: the child.  Does not: know what it does (receiver-main.ts).
+// Starts the test receiver (receiver-main.ts) as a child process, and controls it over HTTP.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { extname, join } from 'node:path'
@@ -35,7 +34,7 @@ export class ReceiverProcess {
     return (await this.ask('stats')) as ProcessStats
   }
 
-  /** Resolves when so many have arrived since the start or the last `clear`. */
+  /** Resolves when `count` webhooks have arrived since the start or the last `clear`. */
   async waitForCount(count: number): Promise<ProcessStats> {
     return (await this.ask(`wait?count=${count}`)) as ProcessStats
   }
@@ -44,7 +43,7 @@ export class ReceiverProcess {
     await this.ask('clear', {})
   }
 
-  /** Answers this from now on. */
+  /** Sets the response to all later webhooks. */
   async answer(answer: Answer): Promise<void> {
     await this.ask('answer', answer)
   }

@@ -1,6 +1,5 @@
-// HTTP/1.1 requests out of a stream of bytes, as far as a receiver of webhooks needs them.
-// Owns: where a request begins and ends, and the few headers that are looked at.  Does not: chunked
-// bodies (schedd never sends them), answers.
+// A minimal HTTP/1.1 request parser for the test receiver. It reads only the headers that tests
+// need, and does not support chunked bodies, which schedd never sends.
 
 export interface ReceivedRequest {
   readonly method: string
@@ -13,7 +12,7 @@ export interface ReceivedRequest {
   /** The sender wants the connection closed after the answer. */
   readonly isLast: boolean
   readonly body: Buffer
-  /** Everything before the body, as it came. */
+  /** The raw request line and headers. */
   readonly head: string
 }
 
@@ -21,7 +20,8 @@ const headBytesMax = 64 * 1_024
 const empty = Buffer.alloc(0)
 
 /**
- * Feed it bytes; `received` is called for each whole request, within the call. Throws on nonsense.
+ * Parses a byte stream and calls `received` synchronously for each complete request. Throws if the
+ * headers are too long.
  */
 export class RequestReader {
   private readonly received: (request: ReceivedRequest) => void
@@ -35,7 +35,7 @@ export class RequestReader {
   }
 
   read(chunk: Buffer): void {
-    // A long body comes in many chunks: joined once, when all of it is there.
+    // Collect the chunks of a long body, and concatenate them only once all have arrived.
     if (this.neededBytes > 0) {
       this.parts.push(chunk)
       this.partsBytes += chunk.length
@@ -58,7 +58,8 @@ export class RequestReader {
       const request = parseHead(bytes.toString('latin1', 0, headEnd))
       const end = headEnd + 4 + request.contentLength
       if (end > bytes.length) {
-        // Parsed again when the rest is there: rare, and simpler than keeping it.
+        // The headers are parsed again once the body is complete. That is rare, and keeps this
+        // simple.
         this.parts = [bytes]
         this.partsBytes = bytes.length
         this.neededBytes = end
@@ -73,7 +74,7 @@ export class RequestReader {
   }
 }
 
-/** The value of any header, '' if there is none. */
+/** Returns the value of a header, or '' if it is absent. */
 export function headerOf(head: string, name: string): string {
   const match = new RegExp(`\r\n${name}:[ \t]*([^\r]*)`, 'i').exec(head)
   return match?.[1] ?? ''
@@ -82,7 +83,7 @@ export function headerOf(head: string, name: string): string {
 let lastInstant = ''
 let lastInstantMs = 0
 
-/** A burst shares its due time. */
+/** Parses a timestamp. The last result is cached, because the tasks of a burst share a due time. */
 function instantMs(text: string): number {
   if (text !== lastInstant) {
     lastInstant = text
@@ -109,7 +110,9 @@ class ParsedHead implements ReceivedRequest {
   }
 }
 
-/** One pass over the lines; only names of a length that matters are looked at. */
+/**
+ * Parses the headers in one pass, and skips names that are too short or too long to be relevant.
+ */
 function parseHead(head: string): ParsedHead {
   const request = new ParsedHead(head)
   const space = head.indexOf(' ')
@@ -130,7 +133,7 @@ function parseHead(head: string): ParsedHead {
 
 function readHeader(request: ParsedHead, name: string, value: () => string): void {
   if (name === 'webhook-id') {
-    // A full stop would end the id in what is signed (Standard Webhooks 1.0.0).
+    // The sender escapes dots, which separate the signed fields in Standard Webhooks 1.0.0.
     request.taskId = value().replaceAll('%2E', '.')
     if (request.idempotencyKey === '') request.idempotencyKey = request.taskId
   } else if (name === 'idempotency-key') request.idempotencyKey = value()

@@ -1,6 +1,5 @@
-// A receiver of webhooks that costs next to nothing and misbehaves as told.
-// Owns: its server and connections, and the waiters for arrivals.  Does not: know schedd; it only
-// looks at headers. By its own clock it is the witness of what was delivered when.
+// A lightweight webhook receiver for tests and benchmarks, with scriptable responses. It records
+// every delivery with its own clock, as evidence that is independent of schedd.
 //   TESTRECEIVER-1. An arrival is recorded when its last byte is read, before any answer.
 
 import { once } from 'node:events'
@@ -16,11 +15,13 @@ export { headerOf, type ReceivedRequest } from './receiver-request.ts'
 export interface ReceiverOptions {
   readonly host?: string
   readonly port?: number
-  /** Asked once for each arrival, after it was recorded; `undefined` is the default answer. */
+  /** Chooses the response after an arrival is recorded. Undefined means an empty 200. */
   readonly respond?: (request: ReceivedRequest, arrival: number) => Answer | undefined
   /** Whether bodies are hashed. */
   readonly hashBodies?: boolean
-  /** Requests that are not recorded: control. True if it was one, and will be answered. */
+  /**
+   * Handles requests without a webhook-id, which are not recorded. Returns true if it will respond.
+   */
   readonly control?: (request: ReceivedRequest, answer: (answer: Answer) => void) => boolean
 }
 
@@ -36,7 +37,7 @@ export class Receiver {
   private readonly server: Server
   private readonly furtherServers: Server[] = []
   private readonly sockets = new Set<Socket>()
-  private waiters: { isIt: () => boolean; resolve: () => void }[] = []
+  private waiters: { isMet: () => boolean; resolve: () => void }[] = []
   connections = 0
 
   constructor(options: ReceiverOptions) {
@@ -51,7 +52,7 @@ export class Receiver {
     })
   }
 
-  /** Resolves with the URL of one more port, which is another host to a sender. */
+  /** Listens on an additional port, which a sender treats as another host, and returns its URL. */
   async listenFurther(): Promise<string> {
     const { host = '127.0.0.1' } = this.options
     const server = createServer({ noDelay: true }, (socket) => this.accept(socket))
@@ -111,13 +112,15 @@ export class Receiver {
     return found
   }
 
-  /** Asked again at each arrival and whenever a connection opens or closes. */
-  async wait(isIt: () => boolean): Promise<void> {
-    if (isIt()) return
-    await new Promise<void>((resolve) => this.waiters.push({ isIt, resolve }))
+  /**
+   * Waits for a condition, which is checked at each arrival and when a connection opens or closes.
+   */
+  async wait(isMet: () => boolean): Promise<void> {
+    if (isMet()) return
+    await new Promise<void>((resolve) => this.waiters.push({ isMet, resolve }))
   }
 
-  /** Cuts all connections and listens no longer. */
+  /** Destroys all connections and stops listening. */
   async close(): Promise<void> {
     for (const socket of this.sockets) socket.destroy()
     for (const server of [this.server, ...this.furtherServers]) {
@@ -173,7 +176,7 @@ export class Receiver {
   }
 
   private wake(): void {
-    const ready = this.waiters.filter((waiter) => waiter.isIt())
+    const ready = this.waiters.filter((waiter) => waiter.isMet())
     if (ready.length === 0) return
     this.waiters = this.waiters.filter((waiter) => !ready.includes(waiter))
     for (const waiter of ready) waiter.resolve()

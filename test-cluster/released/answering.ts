@@ -1,4 +1,5 @@
-// The receiver of the stored tasks: what it answers is the path of the target.
+// The webhook receiver for the tasks in the data recorded from earlier releases. The URL's path
+// selects the response.
 
 import type { TestContext } from 'node:test'
 import {
@@ -23,7 +24,7 @@ const answers: Readonly<Record<string, (attempt: number) => Answer>> = {
 
 export interface AnsweringReceiver {
   readonly receiver: Receiver
-  /** All that came, in order. */
+  /** All received requests, in order. */
   readonly requests: ReceivedRequest[]
 }
 
@@ -32,13 +33,13 @@ const snooze: Answer = {
   headers: { 'task-snooze-until': '2027-03-30T06:00:00Z' },
 }
 
-/** Less than a test may take. */
+/** This is shorter than a test's timeout. */
 const portWaitMsMax = 200_000
 
 interface Answering {
-  /** An attempt that was put off does not count, so `/snooze` has to be told that it is later. */
+  /** Makes `/snooze` succeed. It cannot use the attempt number, because snoozes do not count. */
   readonly isLater: boolean
-  /** 0: a free one. */
+  /** The port to listen on, or 0 for any free port. */
   readonly port: number
 }
 
@@ -48,7 +49,7 @@ export async function startAnswering({ isLater, port }: Answering): Promise<Answ
     host: receiverHost,
     port,
     respond: (request) => {
-      // Its bytes are those of the connection, which are read over.
+      // Copy the body, because it points into the connection's buffer.
       requests.push({ ...request, body: Buffer.from(request.body) })
       if (request.path === '/snooze') return isLater ? {} : snooze
       return answers[request.path]?.(request.attempt) ?? { status: 404 }
@@ -57,7 +58,10 @@ export async function startAnswering({ isLater, port }: Answering): Promise<Answ
   return { receiver, requests }
 }
 
-/** The fixtures name their port, so a run in another checkout may have it: this waits for it. */
+/**
+ * Starts the receiver for a test, waiting for the port if necessary. The recorded tasks contain a
+ * fixed port, which a test run in another checkout may be using.
+ */
 export async function answeringFor(
   t: Pick<TestContext, 'after'>,
   port = 0,

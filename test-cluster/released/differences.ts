@@ -1,12 +1,12 @@
-// What of an answer is not as it was recorded, by the place of each difference.
-// Owns: what may differ, each with its reason.  Does not: ask (questions.ts).
+// Compares the API responses recorded from an earlier release with those that the current code
+// gives for the same data. It also lists the accepted differences, each with its reason.
 
 import type { IsNewField } from './released-fields.ts'
 import type { Json, JsonObject } from './rest.ts'
 
 interface MayDiffer {
   readonly place: RegExp
-  /** What was recorded there, as JSON; anything when not given. */
+  /** If set, the difference is accepted only if the recorded value, as JSON, matches. */
   readonly was?: RegExp
   readonly reason: string
 }
@@ -22,7 +22,7 @@ const mayDiffer: readonly MayDiffer[] = [
   { place: /\.lastUsedTime$/, reason: 'asking with a key is using it' },
   { place: /\.stats\.workerCount$/, reason: 'a node knows of a worker only once it has polled' },
   { place: /\.leaseExpireTime$/, reason: 'a new leader gives each lease its full time again' },
-  // What ran is compared in the list of tasks.
+  // The occurrences that did run are also compared in the list of tasks.
   {
     place: /\/occurrences.*\.(endTime|expireTime)$/,
     reason: 'times that did not run are told as of now',
@@ -59,12 +59,12 @@ const mayDiffer: readonly MayDiffer[] = [
 ]
 
 interface Comparison {
-  /** Absent: the whole answer. */
+  /** The path of the compared value. It is absent for the whole response. */
   readonly place?: string
   readonly isNewField: IsNewField
 }
 
-/** One line for each difference; none if all is as it was. */
+/** Returns one line for each difference that is not accepted. */
 export function differences(recorded: Json, now: Json, at: Comparison): readonly string[] {
   const { place = '' } = at
   if (Array.isArray(recorded) && Array.isArray(now)) {
@@ -79,7 +79,7 @@ export function differences(recorded: Json, now: Json, at: Comparison): readonly
   return [`${place}: was ${shown(recorded)}, is ${shown(now)}`]
 }
 
-/** The list of operations had been in the order of their random ids, and is newest first now. */
+/** Sorts operations by id. Earlier releases listed them that way, and now the newest is first. */
 function comparable(list: readonly Json[], place: string): readonly Json[] {
   if (!place.endsWith('operations.operations')) return list
   const idOf = (one: Json): string => JSON.stringify(isObject(one) ? one['operationId'] : one)
@@ -111,7 +111,7 @@ function ofObjects(
   return found
 }
 
-/** Lists that are empty were left out. */
+/** Earlier releases omitted empty lists. */
 const isEmptyList = (value: Json): boolean => Array.isArray(value) && value.length === 0
 
 const isObject = (value: Json): value is JsonObject =>

@@ -1,4 +1,4 @@
-// Promises about the results of tasks and about their attempts.
+// Checks the manual's promises about task results and attempts against a test case's history.
 
 import { type Delivery, type History, type Run, secondsOf } from '../history.ts'
 import { amounts, type Case } from '../options.ts'
@@ -22,7 +22,7 @@ const reasonsByState: Readonly<Record<string, readonly string[]>> = {
   EXPIRED: ['START_DEADLINE'],
 }
 
-/** Every attempt with the one after it. */
+/** Yields each pair of consecutive attempts, with their run and the index of the first. */
 function* successions({ runs }: History): Iterable<[Run, Delivery, Delivery, number]> {
   for (const run of runs) {
     for (const [at, next] of run.deliveries.slice(1).entries()) {
@@ -31,7 +31,7 @@ function* successions({ runs }: History): Iterable<[Run, Delivery, Delivery, num
   }
 }
 
-/** Whether the case and the attempts give the run its reason to fail. */
+/** Returns true if the case's options and the attempts justify the run's failure reason. */
 function mayFail(h: History, run: Run): boolean {
   const { c } = h
   const last = run.deliveries.at(-1)

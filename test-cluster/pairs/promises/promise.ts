@@ -1,14 +1,15 @@
-// A promise of the manual, and what several of them take from the manual or a history.
+// A promise is a statement in the manual that the pairwise tests check against the history of every
+// case. This file defines the type, and the model of retries and timing that the checks share.
 
 import type { Delivery, History, Run, Span } from '../history.ts'
 import { amounts, type Case, type ScheduleCase, type TaskCase } from '../options.ts'
 
-/** Whether it holds in one instance, and what to say if not. */
+/** The result of one check, and the message to print if it failed. */
 export type Verdict = readonly [holds: boolean, otherwise: string]
 
 export interface ManualPromise {
   readonly name: string
-  /** The page that makes it, from the project's root, and a few of its words. */
+  /** The page that makes the promise, relative to the project's root, and a short quotation. */
   readonly cites: readonly [page: string, words: string]
   readonly judge: (history: History) => Iterable<Verdict>
 }
@@ -25,7 +26,7 @@ export const ofSchedules =
   ({ c, ...rest }) =>
     c.subject === 'schedule' ? judge({ c, ...rest }) : []
 
-/** Seconds between a decision and what a receiver or a client sees of it. */
+/** The tolerance, in seconds, between a decision and when a receiver or client observes it. */
 export const slack = 0.3
 
 export const timeoutOf = (c: Case): number => c.attemptTimeout || 30
@@ -35,7 +36,7 @@ export function jitterOf(c: Case): number {
   return c.jitter === 'none' || isOrdered ? 0 : amounts.jitter
 }
 
-/** The earliest that it may start: a second request with its dedupe key may have moved it. */
+/** Returns the run's earliest start, which a second request with its dedupe key may have moved. */
 export function dueOf({ c, runs, replies }: History, run: Run): number {
   const isMoved = c.subject === 'tasks' && (c.dedupe === 'REPLACE' || c.dedupe === 'DEBOUNCE')
   if (!isMoved || run !== runs[amounts.dedupedTask] || replies['duplicate'] !== 'existing') {
@@ -47,12 +48,15 @@ export function dueOf({ c, runs, replies }: History, run: Run): number {
 export const losesNode = ({ event }: Case): boolean =>
   event === 'outage' || event === 'failover' || event === 'restart'
 
-/** Whether schedd may never have learnt how it ended. */
+/** Returns true if schedd may never have learned the attempt's outcome. */
 export function isInDoubt({ c, event }: History, { from, until, ending }: Delivery): boolean {
   return ending === 'lost' || (losesNode(c) && until >= event.from - slack && from <= event.until)
 }
 
-/** What follows an attempt by the manual, if the limits of the retry policy allow. */
+/**
+ * Returns what should follow an attempt according to the manual, ignoring retry limits. `free` is a
+ * retry that does not count as an attempt.
+ */
 export function sequelOf(c: Case, { ending }: Delivery): 'done' | 'failed' | 'retry' | 'free' {
   const isSnooze = ending === 'snooze' && (c.target === 'worker' || c.retryAfter !== 'ignored')
   const isOnce = c.guarantee === 'AT_MOST_ONCE'
@@ -64,11 +68,11 @@ export function sequelOf(c: Case, { ending }: Delivery): 'done' | 'failed' | 're
   return c.rule === 'FAIL' && (ending === 'error' || ending === 'timeout') ? 'failed' : 'retry'
 }
 
-/** The attempts that the retry policy counts. */
+/** Returns the attempts that count towards the retry policy's limit. */
 export const countedOf = (c: Case, deliveries: readonly Delivery[]): Delivery[] =>
   deliveries.filter((one) => sequelOf(c, one) !== 'free')
 
-/** The least and the most that the attempt at this position is waited after. */
+/** Returns the minimum and maximum wait, in seconds, after the attempt at `position`. */
 export function waitAfter(h: History, run: Run, position: number): readonly [number, number] {
   const { c } = h
   const before = run.deliveries.slice(0, position + 1)
@@ -88,7 +92,7 @@ export function waitAfter(h: History, run: Run, position: number): readonly [num
   return isRuled ? [amounts.ruleBackoff, amounts.ruleBackoff] : [least, most]
 }
 
-/** How many of the spans hold this moment. */
+/** Counts the spans that contain the time `at`. */
 export const countAt = (spans: readonly Span[], at: number): number =>
   spans.filter(({ from, until }) => from <= at && at < until).length
 

@@ -1,9 +1,9 @@
-// Promises about what a queue admits, keeps and reports.
+// Checks the manual's promises about what a queue admits, keeps and reports.
 
 import { amounts, timetable } from '../options.ts'
 import { dueOf, hasRun, jitterOf, losesNode, type ManualPromise, ofTasks } from './promise.ts'
 
-/** Counts "are enforced every few seconds". */
+/** The seconds allowed for limits that, as the manual says, "are enforced every few seconds". */
 const lookAgain = 12
 
 export const queuePromises: readonly ManualPromise[] = [
@@ -37,7 +37,7 @@ export const queuePromises: readonly ManualPromise[] = [
     *judge({ c, runs, keptCount }) {
       if (c.retention !== 'count') return
       const isOfQueue = c.subject === 'tasks' || c.policiesOn === 'queue'
-      // "Dead letters have their own settings."
+      // Do not count dead letters, which have their own retention settings.
       const dead = runs.filter(({ isKept, state }) => isKept && state === 'FAILED').length
       const kept = (isOfQueue ? keptCount : runs.filter(({ isKept }) => isKept).length) - dead
       const isDeleted = c.subject === 'schedule' && (c.event === 'cancel' || c.deleteAfter > 0)

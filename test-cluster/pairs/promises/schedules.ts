@@ -1,4 +1,4 @@
-// Promises about the occurrences of a schedule.
+// Checks the manual's promises about the occurrences of a schedule.
 
 import type { History, Run, Span } from '../history.ts'
 import { amounts, type ScheduleCase, timetable } from '../options.ts'
@@ -17,7 +17,7 @@ type Story = History<ScheduleCase>
 const roomOf = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
 const isOverlap = ({ reason }: Run): boolean => reason === 'OVERLAP' || reason === 'BUFFER_FULL'
 
-/** When the schedule has paused by itself: from so many failures in a row to a resumption. */
+/** Returns the periods in which the schedule paused itself after consecutive failures. */
 function selfPauses({ c, runs, end }: Story): Span[] {
   const ends = runs.filter(({ state }) => state === 'FAILED' || state === 'COMPLETED')
   const spans: Span[] = []
@@ -33,7 +33,9 @@ function selfPauses({ c, runs, end }: Story): Span[] {
   return spans
 }
 
-/** The occurrences that the event has kept from being decided, if they are to be caught up with. */
+/**
+ * Returns the occurrences that fell due during the event and are subject to the catch-up policy.
+ */
 function piledUp(h: Story): Run[] {
   const { c, runs, event } = h
   const isSure = c.event === 'outage' || c.event.includes('catch up')
@@ -41,7 +43,7 @@ function piledUp(h: Story): Run[] {
   return runs.filter(({ due }) => due > event.from && due < timetable.eventUntil)
 }
 
-/** Why the catch-up policy leaves out one of them; '': it does not. */
+/** Returns the reason why the catch-up policy should skip `run`, or '' if it should not. */
 function missedReason(h: Story, run: Run): string {
   const { c, event } = h
   const all = piledUp(h)
@@ -105,7 +107,8 @@ export const schedulePromises: readonly ManualPromise[] = [
       const { c, event } = h
       const own = selfPauses(h)
       const asked = c.event.startsWith('pause') ? [event] : []
-      // A resumption by hand ends the schedule's own pause, and forgives the failures before it.
+      // A manual resume also ends an automatic pause and resets the failure count, so skip cases
+      // that have both kinds of pause.
       const isPlain = asked.length === 0 || own.length === 0
       for (const run of isPlain ? h.runs : []) {
         const isPaused = countAt([...own, ...(c.event === 'pause' ? asked : [])], run.due) > 0
@@ -135,7 +138,8 @@ export const schedulePromises: readonly ManualPromise[] = [
       }
       for (const { life, deliveries } of c.overlap === 'ALLOW_ALL' ? [] : started) {
         yield [countAt(lives, life.from + 0.01) <= roomOf(c), `too many runs at ${life.from}`]
-        // A terminated run learns of its end after the next has begun.
+        // A terminated run is notified only after the next run has begun, so their attempts may
+        // overlap.
         const all = c.overlap === 'TERMINATE_OTHER' ? [] : started.flatMap((one) => one.deliveries)
         for (const { from } of deliveries) {
           yield [countAt(all, from) <= roomOf(c), `too many attempts at ${from}`]

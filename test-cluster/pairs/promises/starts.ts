@@ -1,4 +1,5 @@
-// Promises about when tasks start: never early, within the limits, in order, and without idling.
+// Checks the manual's promises about when tasks start: never early, within the limits, in order,
+// and without needless waiting.
 
 import type { Delivery, History, Run, Span } from '../history.ts'
 import { amounts, timetable } from '../options.ts'
@@ -17,14 +18,14 @@ import {
   waitAfter,
 } from './promise.ts'
 
-/** Seconds that a task may wait for no reason that the manual gives. */
+/** The seconds that a task may wait without a documented reason. */
 const idleMax = 1.5
-/** Until a lease that nobody renews or reports on has ended. */
+/** The seconds after which an abandoned lease has certainly expired. */
 const leaseLingers = leaseTtl + 6
 const interval = 1 / amounts.ratePerSecond
 const slowStart = 10
 
-/** Until schedd knows that the attempt is over. */
+/** Returns the period from the attempt's start until schedd knows that it has ended. */
 function held(h: History, delivery: Delivery): Span {
   const { from, until, ending } = delivery
   if (isInDoubt(h, delivery)) return { from, until: Math.max(until, h.event.until) + leaseLingers }
@@ -32,7 +33,9 @@ function held(h: History, delivery: Delivery): Span {
   return { from, until: until + (isUnreported ? heartbeatEvery : 0) }
 }
 
-/** When the manual lets something other than its own times hold this run back. */
+/**
+ * Returns the periods in which the manual allows this run to be delayed, for example by a limit.
+ */
 function hindrances(h: History, run: Run): Span[] {
   const { c, event, runs, deliveries } = h
   const spans = run.deliveries.map((one) => held(h, one))
@@ -61,7 +64,7 @@ function hindrances(h: History, run: Run): Span[] {
   return spans
 }
 
-/** The seconds of a wait that no span explains. */
+/** Returns how many seconds of `wait` are not covered by any of the spans. */
 function idleIn(wait: Span, spans: readonly Span[]): number {
   const step = 0.1
   let idle = 0
@@ -110,7 +113,7 @@ export const startPromises: readonly ManualPromise[] = [
     cites: ['proto/sched/v1/task.proto', 'EXPIRED if it has not started this long after'],
     *judge(h) {
       const { c, event } = h
-      // "A start deadline is checked when it is the task's turn."
+      // With an ordering key, the start deadline is checked only when it is the task's turn.
       if (c.subject === 'tasks' && c.isOrdered) return
       for (const run of h.runs.filter(({ state }) => state === 'EXPIRED')) {
         const deadline = Math.max(dueOf(h, run) + jitterOf(c) + c.startDeadline, run.life.from)
@@ -130,7 +133,8 @@ export const startPromises: readonly ManualPromise[] = [
         }
         if (!c.limit.endsWith('rate')) continue
         for (const [first, { from: since }] of deliveries.slice(0, at).entries()) {
-          // The bucket's token, and one that the shard had taken from it.
+          // Allow a burst of two: one token in the bucket, and one that the shard had already
+          // taken.
           const allowed = 2 + (from - since + slack) / interval
           yield [at - first + 1 <= allowed, `too many attempts started from ${since} to ${from}`]
         }
@@ -168,7 +172,8 @@ export const startPromises: readonly ManualPromise[] = [
       const favoured = runs[amounts.favouredTask]
       const from = favoured?.deliveries[0]?.from
       if (c.favour === 'none' || c.isOrdered || c.jitter !== 'none' || from === undefined) return
-      // One of the three others may be under way before it waits; then their key has one turn.
+      // One of the three other tasks may start before the favoured task is waiting. With fairness,
+      // their key then gets one more turn.
       const room = c.favour === 'fairness' ? 2 : Number(c.time === 'delay')
       const before = runs.filter(
         ({ deliveries }) => (deliveries[0]?.from ?? Infinity) < from - slack,

@@ -1,13 +1,13 @@
-// The promise that options which defeat each other are named, and no others.
+// Checks the manual's promise that the API warns about conflicting options, and about no others.
 
 import type { Case } from '../options.ts'
 import type { ManualPromise } from './promise.ts'
 
-/** The last part of a field that a warning must name, and when. */
+/** Maps the last segment of each field's path to whether a warning about it is expected. */
 function doubtsAbout(c: Case): Readonly<Record<string, boolean>> {
   const isOwn = c.policiesOn === 'task'
   const isOnce = c.guarantee === 'AT_MOST_ONCE'
-  // Two waits of seven seconds, in an age of twelve.
+  // Two waits of seven seconds do not fit into a maximum age of twelve.
   const isCutShort = c.maxAge > 0 && c.backoff === 'constant' && c.rule !== 'RETRY'
   const ofTask = {
     max_attempts: c.maxAttempts === 3 && ((isOwn && isOnce) || isCutShort),

@@ -1,5 +1,5 @@
-// The same steps once more beside the first: in other namespaces, as of another day, and for
-// another receiver.
+// Adapts the API calls (steps) that create the compatibility test data, so that they can run again
+// on the same cluster, with other namespaces, dates and another receiver.
 
 import { receiverHost, receiverPort, type Step } from './step.ts'
 
@@ -9,11 +9,11 @@ const inBodies = new RegExp(`"namespace":"(${names})"`, 'g')
 const instants = /\b20\d\d-\d\d-\d\dT[\d:.]+Z/g
 
 export interface Elsewhere {
-  /** What the names of the namespaces end in. */
+  /** The suffix for the names of the namespaces. */
   readonly ending: string
-  /** How much later all happens than it says there. */
+  /** The offset that is added to every timestamp. */
   readonly laterMs: number
-  /** Of the receiver. */
+  /** The receiver's port. */
   readonly port: number
 }
 
@@ -32,7 +32,7 @@ export function elsewhere(
 const idInBody = /"(?:task|schedule|queue|calendar|secret|credential|connection)Id":"([^"]+)"/
 const idInPath = /\/v1\/namespaces\/[^/]+\/\w+\/([^/:]+)/
 
-/** Steps about the same thing, in their order; different things can be made at the same time. */
+/** Splits the steps into one ordered chain per resource. Different chains can run concurrently. */
 export function chainsOf(steps: readonly Step[]): readonly (readonly Step[])[] {
   const chains = new Map<string, Step[]>()
   for (const [at, step] of steps.entries()) {

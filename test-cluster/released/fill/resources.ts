@@ -1,5 +1,5 @@
-// Everything that is neither a task nor a schedule: namespaces, queues, calendars, secrets, keys.
-// All secrets in here were made up for this file.
+// The API calls that create the compatibility test data other than tasks and schedules, such as
+// namespaces, queues, calendars and keys. All secrets here are made up.
 
 import { receiverHost, type Step } from './step.ts'
 
@@ -44,7 +44,7 @@ const namespaces: readonly Step[] = [
   { call: 'DELETE /v1/namespaces/gone' },
 ]
 
-/** Its text is recorded, to be used again. */
+/** The recording saves this key's secret, so that later tests can use it. */
 export const editorKey: Step = {
   call: 'POST /v1/apiKeys',
   body: {
@@ -213,7 +213,7 @@ const targets: readonly Step[] = [
   },
 ]
 
-/** What is in one of these may need what is in those before it. */
+/** The steps in phases. A phase may depend on the resources of earlier phases. */
 export const resourceKinds: readonly (readonly Step[])[] = [
   namespaces,
   [...access, ...calendars, ...secrets, ...credentials],
