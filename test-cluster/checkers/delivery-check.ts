@@ -1,7 +1,6 @@
-// What was acknowledged against what arrived and what is on record: the judge of cluster tests.
-// Owns: the rules. It is pure.  Does not: talk to anyone.
-// The rules carry the numbers of the invariants as far as a witness outside can see
-// them: nothing lost, never early, no repetition but of an attempt whose executor died with it.
+// Compares the tasks that a cluster acknowledged with the webhooks that arrived and the attempts
+// that it recorded. No task may be lost or early, and an attempt may be repeated only if the node
+// that executed it was killed. These functions do no I/O.
 
 import type { Arrival } from '../receiver/receiver-arrivals.ts'
 
@@ -19,9 +18,9 @@ export interface AttemptOnRecord {
 
 export interface Kill {
   readonly nodeId: number
-  /** By the clock of the receiver: after the process was gone. */
+  /** The time on the receiver's clock just after the process was gone. */
   readonly atMs: number
-  /** Set if the process only stood still, and went on at this time. */
+  /** If the process was only paused, the time at which it resumed. */
   readonly untilMs?: number
 }
 
@@ -31,17 +30,17 @@ const readLagMs = 100
 const busyReadLagMsMax = 3_000
 
 export interface DeliveryReport {
-  /** Acknowledged, but never arrived. */
+  /** The tasks that were acknowledged but never arrived. */
   readonly missing: string[]
-  /** Arrived, but neither acknowledged nor unknown. */
+  /** The tasks that arrived although the test never tried to create them. */
   readonly strangers: string[]
-  /** One sentence for each arrival that is wrong in itself or after the ones before it. */
+  /** A message for each arrival that is invalid, or inconsistent with earlier ones. */
   readonly faults: string[]
   /** Arrivals of the tasks that came more than once, in order. */
   readonly repeated: Map<string, Arrival[]>
 }
 
-/** `unknown` tasks may arrive or not; for whatever arrives the same rules hold. */
+/** Checks all arrivals. `unknown` tasks got no acknowledgement, so they need not arrive. */
 export function checkDeliveries(
   acknowledged: ReadonlyMap<string, DueTask>,
   arrivals: Iterable<Arrival>,
@@ -92,8 +91,8 @@ function arrivalFaults(taskId: string, list: readonly Arrival[], due: DueTask): 
 }
 
 /**
- * Why the arrivals of one task are more than there should be, one sentence each; none if every
- * arrival but the last was of an attempt that was lost with its executor.
+ * Returns a message for each unjustified repetition of one task. Every arrival but the last must
+ * belong to an attempt whose executor was killed.
  */
 export function unexplainedRepetitions(
   arrivals: readonly Arrival[],
@@ -146,7 +145,7 @@ function wasSentBefore(kill: Kill, arrival: Arrival, { startTime }: AttemptOnRec
   return kill.untilMs === undefined && startTime !== undefined && startTime.getTime() <= kill.atMs
 }
 
-/** A list for an error: how many, and the first few. */
+/** Formats a list for an error message, as its length and its first few items. */
 export function some(list: readonly string[], shown = 5): string {
   const rest = list.length > shown ? `, and ${list.length - shown} more` : ''
   return `${list.length}: ${list.slice(0, shown).join('; ')}${rest}`

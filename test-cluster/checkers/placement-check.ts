@@ -1,5 +1,4 @@
-// What tests of nodes and replicas wait for and look at.
-// Owns: the questions.  Does not: change anything.
+// Read-only helpers for tests that add nodes or move replicas.
 
 import assert from 'node:assert/strict'
 import type { SchedulerClient } from '#sdk'
@@ -10,7 +9,7 @@ export async function succeeded(client: SchedulerClient, id: string | undefined)
   await eventually(
     'the operation ends',
     async () => {
-      // Well within the time of a call, also where the nodes have little of the machine.
+      // Stay well within the call's deadline, even on a busy machine.
       const { operation } = await client.call('WaitOperation', {
         operationId: id ?? '',
         timeout: { seconds: 1 },
@@ -22,7 +21,7 @@ export async function succeeded(client: SchedulerClient, id: string | undefined)
   )
 }
 
-/** Of the directory and of each shard the nodes with a replica: `1 2 3`. */
+/** Returns the replicas' nodes, such as `1 2 3`, for the metadata group and for each shard. */
 export async function replicasOf(client: SchedulerClient): Promise<readonly string[]> {
   const { shards } = await client.call('ListShards', {})
   return shards.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join(' '))

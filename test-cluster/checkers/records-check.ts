@@ -1,5 +1,4 @@
-// What the cluster has on record, asked through its API, against what should be there.
-// Owns: the questions.  Does not: judge arrivals (delivery-check.ts).
+// Reads tasks and attempts through a cluster's API, and compares them with what a test expects.
 
 import type { SchedulerClient, Task, TaskState } from '#sdk'
 import { type AttemptOnRecord, type Kill, unexplainedRepetitions } from './delivery-check.ts'
@@ -20,7 +19,9 @@ export async function listAll(
   return tasks
 }
 
-/** For `eventually`: true when all of them are at their end; throws when one is not on record. */
+/**
+ * A condition for `eventually`: all expected tasks are in the state `end`. Throws if one is lost.
+ */
 export async function openTasks(
   client: SchedulerClient,
   expected: ReadonlyMap<string, unknown>,
@@ -37,7 +38,7 @@ export async function openTasks(
 }
 
 /**
- * Whether the attempts on record explain every repeated arrival; one sentence for each that is not.
+ * Returns a message for each repeated arrival that the recorded attempts and kills do not explain.
  */
 export async function repetitionFaults(
   client: SchedulerClient,

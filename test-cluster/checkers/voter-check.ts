@@ -1,25 +1,25 @@
-// Waits until a node's replicas vote again, by what the node itself knows.
-// Owns: that question.  Does not: bring them back.
+// Waits until a node's replicas are voters again, for example after it has lost its disk.
 
 import type { TestContext } from 'node:test'
 import type { SchedulerClient } from '#sdk'
 import { clientFor, eventually } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 
-/** Every replica of the node has its vote: what it holds counts. */
+/** Waits until every replica of the node is a voter. */
 export async function untilWhole(
   t: TestContext,
   cluster: ProcessCluster,
   id: number,
 ): Promise<void> {
-  // Others may not have heard yet that it is another member now.
+  // Ask the node itself. The others may not know yet that it has rejoined as a new member.
   const client = clientFor(t, cluster, { endpoints: [cluster.endpoints[id - 1] ?? ''] })
   await eventually(`every replica of node ${id} votes`, () => whatIsNotWhole(client, [id]))
 }
 
 /**
- * Which replicas of these nodes do not vote, and which groups still change: as long as one does, it
- * needs a majority of its former members as well. True: none. Where every shard is on all of them.
+ * Returns true if all replicas of these nodes vote and no membership change is in progress, and
+ * otherwise a description. During a change, a shard also needs a majority of its former members.
+ * This assumes that every shard has a replica on each of the nodes.
  */
 export async function whatIsNotWhole(
   client: SchedulerClient,

@@ -1,4 +1,5 @@
-// Checks that the groups and digests of a fixture (fill/level-10.ts) go on where they had stopped.
+// Checks that the groups and digests in a release's recorded data (fill/level-10.ts) continue from
+// where they stopped.
 
 import assert from 'node:assert/strict'
 import type { ReceivedRequest } from '../receiver/receiver.ts'

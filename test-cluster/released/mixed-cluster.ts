@@ -1,4 +1,5 @@
-// Three nodes that begin as a released version, each of which can be given either version.
+// A cluster for upgrade tests. Its three nodes start on an earlier release, and each can be
+// switched between that release and the current code.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -16,21 +17,24 @@ export type Version = 'released' | 'new'
 
 export interface MixedCluster {
   readonly cluster: ProcessCluster
-  /** Of the released SDK, since clients are upgraded last. */
+  /** A client from the released SDK, because users upgrade their clients last. */
   readonly client: SchedulerClient
   readonly folders: Readonly<Record<Version, string>>
   readonly versionOf: (id: number) => Version
-  /** Restarts the node as a package does: it does not wait until the node is ready. */
+  /** Restarts a node on a version. Like a package upgrade, it does not wait for readiness. */
   readonly install: (id: number, version: Version) => Promise<void>
   /** The versions that became the leader of a shard while a node ran the new one. */
   readonly ledBy: ReadonlySet<Version>
 }
 
 const shardCount = 4
-/** Only names the event that never came. A first start on a busy machine takes over a minute. */
+/**
+ * This generous timeout only serves to name a missing event in the failure. A first start on a busy
+ * machine takes over a minute.
+ */
 export const eventMsMax = 150_000
 
-/** Rejects with a `MissingTool`. */
+/** Rejects with `MissingTool` if the release is not available from the git history. */
 export async function startReleased(t: TestContext, release: Release): Promise<MixedCluster> {
   const released = await unpackReleased(release)
   const keys = mkdtempSync(join(tmpdir(), 'schedd-keys-'))
@@ -67,7 +71,7 @@ export async function startReleased(t: TestContext, release: Release): Promise<M
   return { cluster, client, folders, versionOf, install, ledBy }
 }
 
-/** The replicas of each shard have the same digest. */
+/** Asserts that the replicas of each shard have the same state hash. */
 export async function assertReplicasAgree(client: SchedulerClient): Promise<void> {
   for (let shardId = 1; shardId <= shardCount; shardId += 1) {
     const compared = await eventually(`digests of shard ${shardId}`, async () => {

@@ -1,5 +1,5 @@
-// The queries that some release did not have, or answered in another way. While versions are
-// mixed, each has to give the right answer or say that it cannot.
+// Queries that an earlier release lacked or answered differently. In a cluster with mixed versions,
+// each must either return the right answer or be refused.
 
 import assert from 'node:assert/strict'
 import { eventually } from '../rig/cluster-fixture.ts'
@@ -8,7 +8,7 @@ import { listOf } from './questions.ts'
 import { ask, askAll, type JsonObject, Refused, textOf } from './rest.ts'
 
 const home = '/v1/namespaces/queried'
-/** In order of creation; each is made when the one before has been answered. */
+/** These ids are in creation order, which deliberately differs from their sort order. */
 const pending = Array.from({ length: 12 }, (_, at) => `pending-${(at * 5) % 12}`)
 const dead = ['dead-1', 'dead-2', 'dead-3']
 
@@ -49,7 +49,8 @@ function queriesOf(middleTime: string): Query[] {
       expected: true,
     },
     {
-      // What only older nodes have seen is a gap, and never a count that is too low.
+      // A period that only older nodes observed must be marked incomplete, and not silently
+      // undercounted.
       path: 'history',
       read: (answer) =>
         listOf(answer, 'steps').some((step) => step['incomplete'] === true) ||
@@ -74,8 +75,8 @@ function createdCountOf(answer: JsonObject): number {
 }
 
 /**
- * Fills a namespace that does not change afterwards, and returns what can be asked of it.
- * `port`: of the receiver (answering.ts).
+ * Fills a namespace that does not change afterwards, and returns the queries with their expected
+ * results. `port` is that of the receiver (answering.ts).
  */
 export async function prepareQueries(address: string, port: number): Promise<readonly Query[]> {
   const webhook = (path: string): object => ({
@@ -85,7 +86,7 @@ export async function prepareQueries(address: string, port: number): Promise<rea
   const create = async (task: object): Promise<string> => {
     const answer = await ask(address, `POST ${home}/tasks`, { task })
     const createTime = textOf((answer['task'] as JsonObject)['createTime'])
-    // Tasks of one millisecond on two shards have no order.
+    // Tasks that two shards create in the same millisecond have no defined order.
     await eventually(
       'a later time',
       async () => Date.now() > Date.parse(createTime) + 1 || 'not yet',
@@ -103,7 +104,9 @@ export async function prepareQueries(address: string, port: number): Promise<rea
   return queriesOf(times[pending.length / 2] ?? '')
 }
 
-/** Returns the refusals. A node that is busy or without a leader is asked again. */
+/**
+ * Checks each query's result and returns the refusals. Retries if the node is busy or leaderless.
+ */
 export async function askQueries(address: string, queries: readonly Query[]): Promise<string[]> {
   const refusals: string[] = []
   for (const { path, read, expected } of queries) {

@@ -1,5 +1,5 @@
-// One node whose clock shows another day, over data that is kept between its starts.
-// Owns: the time that it begins at.  Does not: know what it holds.
+// Starts a single node with its clock set to a given date, on a data directory that persists
+// between starts.
 
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -13,11 +13,11 @@ const hook = join(import.meta.dirname, './clock-hook.ts')
 const schedctl = join(import.meta.dirname, '../../cli/main.ts')
 
 export interface NodeAtOptions {
-  /** Holds the key of secrets, and the node's data. */
+  /** The folder for the node's data and the key that encrypts its secrets. */
   readonly directory: string
-  /** What its clock shows when it is started. */
+  /** The time on the node's clock when it starts. */
   readonly atMs: number
-  /** The folder of another version; this one when not given. */
+  /** The source folder of another version to run. The default is the current code. */
   readonly program?: string
   /** The cluster's name. A restored cluster needs another one than the recorded one. */
   readonly name?: string
@@ -29,15 +29,15 @@ export interface NodeAtOptions {
 
 export interface NodeAt {
   readonly cluster: ProcessCluster
-  /** Of its REST API. */
+  /** The address of the node's REST API. */
   readonly address: string
-  /** What its clock shows. */
+  /** Returns the time on the node's clock. */
   readonly nowMs: () => number
 }
 
 export const shardCount = 2
 
-/** Without one a cluster has no keys; made up, like all secrets in this folder. */
+/** A made-up root key. A cluster without one cannot have API keys. */
 export const rootKey: string = 'for-tests-only'.repeat(3)
 
 export async function startNodeAt(options: NodeAtOptions): Promise<NodeAt> {
@@ -73,7 +73,7 @@ export async function startNodeAt(options: NodeAtOptions): Promise<NodeAt> {
   return { cluster, address: cluster.nodes[0]?.admin ?? '', nowMs: () => Date.now() + aheadMs }
 }
 
-/** Returns its path. */
+/** Writes the root key to a file and returns the file's path. */
 export function writeRootKey(directory: string): string {
   const path = join(directory, 'root.key')
   mkdirSync(directory, { recursive: true })

@@ -1,5 +1,5 @@
-// Everything that can be asked of a cluster about what it holds.
-// Owns: the questions.  Does not: judge the answers (differences.ts).
+// Reads everything that a cluster stores through its REST API, so that differences.ts can compare
+// the responses of two versions. A question is the path of a GET request.
 
 import { askAll, type Json, type JsonObject, textOf } from './rest.ts'
 
@@ -23,7 +23,7 @@ const ofNamespace = [
   'schedules:count',
 ]
 
-/** A list, and what each of it is asked in its turn. */
+/** A collection, and the sub-paths to read for each of its items. */
 interface OfEach {
   readonly list: string
   readonly id: string
@@ -36,7 +36,7 @@ const ofEach: readonly OfEach[] = [
   { list: 'queues', id: 'queueId', questions: ['keys', `deadLetters?${full}`] },
 ]
 
-/** Everything, in the order of the questions. */
+/** Returns all responses, sorted by path. */
 export async function askEverything(address: string): Promise<Answers> {
   const all = await answersTo(address, ofCluster)
   const namespaces = listOf(all['namespaces'], 'namespaces').map((one) => textOf(one['namespace']))
@@ -45,7 +45,7 @@ export async function askEverything(address: string): Promise<Answers> {
   return Object.fromEntries(Object.entries(answers).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** The answers by their questions, which are paths below `/v1/`. */
+/** Returns the response for each of the paths, which are relative to `/v1/`. */
 export async function answersTo(address: string, paths: readonly string[]): Promise<Answers> {
   const answers = await Promise.all(paths.map((path) => askAll(address, `GET /v1/${path}`)))
   return Object.fromEntries(paths.map((path, at) => [path, answers[at] ?? {}]))
@@ -64,7 +64,7 @@ async function askNamespace(address: string, namespace: string): Promise<Answers
   return { ...answers, ...(await answersTo(address, paths)) }
 }
 
-/** The objects of a list in an answer; none if it is left out, as empty ones are. */
+/** Returns a list field of a response. An omitted field is an empty list. */
 export function listOf(answer: JsonObject | undefined, name: string): readonly JsonObject[] {
   const list: Json = answer?.[name] ?? []
   return Array.isArray(list) ? (list as readonly JsonObject[]) : []

@@ -1,6 +1,6 @@
-// `npm run released:record`: fills a node of the released version with one of everything, writes
-// down what it says of it, ends it with kill -9, and packs its data.
-// Owns: the order of things.  Does not: know what there is to make (fill/).
+// `npm run released:record` creates the compatibility fixture for the last release. It fills a node
+// of that release with every kind of data (see fill/), records its API responses, kills it with
+// SIGKILL, and archives its data directory.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -43,7 +43,7 @@ async function follow(address: string, steps: readonly Step[]): Promise<void> {
   if (refused.length > 0) throw new Error(`refused:\n${refused.join('\n')}`)
 }
 
-/** Resolves when two rounds of answers are the same. */
+/** Resolves when two consecutive reads of all data give the same responses. */
 async function settled(address: string): Promise<void> {
   let before: Answers = {}
   const isSettled = async (): Promise<true | string> => {
@@ -74,7 +74,7 @@ async function awaitArchive({ cluster }: NodeAt): Promise<void> {
   })
 }
 
-/** The log alone holds nothing when the state on disk has all of it. */
+/** Asserts that the task has not been flushed, so that opening the fixture must replay the log. */
 async function assertOnlyInLog(directory: string, taskId: string): Promise<void> {
   const shards = await readStoredShards(join(directory, 'node-1', 'data', 'state'), shardCount)
   const stored = [...shards.values()].flatMap(({ tasks: found }) => [...found.keys()])
@@ -88,7 +88,7 @@ async function assertOnlyInLog(directory: string, taskId: string): Promise<void>
   )
 }
 
-/** Its lists were read before the last of its tasks were made. */
+/** Drops the responses for a namespace whose lists were read before its last tasks were created. */
 function answersButOf(namespace: string, answers: Answers): Answers {
   const isOther = ([path]: readonly [string, unknown]): boolean =>
     !path.startsWith(`namespaces/${namespace}/`)
@@ -127,7 +127,7 @@ async function record(): Promise<void> {
     await awaitArchive(monday)
     const answers = await askEverything(monday.address)
     await follow(monday.address, lastTasks)
-    // A list would bring them into the state on disk, and so would three seconds.
+    // Read these tasks by id, and quickly. Listing them or waiting three seconds would flush them.
     const last = await answersTo(monday.address, lastQuestions)
     const atMs = monday.nowMs()
     await monday.cluster.killAll()

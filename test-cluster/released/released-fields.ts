@@ -1,12 +1,12 @@
-// Which fields a released API had: an answer may have more of them than it had then.
-// Owns: the names in its schema.
+// Reads the field names from a release's API schema, so that comparisons with its recorded
+// responses can ignore the fields that were added later.
 
 import { readFileSync } from 'node:fs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 import type { Release } from './released-program.ts'
 import { schemaFile } from './stored.ts'
 
-/** A message as the descriptors say it, as far as it is looked at here. */
+/** The parts of a protobuf message descriptor that this file uses. */
 interface Message {
   readonly name?: string
   readonly field?: readonly { readonly jsonName?: string; readonly typeName?: string }[]
@@ -36,7 +36,9 @@ function releasedFields(release: Release): {
 
 export type IsNewField = (place: string, name: string) => boolean
 
-/** Keys of maps, such as labels, are data: another one is a difference. */
+/**
+ * Returns a test for fields added since `release`. Map keys, such as labels, never count as new.
+ */
 export function fieldsNewSince(release: Release): IsNewField {
   const { names, maps } = releasedFields(release)
   return (place, name) => !names.has(name) && !maps.has(place.slice(place.lastIndexOf('.') + 1))

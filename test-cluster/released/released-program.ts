@@ -1,5 +1,5 @@
-// The schedd of a release, out of this repository's history.
-// Owns: which commits were released, and their copies.  Does not: start it.
+// Lists the released commits, and extracts their sources from the git history so that tests can run
+// them.
 
 import { execFile } from 'node:child_process'
 import { existsSync, rmSync, symlinkSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { MissingTool } from '../servers/missing-tool.ts'
 
 const run = promisify(execFile)
 const root = dirname(dirname(import.meta.dirname))
-/** Not in node_modules, where Node refuses to run TypeScript. */
+/** The cache is outside node_modules, because Node refuses to run TypeScript from there. */
 const cache = join(root, '.schedd', 'releases')
 
 export interface Release {
@@ -39,14 +39,15 @@ export const recordedVersions: readonly Release[] = [
   lastRelease,
 ]
 
-/** Whether its fixture also holds the data of `fill/level-10.ts`, and a log archive. */
+/** Returns true if the release's fixture has a log archive and the data of `fill/level-10.ts`. */
 export function hasLevel10({ version }: Release): boolean {
   return isOlder(lastBeforeLevel10.version, version)
 }
 
 /**
- * The folder with its sources, which use the packages that are installed here. It is kept and
- * shared, so nothing may be written into it. Rejects with {@link MissingTool}.
+ * Returns a folder with the release's sources, which use this checkout's node_modules. The folder
+ * is cached and shared, so callers must not write to it. Rejects with {@link MissingTool} if the
+ * commit is unavailable.
  */
 export function unpackReleased({ commit }: Release): Promise<string> {
   return madeOnce(join(cache, commit), async (folder) => {

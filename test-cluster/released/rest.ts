@@ -1,7 +1,5 @@
-// The REST API of one node, as text that anybody can read: what the released version said through
-// it is compared with what is said today.
-// Owns: calls and pages, under the root key unless another is given.  Does not: know what is asked
-// for (questions.ts).
+// A minimal REST client for the compatibility tests. It returns plain JSON, so that the responses
+// of different versions can be compared. Calls use the root key by default.
 
 import { rootKey } from './node-at.ts'
 
@@ -19,7 +17,7 @@ export class Refused extends Error {
   }
 }
 
-/** `call`: the method, a space, and the path. Rejects with {@link Refused}. */
+/** Sends a call such as `GET /v1/namespaces`. Rejects with {@link Refused} on an error status. */
 export async function ask(
   address: string,
   call: string,
@@ -37,7 +35,7 @@ export async function ask(
   return JSON.parse(text) as JsonObject
 }
 
-/** A list to its end: one answer that holds what is on all pages. */
+/** Reads all pages of a list and merges them into one response. */
 export async function askAll(address: string, call: string): Promise<JsonObject> {
   const whole: Record<string, Json> = {}
   for (let token = ''; ; ) {
@@ -54,5 +52,5 @@ export async function askAll(address: string, call: string): Promise<JsonObject>
 
 const mark = (call: string): string => (call.includes('?') ? '&' : '?')
 
-/** A field that holds text; empty if it is left out, as empty ones are. */
+/** Returns a string field's value. The API omits empty strings, so a missing field gives ''. */
 export const textOf = (value: Json | undefined): string => (typeof value === 'string' ? value : '')

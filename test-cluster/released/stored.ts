@@ -1,5 +1,6 @@
-// What a released version left behind: the data of a node that was killed, and what it had said.
-// Owns: the files in the folder of its name.  Does not: make them (record.ts).
+// Reads and writes the fixture of a release: the data directory of a killed node, and that node's
+// last API responses. Each fixture is in a folder named after its version, and record.ts creates
+// it.
 
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -23,11 +24,11 @@ export const schemaFile = (release: Release): string => fileOf(release, 'schema.
 export const backupFolder = 'backups'
 
 export interface Recording {
-  /** What the clock of the node showed when it was asked. */
+  /** The time on the node's clock when the responses were recorded. */
   readonly atMs: number
-  /** Of an editor of `default`; the cluster knows only what it hashes to. */
+  /** An API key with the editor role in `default`. The cluster stores only its hash. */
   readonly editorKey: string
-  /** By which the receiver of `running-reports-later` reports. */
+  /** The token with which the receiver of `running-reports-later` can report the outcome. */
   readonly reportToken: string
   readonly answers: Answers
 }
@@ -36,7 +37,7 @@ export function readRecording(release: Release): Recording {
   return JSON.parse(gunzipSync(readFileSync(answersFile(release))).toString()) as Recording
 }
 
-/** A copy of the data, in a folder that is gone after the test. Rejects with a `MissingTool`. */
+/** Unpacks the data into a temporary folder. Rejects with `MissingTool` without tar or gzip. */
 export async function unpackData(t: Pick<TestContext, 'after'>, release: Release): Promise<string> {
   for (const tool of ['tar', 'gzip']) await installed(tool)
   const directory = mkdtempSync(join(tmpdir(), 'schedd-stored-'))
@@ -48,7 +49,7 @@ export async function unpackData(t: Pick<TestContext, 'after'>, release: Release
 export function writeRecording(release: Release, directory: string, recording: Recording): void {
   mkdirSync(dirname(dataFile(release)), { recursive: true })
   copyFileSync(join(import.meta.dirname, '../../proto/baseline.binpb'), schemaFile(release))
-  // Space is laid out ahead in the log: nothing but zeros, which take none here.
+  // The log's preallocated space is all zeros, so it compresses to almost nothing.
   const parts = ['secrets.key', 'node-1/data', backupFolder]
   const names = ['--sort=name', '--owner=0', '--group=0', '--exclude=schedd.pid']
   execFileSync('tar', ['-C', directory, ...names, '-czf', dataFile(release), ...parts])

@@ -1,11 +1,11 @@
-// What a worker without a stream does with the tasks that are for it.
+// A polling worker for the compatibility test data (`workerTasks` in fill/tasks.ts).
 
 import { eventually } from '../rig/cluster-fixture.ts'
 import { workerTasks } from './fill/tasks.ts'
 import { listOf } from './questions.ts'
 import { ask, type JsonObject, textOf } from './rest.ts'
 
-/** Afterwards one of the tasks is still under way. */
+/** Completes, fails and snoozes one task each, and leaves the fourth running. */
 export async function work(address: string, namespace = 'default'): Promise<void> {
   const home = `POST /v1/namespaces/${namespace}/tasks`
   const lease = { workerId: 'tester', queues: ['work'], maxTasks: 10, leaseTtl: '43200s' }

@@ -1,5 +1,5 @@
-// Loaded into a node before anything else: its wall clock is ahead by the milliseconds in a file,
-// which it reads at its start and at each SIGUSR2.
+// Tests preload this module into a node to shift its wall clock. It reads the offset in
+// milliseconds from a file, at startup and on each SIGUSR2.
 
 import { readFileSync } from 'node:fs'
 

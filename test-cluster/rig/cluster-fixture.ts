@@ -1,6 +1,5 @@
-// What every cluster test begins with: a cluster, a client, a receiver, and their end.
-// Owns: starting and ending them with the test, keeping the data of a failed one.  Does not: know
-// what a test is about.
+// The basic fixtures of the cluster tests: real node processes, a client and a webhook receiver,
+// which are all stopped when the test ends. It also has helpers for waiting.
 
 import { rmSync } from 'node:fs'
 import type { TestContext } from 'node:test'
@@ -8,7 +7,7 @@ import { SchedulerClient, type SchedulerClientOptions } from '#sdk'
 import { type ClusterOptions, ProcessCluster } from '#cli/local-cluster'
 import { type Receiver, type ReceiverOptions, startReceiver } from '../receiver/receiver.ts'
 
-/** The files of a failed test stay where they are if this is set: `SCHEDD_TEST_KEEP=1`. */
+/** With `SCHEDD_TEST_KEEP=1`, the files of a failed test are kept. */
 const keepFiles = process.env['SCHEDD_TEST_KEEP'] === '1'
 
 export interface FixtureOptions {
@@ -23,7 +22,7 @@ export interface Fixture {
   readonly receiver: Receiver
 }
 
-/** A cluster that is ready, a client that knows it, a receiver; all end with the test. */
+/** Starts a cluster, a connected client and a receiver. */
 export async function startFixture(t: TestContext, options: FixtureOptions = {}): Promise<Fixture> {
   const cluster = await clusterFor(t, options.cluster)
   const receiver = await startReceiver(options.receiver)
@@ -34,7 +33,7 @@ export async function startFixture(t: TestContext, options: FixtureOptions = {})
   return { cluster, client, receiver }
 }
 
-/** A cluster that is not started yet; it ends with the test. */
+/** Creates a cluster without starting it. It is killed when the test ends. */
 export async function clusterFor(
   t: TestContext,
   options?: ClusterOptions,
@@ -44,19 +43,19 @@ export async function clusterFor(
     const keeps = keepFiles && !hasPassed(t)
     if (!hasPassed(t)) {
       for (const process of cluster.processes) {
-        // The runner prints only diagnostics that are notes.
+        // Our test runner prints only diagnostics that start with "note:".
         t.diagnostic(`note: last lines of node ${process.id}:\n${process.lastLines()}`)
       }
     }
     for (const process of cluster.processes) process.signal('SIGCONT')
-    // What the tests are about is how nodes die, and one of them is how they stop.
+    // Simply kill the nodes. Graceful shutdown has its own test.
     await cluster.killAll()
     if (!keeps) rmSync(cluster.directory, { recursive: true, force: true })
   })
   return cluster
 }
 
-/** The types of the test runner leave it out. */
+/** The type declarations of node:test omit `passed`. */
 const hasPassed = (t: TestContext): boolean => (t as { readonly passed?: boolean }).passed === true
 
 export function clientFor(
@@ -69,7 +68,10 @@ export function clientFor(
   return client
 }
 
-/** Asks again and again until there is an answer; the last question's result is in the error. */
+/**
+ * Polls `ask` until it returns something other than a string. A string explains why the condition
+ * does not hold yet, and the last one appears in the timeout error.
+ */
 export async function eventually<T>(
   what: string,
   ask: () => Promise<T | string>,
@@ -85,7 +87,7 @@ export async function eventually<T>(
   }
 }
 
-/** Asks again while the answer is this refusal: each node hears of the others in its own time. */
+/** Retries while the error matches `refusal`, because a node may learn of a change late. */
 export function onceHeard<T>(refusal: RegExp, ask: () => Promise<T>): Promise<T> {
   return eventually(`an answer other than ${refusal}`, () =>
     ask().catch((error: Error) => {
@@ -95,7 +97,7 @@ export function onceHeard<T>(refusal: RegExp, ask: () => Promise<T>): Promise<T>
   )
 }
 
-/** Rejects when it takes longer; for waits on events that a bug could keep from coming. */
+/** Rejects if `promise` takes longer than `ms`. Use it for events that a bug could prevent. */
 export async function within<T>(ms: number, what: string, promise: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {

@@ -1,8 +1,7 @@
-// A stream of new tasks, registered while nodes come and go; each is kept with what became of it.
-// Owns: the pace, and the account of what was acknowledged.  Does not: judge deliveries
-// (delivery-check.ts).
-//   LOAD-1. A task is `acknowledged` only if the cluster said so; without an answer it is
-//       `unknown`, and may or may not be delivered.
+// Creates tasks at a steady rate while a test injects faults, and records which of them the cluster
+// acknowledged. checkers/delivery-check.ts compares that record with the deliveries.
+//   LOAD-1. A task is `acknowledged` only if the cluster confirmed it. Otherwise it is `unknown`,
+//       and may or may not be delivered.
 
 import type { SchedulerClient, SchedulerError, TaskInput } from '#sdk'
 
@@ -16,17 +15,16 @@ export interface LoadOptions {
   readonly prefix: string
   readonly count: number
   readonly perSecond: number
-  /** What a task is, apart from its id. */
+  /** Builds a task's definition, without its id and due time. */
   readonly task: (taskId: string, position: number) => Omit<TaskInput, 'taskId' | 'at'>
-  /** Due this long after it was planned. */
+  /** Returns the delay between creating a task and its due time. */
   readonly dueInMs: (position: number) => number
-  /** For each batch, retries included. */
+  /** The deadline for each batch, including retries. */
   readonly deadlineMs?: number
 }
 
-/** A batch leaves this often. */
 const batchIntervalMs = 25
-/** Batches without an answer; the pace slows down instead of piling up more. */
+/** With this many unanswered batches, the load slows down instead of sending more. */
 const batchesInFlightMax = 200
 
 export class Load {
@@ -45,7 +43,7 @@ export class Load {
     this.options = options
   }
 
-  /** Resolves when everything was registered or given up, and every answer is there. */
+  /** Resolves when every task has been sent and every request has finished. */
   async run(): Promise<void> {
     const startedMs = performance.now()
     while (this.planned < this.options.count && !this.stopped) {
@@ -61,13 +59,13 @@ export class Load {
     await Promise.all(this.inFlight)
   }
 
-  /** Plans nothing more; `run` still waits for the answers under way. */
+  /** Stops creating tasks. `run` still waits for the pending responses. */
   stop(): void {
     this.stopped = true
     this.wake()
   }
 
-  /** Resolves when so many were acknowledged. */
+  /** Resolves when `count` tasks have been acknowledged. */
   async reached(count: number): Promise<void> {
     while (this.acknowledged.size < count) {
       await new Promise<void>((resolve) => {

@@ -1,6 +1,5 @@
-// A worker that speaks WorkerService.PollTasks word by word, so that a test says every word.
-// Owns: the stream and what came over it.  Does not: run handlers, keep leases alive by itself
-// unless it is told to.
+// A bare client for the WorkerService.PollTasks stream, with which a test controls every message.
+// It runs no handlers, and sends keepalives only if `keepaliveMs` is set.
 
 import { type ClientDuplexStream, credentials, makeGenericClientConstructor } from '@grpc/grpc-js'
 import { serviceDefinition } from '#proto'
@@ -16,7 +15,7 @@ export interface Assigned {
   readonly lastAttempt: boolean
 }
 
-/** What the server says, by its kind. */
+/** A message from the server, in which one of these fields is set. */
 export interface Said {
   readonly welcome?: {
     readonly sessionId: string
@@ -84,7 +83,7 @@ export class RawWorker {
     if (!this.ended) this.stream.write(message)
   }
 
-  /** Says what became of an assignment, and answers what the server said to that. */
+  /** Reports an outcome. Returns a function that gives the server's reply once it has arrived. */
   report({ task, attempt }: Assigned, outcome: object): () => Said['reportResult'] {
     this.sequence += 1
     const sequence = String(this.sequence)
@@ -105,7 +104,7 @@ export class RawWorker {
     return this.said.find(({ welcome }) => welcome)?.welcome
   }
 
-  /** As a process that dies: nothing more is said. */
+  /** Disconnects without notice, like a process that dies. */
   vanish(): void {
     clearInterval(this.keepalive)
     this.stream.cancel()

@@ -1,5 +1,4 @@
-// One node and a receiver, asked over REST as curl would.
-// Owns: calls as JSON.  Does not: judge answers.
+// A fixture with one node, a webhook receiver and a plain JSON client for the REST API.
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
@@ -12,7 +11,7 @@ export interface RestAnswer {
 
 const jsonHeaders = { 'content-type': 'application/json' }
 
-/** `ask('POST', 'namespaces/default/tasks', { task })`: the path behind `/v1/`. */
+/** Paths are relative to `/v1/`, as in `ask('POST', 'namespaces/default/tasks', { task })`. */
 export async function startRestFixture(t: TestContext) {
   const { cluster, receiver } = await startFixture(t, { cluster: { nodes: 1 } })
   const [node] = cluster.nodes

@@ -1,5 +1,4 @@
-// What a stopped node has on disk, shard by shard, read by the engine's own codecs.
-// Owns: reading.  Does not: start or stop anything; the node must not run.
+// Reads the shards that a node has on disk, using the engine's codecs. The node must be stopped.
 
 import type { RaftGroupId } from '#base/brand'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
@@ -9,7 +8,7 @@ import { keys, openStateStore, type StateStore } from '#storage'
 
 export interface StoredShard {
   readonly appliedIndex: number
-  /** Index of the last snapshot that came from a peer; 0: there was none. */
+  /** The log index of the last snapshot received from a peer, or 0 if there was none. */
   readonly installedIndex: number
   /** Each task's record as JSON, by key. */
   readonly tasks: ReadonlyMap<string, string>

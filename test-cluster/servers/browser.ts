@@ -1,4 +1,4 @@
-// A real browser for tests, without a window: the machine's Chromium, or else Debian's.
+// Starts a headless browser for tests: the installed Chromium, or else one from Debian's packages.
 
 import { type Browser, chromium } from 'playwright-core'
 import { debianPackages, type Program } from './debian-packages.ts'
@@ -6,13 +6,13 @@ import { findInstalled } from './installed.ts'
 
 const names = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
 
-/** Rejects with MissingTool where there is none to be had. The caller closes it. */
+/** Rejects with `MissingTool` if no browser is available. The caller must close the browser. */
 export async function startBrowser(): Promise<Browser> {
   const { path, env } = await findBrowser()
   return await chromium.launch({
     executablePath: path,
     env: { ...process.env, ...env },
-    // It looks for nothing outside of this machine.
+    // Keep the browser from contacting other machines.
     args: ['--disable-background-networking', '--disable-component-update', '--disable-sync'],
   })
 }

@@ -1,5 +1,5 @@
-// Tools for tests that Debian lacks: from conda-forge, into the cache.
-// It suits only programs that still run when their folder is moved, as those written in Go do.
+// Downloads test tools that Debian lacks from conda-forge into the tool cache. This works only for
+// programs that still run after their folder has moved, such as those written in Go.
 
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
@@ -10,7 +10,9 @@ import { cached } from './tool-cache.ts'
 
 const fetchTimeoutMs = 300_000
 
-/** A program of this machine that fits, or else conda-forge's. Rejects with {@link MissingTool}. */
+/**
+ * Returns a suitable installed program, or else conda-forge's. Rejects with {@link MissingTool}.
+ */
 export async function condaProgram(
   name: string,
   options: Fit & { readonly package?: string } = {},

@@ -1,8 +1,6 @@
-// Tools for tests from Debian's packages: unpacked into the cache, nothing installed.
-// Owns: which packages are fetched, and that they work from there.  Does not: know how a server is
-// started (the files beside it do).
-//   No test needs root for it, and no service of the machine is touched.
-//   What is unpacked does not depend on what the machine has installed, then or later.
+// Downloads Debian packages for tests and unpacks them into the tool cache, without installing
+// them. This needs no root access and touches no system service. The result does not depend on
+// which other packages the machine has, now or later.
 
 import { execFile } from 'node:child_process'
 import fs from 'node:fs'
@@ -16,26 +14,26 @@ const run = promisify(execFile)
 
 export interface Program {
   readonly path: string
-  /** To be added to its environment. */
+  /** The environment variables that the program needs. */
   readonly env: Readonly<Record<string, string>>
 }
 
 export interface Unpacked {
-  /** Stands for `/` of the packages. */
+  /** The folder that takes the place of `/` for the packages. */
   readonly root: string
-  /** The folders below it that hold this architecture's libraries. */
+  /** The folders in `root` that hold this architecture's libraries. */
   readonly libraries: readonly string[]
-  /** To be added to the environment of its programs. */
+  /** The environment variables that the unpacked programs need. */
   readonly env: Readonly<Record<string, string>>
 }
 
 const aptTimeoutMs = 300_000
-/** Older lists may name versions that the mirror has dropped. */
+/** Older package lists may name versions that the mirror has dropped. */
 const listsAgeMsMax = 3_600_000
-/** Every machine has the C library, and only its own matches its loader. */
+/** The C library is never unpacked, because only the machine's own copy matches its loader. */
 const cLibrary = 'libc6'
 
-/** A program of this machine that fits, or else Debian's. Rejects with {@link MissingTool}. */
+/** Returns a suitable installed program, or else Debian's. Rejects with {@link MissingTool}. */
 export async function debianProgram(
   name: string,
   options: Fit & { readonly package?: string } = {},
@@ -52,7 +50,7 @@ export async function debianProgram(
   return { path, env }
 }
 
-/** The packages and all that they need. Rejects with a {@link MissingTool} named as the first. */
+/** Unpacks the packages and their dependencies. A {@link MissingTool} names the first package. */
 export async function debianPackages(names: readonly string[]): Promise<Unpacked> {
   const [tool = ''] = names
   const root = await cached({
@@ -90,7 +88,7 @@ async function unpack(names: readonly string[], root: string): Promise<void> {
   mendLinks(root)
 }
 
-/** A line for each package that a machine with only the essential ones would download. */
+/** Returns a line for each package that a machine with only essential packages would download. */
 async function planFor(names: readonly string[]): Promise<string> {
   const stamp = join(aptFolder(), 'updated')
   const updatedMs = fs.statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? 0
@@ -103,12 +101,12 @@ async function planFor(names: readonly string[]): Promise<string> {
     await apt(['update'], aptFolder())
   }
   const plan = await apt(['install', '--print-uris', '--no-install-recommends', ...names], '/')
-  // Not earlier: `update` also succeeds when it reached no mirror.
+  // Mark the lists as fresh only now, because `update` succeeds even if it reached no mirror.
   if (isStale) fs.writeFileSync(stamp, '')
   return plan
 }
 
-/** The packages that no machine lacks or loses, as in dpkg's status file. */
+/** Lists the essential packages, which every machine has, in the format of dpkg's status file. */
 async function essentialPackages(): Promise<string> {
   const fields = ['Package', 'Essential', 'Status', 'Version', 'Architecture', 'Multi-Arch']
   const format = `${fields.map((field) => `${field}: \${${field}}\n`).join('')}\n`
@@ -117,7 +115,7 @@ async function essentialPackages(): Promise<string> {
   return `${stanzas.join('\n\n')}\n`
 }
 
-/** Lists of its own: those of the machine may be missing or old, and only root may renew them. */
+/** We keep our own package lists. The system's may be stale, and only root can update them. */
 function aptFolder(): string {
   return join(cacheFolder(), 'apt')
 }
@@ -139,9 +137,9 @@ async function apt(args: readonly string[], cwd: string): Promise<string> {
   return (await run('apt-get', ['-qq', ...settings, ...args], options)).stdout
 }
 
-/** Packages link as if they were at `/`. Points each link at the unpacked file, if there is one. */
+/** Redirects symlinks, which assume installation at `/`, to the unpacked files where they exist. */
 function mendLinks(root: string, folder = root): void {
-  // Not `recursive`, which follows links, and so would leave the root.
+  // The `recursive` option would follow links out of the root, so recurse by hand.
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
     const link = join(folder, entry.name)
     if (entry.isDirectory()) mendLinks(root, link)

@@ -1,5 +1,5 @@
-// The Go toolchain for tests, in the oldest version that the Go client supports.
-// Owns: its environment, in which nothing is downloaded and the race detector is on if it can be.
+// Provides the oldest Go toolchain that the Go client supports. Its environment forbids downloads,
+// and enables the race detector if a C compiler is available.
 
 import { execFile, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ export function testServerIn(folder: string): string {
   return path
 }
 
-/** Undefined: Go cannot be had here, so the test is skipped and has to return. */
+/** Skips the test and returns undefined if Go is not available. */
 export async function goFor(t: TestContext): Promise<Go | undefined> {
   const programs = await orSkip(t, condaPackages('go', ['go-nocgo=1.24']))
   if (programs === undefined) return undefined

@@ -13,19 +13,19 @@ export const providerClient = { id: 'dashboard', secret: 'the secret+of/the:dash
 
 export interface IdentityProvider {
   readonly issuer: string
-  /** Names of accounts that it no longer knows. */
+  /** The names of accounts that the provider treats as deleted. */
   readonly removed: Set<string>
-  /** Of the ID tokens that it issues from now on. */
+  /** The lifetime of newly issued ID tokens. */
   tokenSeconds: number
   givesRefreshTokens: boolean
-  /** It answers every request with 503. */
+  /** If true, the provider answers every request with 503. */
   isDown: boolean
   renewalCount: number
 }
 
 /**
- * Anybody may log in, as NAME@example.com. The address of `unverified` is not verified, and nothing
- * is said about that of `unchecked`.
+ * Starts a provider at which anyone may log in as NAME@example.com. The account `unverified` has
+ * `email_verified: false`, and the account `unchecked` lacks that claim.
  */
 export async function startIdentityProvider(
   t: TestContext,
@@ -34,7 +34,7 @@ export async function startIdentityProvider(
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close().closeAllConnections())
-  // Another site than the dashboard's 127.0.0.1, as it is in real life.
+  // Use `localhost`, so that the provider is a different site from the dashboard, as in production.
   const issuer = `http://localhost:${(server.address() as AddressInfo).port}`
   const state: IdentityProvider = {
     issuer,

@@ -1,5 +1,4 @@
-// Programs that this machine has.
-// Owns: where they are looked for, and whether one fits.  Does not: fetch anything.
+// Finds programs that are installed on this machine, and checks their versions.
 
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, statSync } from 'node:fs'
@@ -7,15 +6,15 @@ import { delimiter, resolve } from 'node:path'
 import { MissingTool } from './missing-tool.ts'
 
 export interface Fit {
-  /** The oldest version that will do, as `major.minor`. Without it, any version does. */
+  /** The oldest acceptable version, as `major.minor`. By default, any version is accepted. */
   readonly versionMin?: string
-  /** What makes it print its version; default `--version`. */
+  /** The arguments that make the program print its version. The default is `--version`. */
   readonly versionArgs?: readonly string[]
 }
 
 const versionTimeoutMs = 30_000
 
-/** The first program of that name (or path) that fits, on PATH or where Debian puts servers. */
+/** Finds the first suitable program with this name or path, on PATH or in the sbin folders. */
 export function findInstalled(name: string, fit: Fit = {}): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
   return folders
@@ -24,7 +23,7 @@ export function findInstalled(name: string, fit: Fit = {}): string | undefined {
     .find((path) => fits(path, fit))
 }
 
-/** For programs that are never fetched. Rejects with {@link MissingTool}. */
+/** Finds a program that is never downloaded. Rejects with {@link MissingTool} if it is missing. */
 export async function installed(name: string, fit: Fit = {}): Promise<string> {
   const path = findInstalled(name, fit)
   if (path !== undefined) return path

@@ -1,14 +1,14 @@
-// One broker of Kafka for tests, which answers as the protocol defines and as it is told: no Kafka
-// can be had here, and what librdkafka has inside refuses nothing.
-// Owns: topics in memory, the length of batches, sequences of idempotent producers.  Does not:
-// check credentials, let anybody read.
-//   Requests and answers are those of kafka.apache.org/protocol, in versions before the compact
-//   ones.
+// A fake Kafka broker with scriptable errors. A real Kafka is not available to the tests, and
+// librdkafka's mock cluster never refuses anything. The fake keeps topics in memory, and checks
+// batch sizes and the sequence numbers of idempotent producers. It has no authentication and no
+// consumers.
+//
+// It follows kafka.apache.org/protocol, in the versions before the compact encoding.
 
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { Reader, readRecordsBatch } from '@platformatic/kafka'
 
-/** Codes of the protocol. */
+/** The error codes of the Kafka protocol. */
 export const kafkaErrors = {
   NONE: 0,
   UNKNOWN_TOPIC_OR_PARTITION: 3,
@@ -26,13 +26,17 @@ export type KafkaError = keyof typeof kafkaErrors
 
 export interface KafkaTopic {
   readonly partitions: number
-  /** Of one batch; default: what Kafka has. */
+  /** The maximum size of a batch. The default is the same as Kafka's. */
   readonly bytesMax?: number
-  /** Instead of keeping what is sent there; HANG_UP: it keeps it, and breaks off. */
+  /**
+   * The error to return for each partition. HANG_UP stores the batch and then disconnects, once.
+   */
   readonly answers?: Readonly<Record<number, KafkaError | 'HANG_UP'>>
   /** Partitions without a leader. Read at each request, so a test may change it. */
   readonly offline?: ReadonlySet<number>
-  /** Called when a batch has been kept. An error is answered in place of its offset. */
+  /**
+   * Called after a batch is stored. If it returns an error, that replaces the successful response.
+   */
   readonly onKept?: () => KafkaError | undefined
 }
 
@@ -43,7 +47,7 @@ export interface KafkaRecord {
 
 export interface KafkaServer {
   readonly port: number
-  /** In the order in which they came. */
+  /** Returns a topic's records in the order of their arrival. */
   readonly records: (topic: string) => readonly KafkaRecord[]
   readonly close: () => Promise<void>
 }
@@ -65,7 +69,7 @@ interface Kept {
   readonly hungUp: Set<number>
 }
 
-/** `toProducers`: what one is answered that wants to begin. */
+/** `toProducers` is the error code with which InitProducerId requests are answered. */
 export async function startKafkaAnswers(
   topics: Readonly<Record<string, KafkaTopic>>,
   { toProducers }: { readonly toProducers: KafkaError } = { toProducers: 'NONE' },
@@ -127,7 +131,7 @@ function metadata(request: Request, kept: ReadonlyMap<string, Kept>, port: numbe
   const names = request.array(() => request.string())
   const node = int32(1)
   const ofPartition = (index: number): Buffer =>
-    // Its leader, replicas, those in sync, and none that is offline.
+    // The fields are the error, index, leader, replicas, in-sync replicas and offline replicas.
     Buffer.concat([int16(0), int32(index), node, int32(1), node, int32(1), node, int32(0)])
   const ofOffline = (index: number): Buffer => {
     const error = int16(kafkaErrors.LEADER_NOT_AVAILABLE)
@@ -145,7 +149,7 @@ function metadata(request: Request, kept: ReadonlyMap<string, Kept>, port: numbe
   return Buffer.concat([int32(0), array([broker]), string('test'), node, array(topics)])
 }
 
-/** Undefined: it breaks off. */
+/** Handles a Produce request. Returns undefined if the connection is to be closed instead. */
 function produce(request: Request, kept: ReadonlyMap<string, Kept>): Buffer | undefined {
   request.string()
   request.int16()
@@ -187,7 +191,7 @@ function keep(
   const producer = String(producerId)
   const last = topic.last.get(partition)
   const isSame = last?.producer === producer
-  // A repetition has its first answer.
+  // A repeated batch gets its original offset.
   if (isSame && last.sequence === firstSequence && last.count === records.length) {
     return { offset: last.offset }
   }
@@ -260,7 +264,10 @@ function array(items: readonly Buffer[]): Buffer {
   return Buffer.concat([int32(items.length), ...items])
 }
 
-/** Produce, Metadata, ApiVersions and InitProducerId; itself in version 3, which is compact. */
+/**
+ * The ApiVersions response, in the compact version 3. It lists Produce, Metadata, ApiVersions and
+ * InitProducerId.
+ */
 const apiVersions = Buffer.concat([
   int16(0),
   Buffer.of(5),

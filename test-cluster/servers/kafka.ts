@@ -1,6 +1,6 @@
-// A Kafka cluster for tests: the one that librdkafka has inside, run by kcat. It speaks the
-// protocol of three brokers and keeps records in memory. It is no Kafka: it checks no credentials,
-// makes every topic on use and forgets all when it ends.
+// Starts librdkafka's mock Kafka cluster through kcat. It has three brokers and keeps records in
+// memory. Unlike a real Kafka, it checks no credentials, creates topics on demand and persists
+// nothing.
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -11,9 +11,9 @@ const run = promisify(execFile)
 
 export interface KafkaProcess {
   readonly server: ServerProcess
-  /** The ports of its brokers; they choose them themselves. */
+  /** The ports that the brokers have chosen. */
   readonly ports: readonly number[]
-  /** All records of a topic, as `format` of kcat says. */
+  /** Returns all records of a topic, printed with kcat's format string `format`. */
   readonly read: (topic: string, format: string) => Promise<string>
 }
 

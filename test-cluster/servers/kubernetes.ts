@@ -10,7 +10,9 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { condaPackages } from './conda-packages.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
-/** The newest whose controller ignores `minReadySeconds` for pods that start in parallel. */
+/**
+ * The newest version whose controller ignores `minReadySeconds` for pods that start in parallel.
+ */
 const kubernetesVersion = '1.33.4'
 
 export interface Kubernetes {
@@ -19,7 +21,7 @@ export interface Kubernetes {
   call(method: 'GET' | 'POST' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<unknown>
 }
 
-/** It ends with the test. Rejects with a `MissingTool`. */
+/** Starts a control plane that stops with the test. Rejects with `MissingTool` if unavailable. */
 export async function startKubernetes(t: TestContext): Promise<Kubernetes> {
   const bin = await condaPackages('kubernetes', [`kubernetes-server=${kubernetesVersion}`, 'etcd'])
   const [port = 0, etcdPort = 0, etcdPeerPort = 0] = await freePorts(3)
@@ -68,7 +70,7 @@ export async function startKubernetes(t: TestContext): Promise<Kubernetes> {
 const apiServerFlags = {
   'bind-address': '127.0.0.1',
   'advertise-address': '127.0.0.1',
-  // It would refuse to publish a loopback address.
+  // The endpoint reconciler would refuse to publish a loopback address.
   'endpoint-reconciler-type': 'none',
   'cert-dir': 'certificates',
   'token-auth-file': 'tokens.csv',

@@ -1,11 +1,10 @@
-// Folders that take long to make, and that test files which run side by side share.
-// Owns: that such a folder is whole or absent.  Does not: know when it is out of date (its name
-// says what it was made from), or fetch tools (tool-cache.ts).
+// Creates folders that are expensive to build and that concurrent test files share. Such a folder
+// is either complete or absent. It is never invalidated, so its name must identify its inputs.
 
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { exclusively } from './tool-cache.ts'
 
-/** Unless `folder` exists, `fill` gets an empty folder beside it, which then takes its name. */
+/** If `folder` does not exist, calls `fill` on a temporary folder and renames that to `folder`. */
 export async function madeOnce(
   folder: string,
   fill: (partial: string) => Promise<void>,
@@ -17,7 +16,7 @@ export async function madeOnce(
     mkdirSync(partial, { recursive: true })
     try {
       await fill(partial)
-      // Where the lock does not reach, the first process to finish wins.
+      // If the lock does not work on this system, the first process to finish wins.
       if (!existsSync(folder)) renameSync(partial, folder)
     } finally {
       rmSync(partial, { recursive: true, force: true })

@@ -10,12 +10,12 @@ import { serverFolder, ServerProcess } from './server-process.ts'
 export const minioBucket = 'backups'
 export const minioKey = { id: 'test-key', secret: 'test/secret+of-the-key' } as const
 
-/** Started. It keeps its objects over a crash. */
+/** Starts MinIO. Its objects survive a crash. */
 export async function startMinio(): Promise<ServerProcess> {
   const file = await condaProgram('minio', { package: 'minio-server' })
   const [port = 0] = await freePorts(1)
   const folder = serverFolder('minio')
-  // It takes a folder that it finds at its first start for a bucket.
+  // MinIO treats a folder that exists at its first start as a bucket.
   mkdirSync(join(folder, 'data', minioBucket), { recursive: true })
   writeFileSync(join(folder, 'secret'), `${minioKey.secret}\n`, { mode: 0o600 })
   const args = ['server', '--address', `127.0.0.1:${port}`, '--certs-dir', 'certs', 'data']

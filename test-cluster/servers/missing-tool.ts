@@ -1,10 +1,9 @@
-// The one way in which a test lacks a program, a library or a right that it needs.
-// Owns: the reason of the skip, `needs <tool>: <why>`.  Does not: decide whether that fails the run
-// (the test runner does, by that reason).
+// Skips a test that lacks a program, library or permission. The reason always has the form `needs
+// <tool>: <why>`, from which the test runner decides whether the skip fails the run.
 
 import type { TestContext } from 'node:test'
 
-/** A tool is not on this machine and can not be had. */
+/** Thrown when a tool is not installed and cannot be downloaded. */
 export class MissingTool extends Error {
   readonly tool: string
   readonly why: string
@@ -16,7 +15,10 @@ export class MissingTool extends Error {
   }
 }
 
-/** What was asked for. Undefined: a tool is missing, so the test is skipped and has to return. */
+/**
+ * Awaits `wanted`. If a tool is missing, marks the test as skipped and returns undefined, and the
+ * caller must then return.
+ */
 export async function orSkip<T>(
   t: Pick<TestContext, 'skip'>,
   wanted: Promise<T>,

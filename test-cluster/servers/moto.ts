@@ -1,4 +1,4 @@
-// Moto on loopback: an imitation of AWS that is not ours. It takes any key, and checks few sizes.
+// Starts Moto, a third-party AWS emulator, on loopback. It accepts any key and checks few limits.
 
 import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
@@ -8,7 +8,7 @@ import { serverFolder, ServerProcess } from './server-process.ts'
 export async function startMoto(): Promise<ServerProcess> {
   const programs = await condaPackages('moto', ['moto=5', 'flask', 'flask-cors'])
   const [port = 0] = await freePorts(1)
-  // The script `moto_server` names the folder that it was installed in, which has been moved.
+  // The script `moto_server` contains its original installation path, so run the module instead.
   const args = ['-m', 'moto.server', '--host', '127.0.0.1', '--port', `${port}`]
   const env = { AWS_EC2_METADATA_DISABLED: 'true' }
   const command = { file: join(programs, 'python'), args, env }

@@ -5,7 +5,7 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { debianProgram } from './debian-packages.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
-/** Started; `args` are added to its command line. It keeps its streams over a crash. */
+/** Starts NATS with the additional arguments `args`. Its streams survive a crash. */
 export async function startNats(args: readonly string[] = []): Promise<ServerProcess> {
   const { path: file, env } = await debianProgram('nats-server', { versionMin: '2.9' })
   const [port = 0] = await freePorts(1)

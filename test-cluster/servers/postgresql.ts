@@ -1,5 +1,4 @@
-// A real PostgreSQL for tests.
-// Owns: its data folder and the user it runs as.  Does not: keep data over `stop`.
+// Starts a real PostgreSQL for tests, with a temporary data folder.
 
 import { execFile, execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, globSync, mkdirSync, realpathSync } from 'node:fs'
@@ -9,14 +8,14 @@ import { debianPackages } from './debian-packages.ts'
 import { findInstalled } from './installed.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
-/** `nobody`, which every machine has. */
+/** The id of the user `nobody`, which every machine has. */
 const otherUser = 65_534
-/** It refuses to run as root. */
+/** PostgreSQL refuses to run as root. */
 const isRoot = process.getuid?.() === 0
 
 /**
- * Started; connect as user `postgres` without a password, to the database `postgres`. Settings are
- * as in its configuration file: `name=value`.
+ * Starts a server with the user and database `postgres`, and no password. Each setting has the form
+ * `name=value`.
  */
 export async function startPostgres(settings: readonly string[] = []): Promise<ServerProcess> {
   const { folder: programs, env } = await findPrograms()
@@ -34,7 +33,7 @@ export async function startPostgres(settings: readonly string[] = []): Promise<S
   const where = ['-D', data, '-p', `${port}`, '-h', '127.0.0.1', '-k', data]
   const options = [...where, ...settings.flatMap((setting) => ['-c', setting])]
   const [file, args] = wrapped(join(programs, 'postgres'), options)
-  // It takes connections before it lets anybody in.
+  // The server accepts connections before it allows logins, so ask pg_isready.
   const asks = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '-q']
   const isUp = (): Promise<boolean> =>
     new Promise((resolve) => {
@@ -46,7 +45,9 @@ export async function startPostgres(settings: readonly string[] = []): Promise<S
   return server
 }
 
-/** The machine's own, if `nobody` may run it; else unpacked where everybody may read. */
+/**
+ * Uses the installed PostgreSQL if the server's user can run it, and Debian's package otherwise.
+ */
 async function findPrograms(): Promise<{ folder: string; env: Readonly<Record<string, string>> }> {
   const onPath = findInstalled('initdb')
   const linked = onPath === undefined ? [] : [dirname(realpathSync(onPath))]
@@ -59,7 +60,7 @@ async function findPrograms(): Promise<{ folder: string; env: Readonly<Record<st
   return { folder: programsBelow(root)[0] ?? root, env }
 }
 
-/** Debian keeps them off PATH, in a folder for each version. */
+/** Debian keeps PostgreSQL's programs off PATH, in a folder for each version. */
 function programsBelow(root: string): string[] {
   return globSync('usr/lib/postgresql/*/bin', { cwd: root }).map((folder) => join(root, folder))
 }

@@ -9,7 +9,9 @@ import { serverFolder, ServerProcess } from './server-process.ts'
 
 const source = { package: 'prometheus', versionMin: '2.42' }
 
-/** Started in a folder with these files, among them `prometheus.yaml`. SIGHUP rereads them. */
+/**
+ * Starts Prometheus with these files, which must include `prometheus.yaml`. SIGHUP reloads them.
+ */
 export async function startPrometheus(files: Record<string, object>): Promise<ServerProcess> {
   const { path: file, env } = await debianProgram('prometheus', source)
   const [port = 0] = await freePorts(1)

@@ -1,5 +1,5 @@
-// The Pythons that test clients/python: the oldest that it supports, and a recent one with the
-// tools and frameworks.  Owns: their versions.  Does not: know a program.
+// Provides the Python environments for testing clients/python: the oldest supported version, and a
+// recent one with the tools and frameworks.
 
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
@@ -10,7 +10,7 @@ export const pythonClient = join(import.meta.dirname, '../../clients/python')
 
 const packages = {
   oldest: ['python=3.9', 'pip', 'cryptography'],
-  // conda-forge has no build of it for the recent one.
+  // conda-forge has no build of pyright for the recent version of Python.
   pyright: ['python=3.13', 'pyright=1.1'],
   recent: [
     ...['python=3.14', 'pip', 'flit-core=4', 'mypy=1.20', 'ruff=0.16'],
@@ -19,12 +19,12 @@ const packages = {
   ],
 }
 
-/** Imports the client from its sources, and leaves no files among them. */
+/** Makes Python import the client from its sources, without writing bytecode files there. */
 export const pythonEnv = { PYTHONPATH: join(pythonClient, 'src'), PYTHONDONTWRITEBYTECODE: '1' }
 
 /**
- * The interpreter. Run tools as `-m name`: their own scripts do not survive the move into the
- * cache. Undefined: the test is skipped and has to return.
+ * Returns the interpreter's path, or skips the test and returns undefined. Run tools with `-m
+ * name`, because their scripts break when the environment moves into the cache.
  */
 export async function pythonFor(
   t: Pick<TestContext, 'skip'>,

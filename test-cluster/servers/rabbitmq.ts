@@ -1,6 +1,5 @@
-// A real RabbitMQ for tests.
-// Owns: what Erlang needs to run from where it was unpacked, and its port mapper: one that the
-// server starts by itself would stay behind.
+// Starts a real RabbitMQ for tests from unpacked Debian packages. Erlang's port mapper is started
+// separately, because one that the server started would outlive it.
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,11 +8,11 @@ import { debianPackages } from './debian-packages.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
 /**
- * Started; user `guest` with password `guest`. It keeps durable queues over a crash. `settings` are
- * lines of its configuration file.
+ * Starts a server with the user and password `guest`. Durable queues survive a crash. `settings`
+ * are lines of its configuration file.
  */
 export async function startRabbitmq(settings: readonly string[] = []): Promise<ServerProcess> {
-  // Never the one on PATH: that is a wrapper for the machine's service, with its user and folders.
+  // Never use the program on PATH, which wraps the system service with its user and folders.
   const { root, env } = await debianPackages(['rabbitmq-server'])
   const erlang = join(root, 'usr/lib/erlang')
   const [port = 0, mapperPort = 0, peerPort = 0] = await freePorts(3)
@@ -21,7 +20,7 @@ export async function startRabbitmq(settings: readonly string[] = []): Promise<S
   const home = join(folder, 'home')
   const runtime = runtimeOf(erlang)
   mkdirSync(home)
-  // Debian's `erl` looks for Erlang where it would be installed, whatever it is told.
+  // Debian's `erl` has its installation path hard-coded, so replace it with our own script.
   const exports = `export ROOTDIR='${erlang}' BINDIR='${runtime}' EMU=beam PROGNAME=erl`
   const script = `#!/bin/sh\n${exports}\nexec '${runtime}/erlexec' "$@"\n`
   writeFileSync(join(home, 'erl'), script, { mode: 0o755 })
@@ -58,7 +57,7 @@ export async function startRabbitmq(settings: readonly string[] = []): Promise<S
         RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, 'plugins'),
         RABBITMQ_CONF_ENV_FILE: '/dev/null',
         RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf'),
-        // Its script then becomes the server instead of waiting for it: signals reach the server.
+        // This makes the start script exec the server, so that signals reach the server itself.
         RUNNING_UNDER_SYSTEMD: '1',
       },
     },

@@ -4,14 +4,14 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { debianProgram, type Program } from './debian-packages.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
-/** Rejects with MissingTool. */
+/** Rejects with `MissingTool` if Redis is not available. */
 export function redisProgram(
   name: 'redis-server' | 'redis-cli' = 'redis-server',
 ): Promise<Program> {
   return debianProgram(name, { package: 'redis-server', versionMin: '7.0' })
 }
 
-/** Started; `args` are added to its command line. It keeps what it was given over a crash. */
+/** Starts Redis with the additional arguments `args`. Its data survives a crash. */
 export async function startRedis(args: readonly string[] = []): Promise<ServerProcess> {
   const { path: file, env } = await redisProgram()
   const [port = 0] = await freePorts(1)

@@ -1,9 +1,12 @@
-// A real server for one test.
+// Ties the lifetime of a third-party server to one test.
 
 import type { TestContext } from 'node:test'
 import { orSkip } from './missing-tool.ts'
 
-/** Started now, stopped with the test; undefined: the test is skipped and has to return. */
+/**
+ * Starts a server that stops with the test. If a tool is missing, skips the test and returns
+ * undefined.
+ */
 export async function serverFor<Server extends { stop(): Promise<void> }>(
   t: Pick<TestContext, 'skip' | 'after'>,
   start: () => Promise<Server>,

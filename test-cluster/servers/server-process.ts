@@ -1,5 +1,4 @@
-// A server that a test started: a child with a folder of its own, awaited until it answers.
-// Owns: the process and its folder.  Does not: know a protocol; the caller says when it is up.
+// Runs a third-party server as a child process with its own folder, and waits until it is ready.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -35,9 +34,11 @@ export class ServerProcess {
     readonly port: number
     readonly folder: string
     readonly command: ServerCommand
-    /** Asked until it says yes; default: the port takes connections. */
+    /**
+     * Polled until the server is ready. By default, it checks that the port accepts connections.
+     */
     readonly isUp?: () => Promise<boolean>
-    /** Another one that it needs: stopped with it. */
+    /** A server that this one depends on, and that is stopped after it. */
     readonly stopAfter?: ServerProcess
   }) {
     this.port = options.port
@@ -51,12 +52,12 @@ export class ServerProcess {
     return this.child?.pid
   }
 
-  /** The last of what it printed. */
+  /** The end of the server's output. */
   get printed(): string {
     return this.output
   }
 
-  /** Starts it and waits until it answers. Rejects with what it printed if it does not. */
+  /** Starts the server and waits until it is ready. On failure, the error includes its output. */
   async start(): Promise<void> {
     try {
       await this.tryStart()
@@ -93,7 +94,7 @@ export class ServerProcess {
     }
   }
 
-  /** Ends it and waits for that: SIGKILL is a crash, SIGTERM asks it to stop. */
+  /** Sends a signal and waits for the server to exit. Its data is kept for a restart. */
   async end(signal: NodeJS.Signals): Promise<void> {
     const { child } = this
     if (child === undefined) return
@@ -102,7 +103,7 @@ export class ServerProcess {
     await closed
   }
 
-  /** Ends it for good; its data goes too. */
+  /** Kills the server and deletes its data. */
   async stop(): Promise<void> {
     await this.end('SIGKILL')
     await this.stopAfter?.stop()

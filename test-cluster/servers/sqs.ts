@@ -1,7 +1,5 @@
-// SQS for tests: the part of its protocol that senders use, after the service's documentation. No
-// server of Amazon's can be had; this one is ours, and strict: it checks signatures and limits as
-// the service says it does.
-// Owns: queues in memory, FIFO deduplication.  Does not: deliver messages.
+// A fake Amazon SQS for tests, written from the service's documentation. It supports only sending.
+// It keeps queues in memory, deduplicates FIFO messages, and strictly checks signatures and limits.
 
 import { createHash, createHmac } from 'node:crypto'
 import { createServer, type IncomingMessage } from 'node:http'
@@ -49,7 +47,7 @@ interface Queue {
   readonly takesGroups: boolean
 }
 
-/** `hasFairQueues`: standard queues take groups; what imitates the service may not. */
+/** With `hasFairQueues`, standard queues accept a message group id. Some SQS emulators do not. */
 export async function startSqs(
   names: readonly string[],
   { hasFairQueues } = { hasFairQueues: true },
@@ -131,7 +129,7 @@ function sendBatch(
   return { Successful, Failed }
 }
 
-/** Attributes count with name, type and value. */
+/** Computes a message's size, including the name, type and value of each attribute. */
 function bytesOf({ MessageBody, MessageAttributes = {} }: Entry): number {
   const attributes = Object.entries(MessageAttributes).map(
     ([name, { DataType, StringValue }]) => name + DataType + StringValue,
@@ -157,7 +155,7 @@ function wrongWith(entry: Entry, { takesGroups }: Queue, queue: string): string 
   return isId(MessageGroupId) && isId(MessageDeduplicationId) ? '' : 'an id is not valid'
 }
 
-/** With the id of before: nothing is added, and the answer is the same. */
+/** Stores a message and returns its id. A repeated deduplication id returns the original id. */
 function keep(queue: Queue, entry: Entry): string {
   const { MessageDeduplicationId: deduplicationId = '', MessageGroupId: groupId = '' } = entry
   const known = queue.ids.get(deduplicationId)
@@ -172,7 +170,7 @@ function keep(queue: Queue, entry: Entry): string {
   return id
 }
 
-/** Signature Version 4: the headers that it names, and the whole body. */
+/** Verifies AWS Signature Version 4 over the signed headers and the whole body. */
 function checkSignature(request: IncomingMessage, body: Buffer): void {
   const pattern =
     /^AWS4-HMAC-SHA256 Credential=([^/]+)\/([^,]+), ?SignedHeaders=([^,]+), ?Signature=(\w+)$/

@@ -1,5 +1,5 @@
-// TLS before a server that has none: what comes by TLS goes on in plain, and back.
-// Owns: the handshakes.  Does not: know protocols; `answers` may change what the server says.
+// A proxy that terminates TLS in front of a plaintext server. The `answers` option can rewrite the
+// server's responses.
 
 import { connect, type Socket } from 'node:net'
 import { createServer, type TlsOptions } from 'node:tls'

@@ -1,6 +1,6 @@
-// The folder in which fetched tools are kept, for all checkouts and test files of a user.
-// Owns: that an entry is whole or absent, is fetched by one process at a time, and is not fetched
-// at all with SCHEDD_FETCH=0.  Does not: know a package manager.
+// The cache of downloaded test tools, which all of a user's checkouts share. An entry is either
+// complete or absent, and only one process downloads it at a time. SCHEDD_FETCH=0 forbids
+// downloads.
 
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -12,28 +12,28 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { MissingTool } from './missing-tool.ts'
 
 export interface CacheEntry {
-  /** The name under which it is missing. */
+  /** The name to report if the tool is missing. */
   readonly tool: string
-  /** All that its content depends on. */
+  /** Everything that the entry's content depends on. */
   readonly key: readonly string[]
-  /** Makes the folder, which is moved afterwards. */
+  /** Creates and fills the folder, which is then moved into place. */
   readonly fetch: (folder: string) => Promise<void>
   /** Throws a {@link MissingTool} if this machine has nothing to fetch it with. */
   readonly checkFetcher: () => void
 }
 
 const lockRetryMs = 200
-/** Failures too: without a network, each test of a file would wait for the same timeout. */
+/** Failed downloads are remembered too, so that offline tests do not each wait for a timeout. */
 const fetches = new Map<string, Promise<void>>()
 
 export function cacheFolder(): string {
   const { SCHEDD_TOOL_CACHE, XDG_CACHE_HOME = join(homedir(), '.cache') } = process.env
-  // Root's own folder would hide the programs from the users that servers run as.
+  // Root's home folder is not readable by the users that some servers run as.
   const parent = process.getuid?.() === 0 ? '/var/cache' : XDG_CACHE_HOME
   return SCHEDD_TOOL_CACHE ?? join(parent, 'schedd-tools')
 }
 
-/** The entry's folder, fetched now if need be. Rejects with {@link MissingTool}. */
+/** Returns the entry's folder, downloading it if necessary. Rejects with {@link MissingTool}. */
 export async function cached(entry: CacheEntry): Promise<string> {
   const folder = join(cacheFolder(), `${entry.tool}-${digestOf(entry.key.join(' '))}`)
   if (existsSync(folder)) return folder
@@ -57,7 +57,7 @@ async function fill(folder: string, { tool, fetch }: CacheEntry): Promise<void> 
   } catch (error) {
     const { stderr, message } = error as { stderr?: string; message: string }
     const why = (stderr || message).trim().split('\n').slice(-3).join(' ')
-    // Where the lock does not reach, the first process to finish wins.
+    // If the lock does not work on this system, the first process to finish wins.
     if (!existsSync(folder)) throw new MissingTool(tool, `fetching it failed: ${why}`)
   } finally {
     if (existsSync(partial)) rmSync(partial, { recursive: true })
@@ -65,8 +65,9 @@ async function fill(folder: string, { tool, fetch }: CacheEntry): Promise<void> 
 }
 
 /**
- * Waits until no other process works on this folder. The lock is an abstract socket, which ends
- * with its process however that ends; only Linux has them, and elsewhere nobody waits.
+ * Runs `work` under a cross-process lock for the folder. The lock is an abstract socket, so it is
+ * released even if its process crashes. Only Linux has such sockets, and other systems run without
+ * a lock.
  */
 export async function exclusively(folder: string, work: () => Promise<void>): Promise<void> {
   const lock = createServer()

@@ -1,5 +1,5 @@
-// `#test-tools`: how tests in the product's folders get a program, or skip without it.
-// It lies in a `testing/` folder because the build leaves the imports of those out.
+// Tests in the product's folders import this file as `#test-tools`, to find a program or skip
+// without it. It is in a `testing/` folder because the build omits import aliases that point there.
 
 export { debianPackages } from '../servers/debian-packages.ts'
 export { findInstalled, installed } from '../servers/installed.ts'

@@ -1,5 +1,5 @@
-// Times of schedules beside those of croner, python-dateutil and libical.
-// Owns: the cases, and the comparison.  Does not: excuse differences (peer-faults.ts).
+// Compares the times that we compute for random schedules with those of other libraries (the
+// peers): croner, python-dateutil and libical. peer-faults.ts lists the known differences.
 
 import { Cron } from 'croner'
 import { createPrng, type Prng } from '#base/prng'
@@ -15,7 +15,7 @@ import { randomRule } from './random-rules.ts'
 
 const dayMs = 86_400_000
 const timesEach = 40
-/** Far enough for a leap day that is a Monday. */
+/** This horizon is long enough to include a leap day that is a Monday. */
 const yearsEach = 29
 
 const nothing: PlainSpec = {
@@ -32,9 +32,9 @@ const nothing: PlainSpec = {
 }
 
 export interface Comparison {
-  /** Answers that were held against each other. */
+  /** The number of comparisons. */
   compared: number
-  /** By the reason that explains them. */
+  /** The number of known differences for each reason. */
   readonly explained: Map<string, number>
   readonly different: string[]
 }
@@ -58,7 +58,7 @@ function judge(into: Comparison, { name, peer, ours, theirs, excuse }: Answers):
   const found = firstDifference(ours, theirs)
   if (found === undefined) return
   const reason = [...ours, ...theirs].map(excuse).find((said) => said !== undefined)
-  // What has no excuse has to be the same, as far as both lists go.
+  // Times without a known difference must be equal, up to the end of the shorter list.
   const untilSecond = Math.min(ours.at(-1) ?? Infinity, theirs.at(-1) ?? Infinity)
   const rest = (times: readonly number[]): number[] =>
     times.filter((second) => excuse(second) === undefined && second <= untilSecond)
@@ -91,8 +91,8 @@ export function compareCron(seed: number, count: number, into: Comparison): void
     const ours = compileSpec({ ...nothing, cron: [text], timeZone }, 's')
       .preview(fromMs + 1000, timesEach)
       .filter((timeMs) => timeMs < untilMs)
-    // As Vixie cron we take any field that begins with a star for one that says nothing; croner
-    // only a star alone.
+    // Like Vixie cron, we treat a day field that starts with `*` as unrestricted. croner does so
+    // only for a lone `*`.
     const [, , day = '', , weekday = ''] = text.split(' ').slice(-5)
     const domAndDow = day.startsWith('*') || weekday.startsWith('*')
     const cron = new Cron(text, { timezone: timeZone, paused: true, domAndDow })

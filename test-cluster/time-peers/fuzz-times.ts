@@ -1,11 +1,11 @@
-// `npm run fuzz:times`: random schedules around every clock change of every zone, 2026–2030,
-// against the naive model; then cron expressions and recurrence rules against other libraries.
-//   --cases n     schedules, spread evenly over all places (31,120); each compares about 300 times
-//   --peers n     expressions, and as many rules, that croner, python-dateutil and libical are
-//                 asked about (3,000)
-//   --seed n      other schedules (1)
-//   --workers n   processes (2)
-// Ends with 1 at a difference, and prints the schedule and the place.
+// `npm run fuzz:times` compares random schedules with a naive model, around every clock change of
+// every time zone from 2026 to 2030. A zone and such a moment are called a place. It then compares
+// cron expressions and recurrence rules with croner, python-dateutil and libical.
+//   --cases n    Schedules in total (default 31,120). Each compares about 300 times.
+//   --peers n    Expressions, and also rules, to compare with the libraries (default 3,000).
+//   --seed n     The random seed (default 1).
+//   --workers n  The number of processes (default 2).
+// On a difference, it prints the schedule and the place, and exits with 1.
 
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -36,7 +36,7 @@ const [cases, seed, workers] = [values.cases, values.seed, values.workers].map(N
   number,
   number,
 ]
-/** Rules that Python is asked about at once: it says nothing before it has gone through them. */
+/** The batch size for Python, which prints nothing until it has finished a batch. */
 const rulesAtOnce = 500
 
 if (values.share !== undefined) work(Number(values.share))
@@ -46,7 +46,9 @@ else {
   process.exitCode = isAsModel && isAsPeers ? 0 : 1
 }
 
-/** Every so many-th place, from its own seed: any process can check it. */
+/**
+ * Checks this process's share of the places. Each has its own seed, so the split does not matter.
+ */
 function work(share: number): void {
   const places = everyPlace()
   const casesEach = Math.ceil(cases / places.length)

@@ -1,18 +1,17 @@
-// Where a peer is wrong, or means something else: each difference has its reason, and holds for as
-// few times as can be. Found by comparison; at each of them another peer or the naive model of the
-// evaluator agrees with us.
-// Owns: the list.  Does not: compare (compare-times.ts).
+// Lists the known cases in which another library (a peer) computes different schedule times than we
+// do. Each exception is as narrow as possible, and in each case another library or our naive model
+// agrees with us.
 
 import { daySeconds } from '#engine/schedule/months'
 import { zoneOf } from '#engine/schedule/zone'
 
-/** Why a peer may have another opinion about this second; undefined: it may not. */
+/** Returns why the library may disagree about this time, or undefined if it must agree. */
 export type Excuse = (second: number) => string | undefined
 
 const has = (rule: string, ...parts: readonly string[]): boolean =>
   parts.some((part) => rule.includes(part))
 
-/** Of croner 11, in what a clock change has left out or repeats: mostly the hour after it. */
+/** croner 11 differs in times that a clock change skips or repeats, usually in the next hour. */
 export function cronerExcuse(timeZone: string): Excuse {
   const zone = zoneOf(timeZone)
   return (second) => {
@@ -24,7 +23,7 @@ export function cronerExcuse(timeZone: string): Excuse {
   }
 }
 
-/** Of python-dateutil 2.8. */
+/** Returns the known difference of python-dateutil 2.8. */
 export function dateutilExcuse(rule: string, start: number): Excuse {
   const isOf = has(rule, 'FREQ=WEEKLY') && has(rule, 'BYSETPOS=')
   return (second) =>
@@ -33,7 +32,7 @@ export function dateutilExcuse(rule: string, start: number): Excuse {
       : undefined
 }
 
-/** Of libical 3.0. */
+/** Returns the known differences of libical 3.0. */
 export function libicalExcuse(rule: string): Excuse {
   const reason = libicalReason(rule)
   return () => reason

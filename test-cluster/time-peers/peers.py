@@ -1,9 +1,11 @@
-"""Times of recurrence rules by python-dateutil and libical, for compare-times.ts.
+"""Expands recurrence rules with python-dateutil and libical, for compare-times.ts.
 
-Reads from standard input, as JSON: `cases`, each with a `rule`, the wall time `start`
-("2027-03-14T02:30:00") in `zone`, and how many times at most are wanted before the wall time
-`until`; and `offsets` of the zones, which tell whether both sides have the same zone data.
-Writes a list of answers: seconds since 1970, or null where the peer can not be asked.
+Standard input is a JSON object. Each of its `cases` has a `rule`, a `zone`, the wall times `start`
+and `until` (such as "2027-03-14T02:30:00"), and a maximum `count`. Its `offsets` are used to check
+that both sides have the same time zone data.
+
+The output has each library's times for each case, in seconds since 1970, or null if the library
+cannot handle the case.
 """
 
 import ctypes
@@ -18,7 +20,7 @@ from dateutil import rrule
 
 YEAR_MAX = 2070
 
-# dateutil follows a rule that never fires to the last year that Python knows.
+# Without this limit, dateutil searches a rule that never fires up to Python's last year.
 rrule.datetime = types.SimpleNamespace(**{**vars(datetime), "MAXYEAR": YEAR_MAX})
 
 libical = ctypes.CDLL("libical.so.3")
@@ -46,15 +48,15 @@ def by_dateutil(case):
     try:
         wanted = list(itertools.islice(walls, case["count"]))
     except IndexError:
-        # It looks for an nth weekday behind the end of its table of a year.
+        # dateutil can look for an nth weekday past the end of its table for the year.
         return None
-    # PEP 495: fold 0 is the first of two times, and a gap's length later for one that is in it.
+    # By PEP 495, fold 0 picks the first of two ambiguous times, and shifts a time in a gap forward.
     zone = ZoneInfo(case["zone"])
     return [int(wall.replace(tzinfo=zone).timestamp()) for wall in wanted]
 
 
 def by_libical(case):
-    """This call of it knows no zones."""
+    """Expands only rules in UTC, because this libical function does not support time zones."""
     if case["zone"] != "UTC":
         return None
     second = lambda text: datetime.datetime.fromisoformat(text + "+00:00").timestamp()

@@ -1,5 +1,5 @@
-// python-dateutil and libical: the machine's, or else Debian's.
-// Owns: how they are asked.  Does not: judge their answers (compare-times.ts).
+// Runs peers.py to expand recurrence rules with python-dateutil and libical. It uses the installed
+// libraries, or else Debian's packages.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,13 +19,13 @@ export interface RuleCase {
   readonly count: number
 }
 
-/** Seconds since 1970; null: it can not be asked, or its zone data are others than ours. */
+/** Seconds since 1970, or null if the library cannot handle the case or has other zone data. */
 export interface PeerTimes {
   readonly dateutil: readonly number[] | null
   readonly libical: readonly number[] | null
 }
 
-/** What the wall clock shows less UTC, in seconds, every three days of the years asked for. */
+/** Samples the zone's UTC offset, in seconds, every three days from 2025 to 2060. */
 function offsetsOf(zone: string): [number, number][] {
   const format = new Intl.DateTimeFormat('en-GB', { timeZone: zone, timeZoneName: 'longOffset' })
   const offsets: [number, number][] = []
@@ -37,7 +37,7 @@ function offsetsOf(zone: string): [number, number][] {
   return offsets
 }
 
-/** Rejects with MissingTool where they can not be had. */
+/** Rejects with `MissingTool` if the libraries are not available. */
 export async function askPython(cases: readonly RuleCase[]): Promise<PeerTimes[]> {
   const { path: python, env } = await findPython()
   const child = spawn(python, ['-B', program], {

@@ -1,5 +1,5 @@
-// Random recurrence rules, for comparisons with other libraries.
-// Owns: what is drawn: parts that both sides know, and that fire now and then.
+// Generates random recurrence rules for comparisons with other libraries. It uses only parts that
+// all of them support, with values that are likely to match some dates.
 
 import type { Prng } from '#base/prng'
 
@@ -11,7 +11,7 @@ const oneIn = (prng: Prng, denominator: number): boolean =>
 function some<T>(prng: Prng, values: readonly T[], most: number): T[] {
   const count = prng.range(1, most + 1)
   const drawn = new Set(Array.from({ length: count }, () => prng.pick(values)))
-  // In order: libical takes a list as it stands, and tells times in that order.
+  // Keep the values in order, because libical returns times in the order of the list.
   return values.filter((value) => drawn.has(value))
 }
 

@@ -1,5 +1,6 @@
-// Schedules of every kind, made on a Friday. Before the node is started again on Monday the clocks
-// of Europe changed, and each has missed some of its times.
+// The API calls that create schedules of every kind for the compatibility test data. They run on a
+// Friday. When the node restarts on Monday, Europe has changed to summer time and the schedules
+// have missed some occurrences.
 
 import { payloadOf, type Step, webhook } from './step.ts'
 
@@ -143,7 +144,7 @@ const states: readonly Step[] = [
 const overlaps: readonly Step[] = ['SKIP', 'BUFFER_ONE', 'BUFFER_ALL', 'CANCEL_OTHER', 'ALLOW_ALL']
   .map((policy) => ({ policy, scheduleId: `overlap-${policy.toLowerCase().replace('_', '-')}` }))
   .flatMap(({ policy, scheduleId }) => [
-    // Its runs wait in a queue that is paused, so the second meets the first.
+    // The runs wait in a paused queue, so the second run overlaps with the first.
     make({
       scheduleId,
       spec: { cron: ['0 0 1 7 *'] },

@@ -1,4 +1,4 @@
-// What a step of filling a node is: one call of the REST API, with what has to come of it.
+// A step is one REST call that creates compatibility test data on a node.
 
 export interface Step {
   /** The method, a space, and the path. */
@@ -6,11 +6,13 @@ export interface Step {
   readonly body?: object
 }
 
-/** Where the receiver listens: stored targets name it, so it is the same in each run. */
+/** The receiver's address is fixed, because the recorded tasks contain it. */
 export const receiverHost = '127.88.94.1'
 export const receiverPort = 8_699
 
-/** A webhook of the receiver; what it answers is its path (released/answering.ts). */
+/**
+ * Builds a webhook target for the receiver. The path selects the response (see ../answering.ts).
+ */
 export const webhook = (path: string, more: object = {}): { readonly webhook: object } => ({
   webhook: { url: `http://${receiverHost}:${receiverPort}/${path}`, ...more },
 })

@@ -1,5 +1,5 @@
-// Tasks of every kind, made on a Friday; most of them have ended when the node stops.
-// Their ids say what becomes of them.
+// The API calls that create tasks of every kind for the compatibility test data. Most run on the
+// recording's Friday and end before the node stops. Each task's id describes its final state.
 
 import { payloadOf, type Step, webhook } from './step.ts'
 
@@ -8,7 +8,7 @@ export interface TaskFields {
   readonly [field: string]: unknown
 }
 
-/** Its request id is its own, so that a test can repeat the request. */
+/** Builds a step that creates a task. The request id is fixed, so that a test can repeat it. */
 export const make = (task: TaskFields, namespace = 'default'): Step => ({
   call: `POST /v1/namespaces/${namespace}/tasks`,
   body: { task, requestId: `make-${String(task.taskId ?? task['orderingKey'])}` },
@@ -148,7 +148,7 @@ const ended: readonly Step[] = [
   make({ taskId: 'dead-invoice', target: webhook('fails'), ...once, ...now }, 'billing'),
   make({ taskId: 'cancelled', target: webhook('ok'), ...farAway }),
   { call: 'POST /v1/namespaces/default/tasks/cancelled:cancel', body: { reason: 'changed' } },
-  // Nobody runs when it is due.
+  // The node is down when this task is due.
   make({
     taskId: 'expired',
     target: webhook('ok'),
@@ -174,7 +174,7 @@ const held: readonly Step[] = [
 
 export const tasks: readonly Step[] = [...pending, ...ended, ...held]
 
-/** What workers are given, and what becomes of it (record.ts). */
+/** The tasks for the worker in ../work.ts. Their ids describe what it does with them. */
 export const workerTasks: readonly Step[] = [
   'done-by-worker',
   'dead-by-worker',
@@ -185,7 +185,7 @@ export const workerTasks: readonly Step[] = [
     taskId,
     queue: 'work',
     target: { worker: { handler: 'resize' } },
-    // Longer than the slowest machine takes to open it.
+    // The attempt must not time out while even the slowest machine opens the recorded data.
     attemptTimeout: '80000s',
     ...now,
     ...once,
@@ -214,7 +214,7 @@ const changed: readonly Step[] = [
   },
 ]
 
-/** Made on the Monday after it, moments before the node dies. */
+/** These steps run on the following Monday, shortly before the node is killed. */
 export const lateTasks: readonly Step[] = [
   ...changed,
   make({
@@ -263,7 +263,7 @@ export const lateTasks: readonly Step[] = [
 
 export const lastNamespace = 'last'
 
-/** The very last: the log alone has them when the node dies. */
+/** These steps run last, so that their changes are only in the log when the node is killed. */
 export const lastTasks: readonly Step[] = [
   make({ taskId: 'only-in-log', target: webhook('ok'), ...soon }, lastNamespace),
   make({ taskId: 'cancelled-in-log', target: webhook('ok'), ...soon }, lastNamespace),

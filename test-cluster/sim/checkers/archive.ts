@@ -1,5 +1,6 @@
-// Checks what nodes believe of the archive against what is at the location.
-// Owns: ARCHIVE-2, ARCHIVE-4 and the times that segments claim.  Does not: restore anything.
+// Checks continuous backup in the simulation against the segments that were really written. A node
+// must not consider an entry archived that is not (ARCHIVE-2), or compact an entry before it is
+// archived (ARCHIVE-4). A segment must be complete up to the time that it claims.
 
 import { decodeSegment, isSegmentName, type Run } from '#engine/cluster/backup/archive-segment'
 import type { SchedNode } from '#engine/node/node'
@@ -11,13 +12,15 @@ export class ArchiveChecker {
   overlapCount = 0
   private readonly sim: Simulation
   private readonly hasBound: boolean
-  /** By group. */
+  /** The archived log indexes of each Raft group. */
   private readonly archived = new Map<number, Set<number>>()
   private readonly highest = new Map<number, number>()
-  /** By group: what some replica had applied, and by when. */
+  /** For each Raft group, the applied indexes that were observed, and when. */
   private readonly applied = new Map<number, { readonly index: number; readonly atMs: number }[]>()
 
-  /** `hasBound`: the load may reach the bound at which replicas let go of their logs. */
+  /**
+   * `hasBound` means that the run may reach the limit at which replicas drop unarchived entries.
+   */
   constructor(sim: Simulation, hasBound: boolean) {
     this.sim = sim
     this.hasBound = hasBound
@@ -45,7 +48,7 @@ export class ArchiveChecker {
     )
   }
 
-  /** Call it often. */
+  /** Checks all healthy nodes. The simulation calls this periodically. */
   look(): void {
     for (const { name, disk, process } of this.sim.machines) {
       if (process?.node === undefined || process.hasFailed) continue

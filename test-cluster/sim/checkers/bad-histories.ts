@@ -1,5 +1,5 @@
-// Histories made by hand, for the tests of the checkers.
-// Owns: a good task, a good arrival, and a listener.
+// Hand-made histories for testing the simulation's checkers. A test starts from a valid task and
+// arrival, and changes them to provoke a violation.
 
 import type { RaftGroupId } from '#base/brand'
 import { History, type TaskStory, type TaskWrite } from '../history.ts'
@@ -82,7 +82,7 @@ export function startsOf(history: History, violated: (what: string) => void): St
   return new StartChecker({ history, granted, holdLagMs: () => 100 }, violated)
 }
 
-/** What is said of these arrivals. */
+/** Returns the violations that the delivery checker reports for these arrivals. */
 export function judge(
   arrivals: readonly Partial<Arrival>[],
   change: Partial<TaskStory> = {},

@@ -1,5 +1,5 @@
-// Callbacks: each end of a task that was to be told of is told by one task of its own, none twice.
-// Owns: which messages arrived for which task.  Does not: know the receiver's manners.
+// Checks callbacks in the simulation. Each time a task with callbacks ends, exactly one callback
+// task must report it.
 
 import type { TaskRecord } from '#machine'
 import type { TaskStory } from '../history.ts'
@@ -8,7 +8,7 @@ import type { Violated } from './raft-log.ts'
 
 const name = /[@~]callback-\d+$/
 
-/** Of an Event as JSON. */
+/** The relevant fields of the JSON event in a callback's body. */
 interface Told {
   readonly taskId?: string
   readonly taskState?: string
@@ -17,7 +17,7 @@ interface Told {
 
 export class CallbackChecker {
   private readonly violated: Violated
-  /** Key of the task → key of the callback → what it tells. */
+  /** Maps a task's key, and then a callback's key, to the ending that the callback reported. */
   private readonly told = new Map<string, Map<string, string>>()
   count = 0
 
@@ -47,7 +47,7 @@ export class CallbackChecker {
     this.count += 1
   }
 
-  /** What its receiver has not heard of yet, in words; '': nothing. */
+  /** Describes an ending that no callback has reported yet, or returns '' if there is none. */
   whatIsOpen(story: TaskStory, record: TaskRecord): string {
     if (!story.tells) return ''
     const heard = [...(this.told.get(story.key)?.values() ?? [])]

@@ -1,6 +1,6 @@
-// What receivers see, at its true time, against what clients asked for.
-// Owns: never early, fencing, at most once, updates and cancellations honoured, only the
-// unknowable repetition.  Does not: know what became of a task in the end (endings.ts).
+// Checks each delivery in the simulation against what clients requested, using the simulation's
+// true time. No task is sent early, fencing tokens increase, at-most-once tasks are not repeated,
+// and updates and cancellations take effect. endings.ts checks the final states.
 
 import { definitionsAt, type History, type TaskStory } from '../history.ts'
 import { epochMs } from '../machine-clock.ts'
@@ -15,7 +15,7 @@ export interface DeliveryContext {
   readonly starts: Pick<StartChecker, 'arrived'>
   readonly occurrences: Pick<OccurrenceChecker, 'arrived'>
   readonly callbacks: Pick<CallbackChecker, 'arrived'>
-  /** By how much the healthy clocks may be ahead of the truth. */
+  /** Returns how far healthy clocks may be ahead of the true time. */
   readonly aheadMsMax: () => number
 }
 
@@ -50,7 +50,7 @@ export class DeliveryChecker {
     this.checkDefinition(story, arrival)
     this.checkEnd(story, arrival)
     this.sim.starts.arrived(story, arrival)
-    // Retrying a dead letter asks for another try.
+    // Each redrive of a dead letter allows one more attempt.
     const tries =
       1 +
       story.writes.filter(
@@ -73,7 +73,7 @@ export class DeliveryChecker {
     }
     if (allowed.length === 1 && attempt > 0) this.sim.history.saw('one definition')
     const saysMs = arrival.scheduledMs - epochMs
-    // Starting it now says nothing of what it is: where a change is in doubt, of any of them.
+    // A "run now" request does not set the body, so it fits any definition that may be in force.
     const fits = allowed.filter(
       ({ body: other, dueMs, isNow }) => isNow === true || (other === body && dueMs === saysMs),
     )
@@ -94,7 +94,7 @@ export class DeliveryChecker {
     )
   }
 
-  /** Cancelled means cancelled, and deleted too. */
+  /** Checks that no new attempt is sent after a cancellation or deletion was acknowledged. */
   private checkEnd(story: TaskStory, arrival: Arrival): void {
     for (const { type, outcome, isBulk, answeredMs, inFlightAttempt } of story.writes) {
       if ((type !== 'cancel' && type !== 'delete') || outcome !== 'done' || isBulk === true)
@@ -133,8 +133,8 @@ export class DeliveryChecker {
   }
 
   /**
-   * An attempt leaves its executor under `token`, while a replica has applied the grant of a newer
-   * one: the executor acts under a lease that was given away.
+   * Called when an executor sends an attempt under `token`. If a replica has already applied a
+   * newer grant, the executor is using a lease that it has lost.
    */
   sent(key: string, token: number, newest: number): void {
     if (newest <= token) return

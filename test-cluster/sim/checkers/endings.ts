@@ -1,7 +1,6 @@
-// What must be true when the faults are over and the work is done: everything that was acknowledged
-// came to an end, and its end agrees with what receivers saw and with every attempt on record.
-// Owns: nothing lost, the record explains every arrival, one order fits all readings.
-// Does not: know schedules (occurrences.ts).
+// The final checks of a simulation, after the faults have stopped and the work is done. No
+// acknowledged task is lost, each task's record agrees with what receivers saw, and its reads and
+// writes are linearizable. occurrences.ts checks schedules.
 
 import type { TaskRecord } from '#machine'
 import { type History, type TaskStory, wasAsked, wasDone } from '../history.ts'
@@ -15,13 +14,13 @@ export interface EndingContext {
   readonly arrivalsOf: (key: string) => readonly Arrival[]
   /** The record on the most advanced live replica of the task's shard. */
   readonly recordOf: (key: string) => TaskRecord | undefined
-  /** Nothing can explain a repetition: no fault, every receiver answered. */
+  /** True if there were no faults and every receiver answered, so that nothing may be repeated. */
   readonly isCalm: boolean
-  /** A moment that a node writes down may be off by this much. */
+  /** The maximum error of a timestamp that a node records. */
   readonly slackMs: number
 }
 
-/** Between the moment at which an attempt began, by its record, and its arrival. */
+/** The longest time allowed between an attempt's recorded start and its arrival. */
 const wayMsMax = 60_000
 
 export const endStates: readonly string[] = [
@@ -56,7 +55,7 @@ function checkTask(sim: EndingContext, story: TaskStory, violated: Violated): vo
   if (wasDone(story, ['cancel']) && record.state !== 'CANCELLED') {
     violated(`${key} is ${record.state}, and its cancellation was acknowledged`)
   }
-  // A debounced task whose run failed gives way to what came after it.
+  // A debounced task whose attempt failed is replaced by the next task with its key.
   const gaveWay = record.endReason === 'REPLACED' && story.dedupeKey !== ''
   const mayEnd = gaveWay || wasAsked(story, ['cancel', 'purge', 'delete'])
   if (record.state === 'CANCELLED' && !mayEnd) {
@@ -71,7 +70,7 @@ function checkTask(sim: EndingContext, story: TaskStory, violated: Violated): vo
   }
 }
 
-/** An acknowledged cancellation named the attempt that it cut off, and no other. */
+/** Checks that the response to a cancellation named exactly the attempt that it interrupted. */
 function checkNamed(
   { history }: EndingContext,
   { key, writes }: TaskStory,
@@ -89,7 +88,7 @@ function checkNamed(
   }
 }
 
-/** Its calls and readings fit into one order. */
+/** Checks that the task's writes and reads are linearizable. */
 function checkRegister({ history }: EndingContext, story: TaskStory, violated: Violated): void {
   if (story.readings.length === 0) return
   const { verdict } = judgeRegister(story)
@@ -108,7 +107,7 @@ function checkRegister({ history }: EndingContext, story: TaskStory, violated: V
   violated(`${story.key}: no order fits: ${[...writes, ...readings].join('; ')}`)
 }
 
-/** One task's record against its arrivals. */
+/** Checks one task's record against its arrivals. */
 export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Violated): void {
   const { key, state, attempts } = record
   const arrivals = sim.arrivalsOf(key)
@@ -126,7 +125,7 @@ export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Vi
       violated(`${key}: attempt ${arrival.attempt} arrived and is not on record`)
       continue
     }
-    // What was cut off before anybody said when it had begun has no time.
+    // An attempt that was interrupted before its start was reported has no start time.
     if (attempt !== undefined && attempt.startedAtMs > 0) {
       const offMs = attempt.startedAtMs - epochMs - arrival.arrivedMs
       if (offMs > sim.slackMs || offMs < -wayMsMax - sim.slackMs) {

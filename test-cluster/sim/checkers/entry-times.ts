@@ -1,10 +1,9 @@
-// When entries were applied, as far as somebody looked: the times of grants, whose tokens are
-// indexes.
-// Owns: each replica's applied index, and when that was seen.  Does not: look.
+// Records when the simulation observed that log entries had been applied. A lease token is the log
+// index of its grant, so checkers use this to find out when an attempt was granted.
 
 import type { RaftGroupId } from '#base/brand'
 
-/** Entries up to `index` were applied somewhere by then. */
+/** Some replica had applied the entries up to `index` by the time `ms`. */
 interface Mark {
   readonly index: number
   readonly ms: number
@@ -13,24 +12,24 @@ interface Mark {
 export class EntryTimes {
   private readonly marks = new Map<RaftGroupId, Mark[]>()
 
-  /** Some replica of the group has applied everything up to `index`. */
+  /** Records that some replica of the Raft group has applied everything up to `index`. */
   applied(group: RaftGroupId, index: number, ms: number): void {
     const marks = this.marks.get(group) ?? []
     this.marks.set(group, marks)
     if (index > (marks.at(-1)?.index ?? 0)) marks.push({ index, ms })
   }
 
-  /** When it was first seen applied; undefined: it was not. */
+  /** Returns when the entry was first seen applied, or undefined if it never was. */
   seenMs(group: RaftGroupId, index: number): number | undefined {
     return this.marks.get(group)?.[this.placeOf(group, index)]?.ms
   }
 
-  /** When somebody last saw that it was not there; undefined: nobody did. */
+  /** Returns the time of the last mark before the entry was applied, if there is one. */
   notYetMs(group: RaftGroupId, index: number): number | undefined {
     return this.marks.get(group)?.[this.placeOf(group, index) - 1]?.ms
   }
 
-  /** Of the first mark at or behind the index. */
+  /** Finds the position of the first mark at or after `index`. */
   private placeOf(group: RaftGroupId, index: number): number {
     const marks = this.marks.get(group) ?? []
     let low = 0

@@ -1,12 +1,13 @@
-// Judges families by what their client asked for and their receivers saw: a waiter begins after its
-// time, its seal and those it waits for (GROUP-2), and nothing begins below a cancel (GROUP-3).
-// Tallies equal a recount, which also fails if a needed record is gone (GROUP-1, GROUP-4).
+// Checks families (a root task and its descendants) in the simulation. A waiting task starts only
+// after its due time, its seal and the tasks that it waits for (GROUP-2). No descendant starts
+// after its root was cancelled (GROUP-3). The stored counters equal a recount, which also fails if
+// a needed record is missing (GROUP-1, GROUP-4).
 
 import { hasEnded, TallyRecount } from '#machine'
 import type { Arrival } from '../receivers.ts'
 import type { WorkloadSight } from '../workload/extra-workload.ts'
 
-/** No healthy clock is further ahead. */
+/** The most by which a healthy clock can be ahead. */
 const aheadMsMax = 50
 
 export interface Member {
@@ -14,18 +15,18 @@ export interface Member {
   readonly name: string
   readonly body: string
   readonly dueMs: number
-  /** Its children or predecessors. */
+  /** The children or predecessors that this task waits for. */
   readonly awaited: Member[]
-  /** The children of its attempts, once acknowledged. */
+  /** The children that this task's attempts have added, once acknowledged. */
   readonly started: Member[]
   readonly arrivals: Arrival[]
   toleratedFailures: number
-  /** Nobody has asked for its seal yet. */
+  /** True until the client asks to seal the group, which means that no more children follow. */
   isOpen: boolean
 }
 
 export class FamilyChecker {
-  /** By body; also those that may never have been added. */
+  /** All tasks, keyed by payload, including those whose creation may have failed. */
   readonly members = new Map<string, Member>()
   private readonly sim: WorkloadSight
 
@@ -52,7 +53,7 @@ export class FamilyChecker {
     return member
   }
 
-  /** Under faults, the replica that has applied its end may be down. */
+  /** Checks only in runs without faults, because the replica that applied the end may be down. */
   private wasOver({ key }: Member): boolean {
     const record = this.sim.isCalm ? this.sim.recordOf(key) : undefined
     return record === undefined || hasEnded(record) || (record.extra?.redriveCount ?? 0) > 0
@@ -69,7 +70,7 @@ export class FamilyChecker {
     }
   }
 
-  /** By the records: an attempt that the sweep cuts short may never arrive. */
+  /** Checks a cancellation against the records, because an interrupted attempt may never arrive. */
   cancelled(members: readonly Member[], answeredMs: number): void {
     const { recordOf, beganMs, violated, api } = this.sim
     api.sim.history.saw('family cancelled')

@@ -1,24 +1,23 @@
-// Whether a group that can have a leader has one: not only in the end, when all is healed.
-// Owns: for how long which voters could have elected one, and since when there was none.  Does not:
-// know which nodes are healthy (quorums.ts).
+// Checks liveness throughout a simulation: a Raft group with a healthy, connected majority must
+// elect a leader within a time limit. quorums.ts finds those majorities.
 
 import type { Violated } from './raft-log.ts'
 
 export interface RaftGroupLook {
-  /** A healthy node leads it. */
+  /** True if a healthy node is the leader. */
   readonly isLed: boolean
-  /** Names of sets of voters that are well, reach each other, and are a majority. */
+  /** The names of the majorities whose voters are healthy and can reach each other. */
   readonly quorums: readonly string[]
 }
 
 interface Watched {
   ledMs: number
-  /** Since when each quorum of now has been one. */
+  /** The time since which each current quorum has existed. */
   sinceMs: Map<string, number>
 }
 
 export class LeaderChecker {
-  /** Times that a group was without a leader, and had one again in time. */
+  /** How often a Raft group lost its leader and elected a new one in time. */
   gapCount = 0
   private readonly groups = new Map<number, Watched>()
   private readonly waitMsMax: number

@@ -1,6 +1,5 @@
-// What workers are given, and what of theirs counts, at its true time.
-// Owns: two never may run one task; no result counts that another's lease has overtaken; never
-// early.  Does not: know what workers do (workload/workers.ts).
+// Checks workers' leases in the simulation, using its true time. Two workers never run the same
+// task at once, a result under a superseded lease is never accepted, and no task is assigned early.
 
 import type { TaskRecord } from '#machine'
 import type { Violated } from './raft-log.ts'
@@ -12,15 +11,15 @@ export interface WorkLease {
   readonly attempt: number
   readonly worker: string
   readonly givenMs: number
-  /** It may believe that the task is its own until then. */
+  /** The time until which the worker may assume that it holds the lease. */
   trustedMs: number
-  /** When it stopped working on it; Infinity: it works. */
+  /** When the worker stopped running the task, or Infinity while it is running. */
   stoppedMs: number
 }
 
 export class LeaseChecker {
   private readonly byTask = new Map<string, WorkLease[]>()
-  /** Tokens under which a result was taken. */
+  /** For each task, the token under which a result was accepted. */
   private readonly taken = new Map<string, number>()
   private readonly violated: Violated
 
@@ -28,7 +27,7 @@ export class LeaseChecker {
     this.violated = violated
   }
 
-  /** `dueMs`: no clock that counts may have shown it yet. */
+  /** Records an assignment. `dueMs` is the earliest time at which a valid clock shows it as due. */
   given(lease: WorkLease, dueMs: number): void {
     const { key, token, attempt, givenMs } = lease
     if (givenMs < dueMs) {
@@ -50,7 +49,7 @@ export class LeaseChecker {
     this.checkAlone(lease, nowMs)
   }
 
-  /** Two may believe at one moment that a task is theirs. */
+  /** Reports a violation if two workers may believe at once that they hold the task. */
   private checkAlone(lease: WorkLease, nowMs: number): void {
     if (!mayRun(lease, nowMs)) return
     for (const other of this.byTask.get(lease.key) ?? []) {
@@ -62,18 +61,18 @@ export class LeaseChecker {
     }
   }
 
-  /** Another one has it by now, and runs it. */
+  /** Returns true if a worker is running the task under a newer lease. */
   isElsewhere(lease: WorkLease, nowMs: number): boolean {
     const others = this.byTask.get(lease.key) ?? []
     return others.some((other) => other.token > lease.token && mayRun(other, nowMs))
   }
 
-  /** Another one was given it since. */
+  /** Returns true if the task has since been assigned under a newer lease. */
   wasGivenOn({ key, token }: WorkLease): boolean {
     return (this.byTask.get(key) ?? []).some((other) => other.token > token)
   }
 
-  /** The cluster took a result that was sent at `sentMs`. */
+  /** Records that the cluster accepted a result that was sent at `sentMs`. */
   took(lease: WorkLease, sentMs: number): void {
     const { key, token } = lease
     const successor = this.byTask
@@ -91,7 +90,10 @@ export class LeaseChecker {
     this.taken.set(key, token)
   }
 
-  /** The cluster says that the lease is not in force; `isFirst`: nothing was reported before. */
+  /**
+   * Checks that the cluster did not reject a lease before its expiry. `isFirst` means that the
+   * worker had not reported an outcome before.
+   */
   lost(lease: WorkLease, nowMs: number, isFirst: boolean): void {
     if (!isFirst || nowMs >= lease.trustedMs) return
     const leftMs = (lease.trustedMs - nowMs).toFixed(0)
@@ -100,7 +102,7 @@ export class LeaseChecker {
     )
   }
 
-  /** In the end: done, once, with the result that was taken. */
+  /** Checks at the end that the task completed with the one result that was accepted. */
   judge(key: string, record: TaskRecord | undefined): void {
     if (record?.state !== 'COMPLETED') {
       this.violated(`${key} was for workers, and is ${record?.state ?? 'lost'}`)
@@ -121,5 +123,5 @@ function mayRun({ trustedMs, stoppedMs }: WorkLease, nowMs: number): boolean {
   return nowMs < Math.min(trustedMs, stoppedMs)
 }
 
-/** What a worker answers: it shows under which lease. */
+/** Builds a worker's result, which identifies the lease that produced it. */
 export const resultOf = (key: string, token: number): string => `${key} by ${token}`

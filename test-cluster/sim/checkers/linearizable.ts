@@ -1,21 +1,23 @@
-// Is there an order of these calls that a single copy could have answered, each between its call
-// and its answer? The search of Wing and Gong, with Lowe's memory of what was tried.
-// Owns: the search, for one object.  Does not: know what the object is (task-register.ts).
+// Checks that the calls on one object are linearizable: a single copy could have served them in
+// some order, each between its request and its response. This is the search of Wing and Gong, with
+// Lowe's memoization.
 
 export interface Call {
   readonly invokedMs: number
-  /** Infinity: its outcome is not known. It may take effect at any time, or never. */
+  /**
+   * Infinity if the outcome is unknown. Such a call may take effect at any later time, or never.
+   */
   readonly answeredMs: number
 }
 
 export interface Model<State, Op extends Call> {
   readonly initial: State
-  /** The state after it; undefined: a single copy could not have answered so. */
+  /** Returns the state after `op`, or undefined if its response is impossible in `state`. */
   readonly step: (state: State, op: Op) => State | undefined
   readonly nameOf: (state: State) => string
 }
 
-/** Beyond this a history is not decided: which is told, never taken for good. */
+/** After this many steps the verdict is `undecided`, rather than `yes`. */
 const stepsMax = 200_000
 
 interface Moment<Op> {
@@ -45,7 +47,7 @@ export function isLinearizable<State, Op extends Call>(
   for (let steps = 0; answered < owed; steps += 1) {
     if (steps > stepsMax) return 'undecided'
     if (at === undefined || at.isAnswer) {
-      // This answer came before anything that is left could begin: what was taken last was wrong.
+      // We reached the response of a call that is not placed yet, so undo the last choice.
       const last = taken.pop()
       if (last === undefined) return 'no'
       const { moment } = last
@@ -73,7 +75,7 @@ export function isLinearizable<State, Op extends Call>(
   return 'yes'
 }
 
-/** Calls and answers in the order of time; at the same time calls come first. */
+/** Builds a linked list of requests and responses in time order. On a tie, requests come first. */
 function linked<Op extends Call>(ops: readonly Op[]): Moment<Op> {
   const none = { previous: undefined, next: undefined, answer: undefined }
   const moments: Moment<Op>[] = []
@@ -103,7 +105,7 @@ function takeOut<Op>(call: Moment<Op>): void {
   }
 }
 
-/** In the reverse order, so that each finds its neighbours as it left them. */
+/** Undoes `takeOut`, in reverse order so that each node's neighbours are valid again. */
 function putBack<Op>(call: Moment<Op>): void {
   for (const moment of [call.answer, call]) {
     if (moment === undefined) continue

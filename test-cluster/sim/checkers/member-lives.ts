@@ -1,23 +1,25 @@
-// What the members of groups have on their disks, as a witness beside the disks knows it.
-// Owns: the lives of each node in each group: a life begins with an empty disk or what a restart
-// found, and is over when something that its member promised is lost.  Does not: judge
-// (raft-log.ts).
+// Keeps an independent record of what each Raft member has written durably, which raft-log.ts uses
+// for its checks. A life is one node's unbroken history in one Raft group. It begins with an empty
+// or recovered disk, and ends when the node loses data that it had made durable.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { DamagedRaftGroup, RaftGroupWrite, RecoveredRaftGroup } from '#raft/host/ports'
 
-/** What one member of a group has promised. */
+/** The durable term, vote and log of one member of a Raft group. */
 export class Life {
-  /** The member that it sends as; undefined: it has sent nothing yet. */
+  /** The member id in its messages, or undefined if it has sent none yet. */
   member: NodeId | undefined
-  /** It lost a part of this: nobody may speak as its member any more. */
+  /** True once durable data was lost. The member id must never be used again. */
   isOver = false
   snapshotIndex = 0
   readonly terms = new Map<number, number>()
   last = 0
   term = 0
   vote = 0
-  /** At the last durable-end marker, and the least that the log ended at since. */
+  /**
+   * The term and last index at the last durable-end marker (a file that records how far the log
+   * reaches). The index is lowered if the log is truncated later.
+   */
   called = { term: 0, last: 0 }
 
   copy(): Life {
@@ -46,7 +48,7 @@ export class Life {
     this.called.last = Math.min(this.called.last, this.last)
   }
 
-  /** The log that was found has all of it, and is of its term at least, with its vote. */
+  /** Returns true if the recovered log contains this life's entries, term and vote. */
   isIn(found: RecoveredRaftGroup): boolean {
     const { hardState, snapshot, entries } = found
     if (hardState.term < this.term || lastOf(found) < this.last) return false
@@ -56,7 +58,9 @@ export class Life {
     return entries[this.last - snapshot.index - 1]?.term === this.terms.get(this.last)
   }
 
-  /** What was found lacks rounds since the last durable-end marker at most. */
+  /**
+   * Returns true if the recovered log lacks at most the writes since the last durable-end marker.
+   */
   isCalledIn(found: RecoveredRaftGroup): boolean {
     return found.hardState.term >= this.called.term && lastOf(found) >= this.called.last
   }
@@ -66,7 +70,7 @@ export class Life {
   }
 }
 
-/** What a restart found of a life: `torn`: with the write that was under way. */
+/** The state in which a restart found a life. `torn` includes the write that was in progress. */
 export type Finding =
   | 'whole'
   | 'torn'
@@ -76,7 +80,7 @@ export type Finding =
 
 export class MemberLives {
   private readonly current = new Map<NodeId, Map<RaftGroupId, Life>>()
-  /** All there ever were, by group and member. */
+  /** All lives, including ended ones, keyed by Raft group and member. */
   private readonly byMember = new Map<string, Life>()
   private readonly inFlight = new Map<NodeId, readonly RaftGroupWrite[]>()
 
@@ -118,13 +122,13 @@ export class MemberLives {
     lives.delete(group)
   }
 
-  /** The disk is empty. */
+  /** Ends all lives of a node whose disk was wiped. */
   endAll(node: NodeId): void {
     this.inFlight.delete(node)
     for (const group of [...this.livesOf(node).keys()]) this.end(node, group)
   }
 
-  /** The sender: the life that it stands for, or why it may not. */
+  /** Returns the life of a message's sender, or the reason why it must not use this member id. */
   speaks(member: NodeId, group: RaftGroupId): Life | string {
     const life = this.lifeOf(nodeOf(member), group)
     const known = this.byMember.get(nameOf(group, member))
@@ -140,7 +144,7 @@ export class MemberLives {
   member(member: NodeId, group: RaftGroupId): Life | undefined {
     const known = this.byMember.get(nameOf(group, member))
     if (known !== undefined) return known
-    // The only member of a group sends nothing.
+    // The only member of a Raft group sends no messages, so its life has no member id.
     const life = this.livesOf(nodeOf(member)).get(group)
     return life?.member === undefined ? life : undefined
   }
@@ -156,7 +160,7 @@ export class MemberLives {
     }
   }
 
-  /** What a start would make of the log of a node, group by group; changes nothing. */
+  /** Classifies what a restart would recover for each of the node's Raft groups. */
   findings(
     node: NodeId,
     groups: readonly RecoveredRaftGroup[],
@@ -166,7 +170,7 @@ export class MemberLives {
     for (const [group, life] of this.livesOf(node)) {
       const found = groups.find((each) => each.group === group)
       if (damaged.some((each) => each.group === group)) findings.set(group, 'named as damaged')
-      // Nothing of a group that was there: that is how a loss is told where even names are lost.
+      // If damage destroys even a Raft group's id, recovery reports that by omitting the group.
       else if (found === undefined) findings.set(group, 'named as damaged')
       else if (life.isIn(found)) findings.set(group, 'whole')
       else if (this.afterFlight(node, group, life)?.isIn(found) === true)
@@ -185,7 +189,7 @@ export class MemberLives {
     return after
   }
 
-  /** A restart goes on with what it found. */
+  /** Replaces the node's recorded state with what its restart recovered. */
   recovered(
     node: NodeId,
     groups: readonly RecoveredRaftGroup[],

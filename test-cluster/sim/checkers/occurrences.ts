@@ -1,7 +1,7 @@
-// Every time of every schedule, by a naive evaluation of its own: each has its task, run or skipped
-// for a reason; none is missed, none is doubled, none is there that no rule has.
-// Owns: what ought to be, from the changes that clients had acknowledged; what is in doubt may be
-// either way.  Does not: use a line of engine/schedule.
+// Checks schedules in the simulation against a naive evaluation that shares no code with
+// engine/schedule. Every occurrence must have exactly one task, which ran or was skipped for a
+// valid reason, and there must be no other tasks. Where a client's change has an unknown outcome or
+// time, both results are accepted.
 
 import type { TaskRecord } from '#machine'
 import type { History } from '../history.ts'
@@ -21,15 +21,15 @@ import type { Violated } from './raft-log.ts'
 export interface OccurrenceContext {
   readonly history: History
   readonly recordOf: (key: string) => TaskRecord | undefined
-  /** A whole second; nothing was made before. */
+  /** A whole second before which no schedule was created. */
   readonly beganMs: number
-  /** A node that serves a call may be off by this much. */
+  /** The maximum clock error of a node that serves a call. */
   readonly slackMs: number
 }
 
 type Word = 'yes' | 'no' | 'maybe'
 
-/** Occurrences skipped in a row share a record from this many on. */
+/** From this many consecutive skipped occurrences on, they share one record. */
 const rangeMin = 33
 
 export class OccurrenceChecker {
@@ -41,9 +41,9 @@ export class OccurrenceChecker {
     this.violated = violated
   }
 
-  // ------------------------------------------------------------------------------ what ought to be
+  // The following methods compute what is expected.
 
-  /** The definitions that may be in force at a time: the first is the oldest of them. */
+  /** Returns the definitions that may be in force at a time, oldest first. */
   possibleAt(story: ScheduleStory, trueMs: number): DefinitionChange[] {
     const { slackMs } = this.sim
     const possible: DefinitionChange[] = []
@@ -56,7 +56,7 @@ export class OccurrenceChecker {
     return possible
   }
 
-  /** Whether the schedule has this time, by its rules. */
+  /** Returns whether the schedule should have an occurrence at this time. */
   isTime(story: ScheduleStory, trueMs: number): Word {
     const { slackMs } = this.sim
     const { deletion } = story
@@ -70,13 +70,13 @@ export class OccurrenceChecker {
       ({ rule }) => isWhole && hasSecond(rule, second),
     )
     if (!words.includes(true)) return 'no'
-    // What had not been made when it was deleted is left out.
+    // Deleting a schedule drops the occurrences whose tasks it had not created yet.
     if (deletion !== undefined && deletion.outcome !== 'refused') return 'maybe'
     const isSureToBe = created.outcome === 'done' && trueMs > created.answeredMs + slackMs
     return isSureToBe && !words.includes(false) ? 'yes' : 'maybe'
   }
 
-  /** Whether it was paused then, and is not caught up with. */
+  /** Returns whether the schedule was paused at this time, with no later catch-up. */
   isPaused(story: ScheduleStory, trueMs: number): Word {
     const { slackMs } = this.sim
     let word: Word = 'no'
@@ -87,7 +87,7 @@ export class OccurrenceChecker {
       else word = 'maybe'
     }
     if (word === 'no') return word
-    // A resumption that catches up takes the whole pause as missed.
+    // A resume with catch-up treats the whole pause as missed, so its occurrences may still run.
     const next = story.pauses.find(
       ({ type, outcome, answeredMs }) =>
         type === 'resume' && outcome !== 'refused' && answeredMs + slackMs >= trueMs,
@@ -95,9 +95,11 @@ export class OccurrenceChecker {
     return next?.catchUp === true ? 'maybe' : word
   }
 
-  // ------------------------------------------------------------------------------------ what is
+  // The following methods check the stored records.
 
-  /** What still keeps it from being settled up to a time, in words; '': nothing. */
+  /**
+   * Describes a run up to `untilMs` that is missing or unfinished, or returns '' if there is none.
+   */
   whatIsOpen(story: ScheduleStory, untilMs: number): string {
     for (const trigger of story.triggers) {
       const record = trigger.key === '' ? undefined : this.sim.recordOf(trigger.key)
@@ -121,7 +123,7 @@ export class OccurrenceChecker {
     return trueMsOf(firstSecond(fromMs))
   }
 
-  /** The record that this time shares with others, skipped in a row. */
+  /** Finds the shared record for a range of skipped occurrences that includes this time. */
   private rangeOf(story: ScheduleStory, trueMs: number, untilMs: number): TaskRecord | undefined {
     const fromMs = story.definitions[0]?.invokedMs ?? 0
     for (let lastMs = trueMs; lastMs <= untilMs; lastMs += 1_000) {
@@ -135,7 +137,7 @@ export class OccurrenceChecker {
     return undefined
   }
 
-  /** At the end: every second of the simulation. */
+  /** Checks every second of the simulation, once it has ended. */
   judge(story: ScheduleStory, untilMs: number): void {
     for (let ms = this.sim.beganMs; ms <= untilMs; ms += 1_000) {
       this.judgeTime(story, ms, untilMs)
@@ -195,7 +197,7 @@ export class OccurrenceChecker {
       case 'SCHEDULE_ENDED':
         return story.deletion !== undefined
       default:
-        // Nothing here is missed for so long, or so often, that a limit could hold.
+        // No simulated outage is long enough to reach the catch-up window or limit.
         return false
     }
   }
@@ -207,7 +209,7 @@ export class OccurrenceChecker {
     })
   }
 
-  /** What a backfill was asked for has run, whatever had been skipped before. */
+  /** Checks that every occurrence in a backfill's range ran, even if it had been skipped before. */
   private judgeBackfills(story: ScheduleStory): void {
     for (const { fromMs, untilMs, outcome, invokedMs, answeredMs } of story.backfills) {
       if (outcome !== 'done') continue
@@ -222,7 +224,7 @@ export class OccurrenceChecker {
         const name = nameOfRun(story.key, ms)
         const record = this.sim.recordOf(name)
         this.sim.history.saw('backfilled run')
-        // One that waited was left alone, and may have had to give way afterwards.
+        // A backfill leaves a buffered occurrence alone, and that may still be skipped later.
         if (record?.state === 'SKIPPED' && this.gaveWay(story, record)) continue
         if (record === undefined || record.state === 'SKIPPED') {
           this.violated(`${name} is ${record?.state ?? 'missing'}, and a backfill was to run it`)
@@ -238,7 +240,10 @@ export class OccurrenceChecker {
     return reason === 'OVERLAP' && overlap === 'CANCEL_OTHER'
   }
 
-  /** Policies that keep runs apart: no attempt of a later run before the last of an earlier one. */
+  /**
+   * Checks that, unless overlap is allowed, a run starts only after the previous run's last
+   * attempt.
+   */
   private judgeOverlap(story: ScheduleStory, untilMs: number): void {
     const { overlap, catchup, triggers, backfills } = story
     if (overlap === 'ALLOW_ALL' || triggers.length > 0 || backfills.length > 0) return
@@ -251,7 +256,7 @@ export class OccurrenceChecker {
       this.sim.history.saw('overlap')
       runs.push({ name, first: attempts[0]?.token ?? 0, last: attempts.at(-1)?.token ?? 0 })
     }
-    // An occurrence that ends a run takes its place, before the missed ones that still wait.
+    // An occurrence that replaces a run starts ahead of the missed occurrences that are waiting.
     if (catchup === 'ALL' && overlap.endsWith('_OTHER')) runs.sort((a, b) => a.first - b.first)
     for (const [at, { name, first }] of runs.entries()) {
       const before = runs[at - 1]
@@ -264,7 +269,7 @@ export class OccurrenceChecker {
 
   // --------------------------------------------------------------------------------- deliveries
 
-  /** Whether an occurrence may look like this to its receiver. */
+  /** Checks the scheduled time and the payload of a delivered occurrence. */
   arrived(story: ScheduleStory, arrival: Arrival): void {
     const { key, body, sentMs } = arrival
     const nominalMs = arrival.scheduledMs - epochMs

@@ -1,9 +1,12 @@
-// Raft as a witness outside sees it: what leaves a node, what its disk holds, what it applies.
-// Owns: one leader per term, one vote per term and member, one history of entries, nothing
-// acknowledged that is not durable, nothing applied that no majority holds, no acknowledged write
-// lost by a restart unnoticed, no word of a member that lost what it had promised (PITFALL-2,
-// PITFALL-13, PITFALL-18, PITFALL-20, STORAGE-1, HOST-1, NODE-1, NODE-2, NODE-3).  Does not: look
-// into a replica.
+// Checks Raft's safety in the simulation from outside, by observing each node's messages, disk
+// writes and applied entries:
+// - A term has at most one leader, and a member casts at most one vote in it.
+// - All replicas apply the same entries.
+// - An entry is acknowledged only when it is durable, and applied only when a majority has it.
+// - A restart never loses an acknowledged write without noticing.
+// - A member that has lost durable data never sends another message.
+// These checks cover PITFALL-2, PITFALL-13, PITFALL-18, PITFALL-20, STORAGE-1, HOST-1, NODE-1,
+// NODE-2 and NODE-3.
 
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
@@ -16,13 +19,13 @@ export class RaftLogChecker {
   readonly lives = new MemberLives()
   private readonly violated: Violated
   private readonly leaders = new Map<string, NodeId>()
-  /** Group, term and voter → candidate. */
+  /** Maps a Raft group, term and voter to the candidate that got the vote. */
   private readonly votes = new Map<string, NodeId>()
-  /** Group and index → term of the entry that some replica applied. */
+  /** Maps a Raft group and index to the term of the entry that some replica applied. */
   private readonly committed = new Map<RaftGroupId, Map<number, number>>()
-  /** Group, index and term → what the entry says. */
+  /** Maps a Raft group, index and term to the checksum of the entry's payload. */
   private readonly contents = new Map<string, number>()
-  /** Members that lost something, and were found out by their node. */
+  /** The number of members that lost data and whose node detected the loss. */
   lostCount = 0
 
   constructor(violated: Violated) {
@@ -113,7 +116,7 @@ export class RaftLogChecker {
     this.lives.durable(node, round)
   }
 
-  /** What a restart found, against what was acknowledged before it. */
+  /** Checks what a restart recovered against what the node had acknowledged before. */
   recovered(
     node: NodeId,
     groups: readonly RecoveredRaftGroup[],
@@ -156,7 +159,7 @@ export class RaftLogChecker {
       this.violated(`group ${group}: entry ${index} was applied with terms ${before} and ${term}`)
     }
     known.set(index, term)
-    // A replica that held it and was lost since counts: it was acknowledged when it was there.
+    // A replica that has since lost the entry still counts, because its acknowledgement was valid.
     const holders = voters.filter((voter) => this.lives.member(voter, group)?.holds(entry) === true)
     if (holders.length * 2 > voters.length) return
     this.violated(
